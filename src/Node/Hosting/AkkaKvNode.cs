@@ -163,8 +163,10 @@ public sealed class AkkaKvNode : IAsyncDisposable
     {
         await Task.WhenAny(_stopping.Task, _node.Life.WhenRefused, _systems.WhenEnded).ConfigureAwait(false);
         await DrainAsync().ConfigureAwait(false);
-        _node.Life.BeginStop();
+        // A Redis command may take several requests, so those in flight get a head start before the router rejects new ones.
         var redis = _redis?.StopAsync(RequestLimit + ConnectionLimit) ?? Task.CompletedTask;
+        await redis.WaitAsync(ConnectionLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _node.Life.BeginStop();
         await Task.WhenAll(_node.Traffic.Router.CloseAsync(RequestLimit), _app.StopAsync(), redis).ConfigureAwait(false);
         await _systems.DisposeAsync().ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);

@@ -59,7 +59,7 @@ public sealed record RedisSettings
             Prefixes = ReadPrefixes(read),
             Connections = read.Number("akkakv.redis.max-connections", 1, 1_000_000),
             CommandBytes = commandBytes,
-            InputBytes = read.Bytes("akkakv.redis.input-bytes", commandBytes, 1L << 40),
+            InputBytes = read.Bytes("akkakv.redis.input-bytes", 2L * commandBytes, 1L << 40),
             OutputBytes = read.Bytes("akkakv.redis.output-bytes", 1024 * 1024, 1L << 40),
             ClientTimeout = read.Duration("akkakv.redis.client-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),
             SubscriptionBytes = read.Bytes("akkakv.redis.subscription-bytes", 64 * 1024, 1L << 40),

@@ -50,7 +50,7 @@ internal static class CommandExecutor
         _ => ((SessionCommand)command).Run(session, arguments),
     };
 
-    private static bool IsQueued(RedisSession session, RedisCommand command) =>
+    public static bool IsQueued(RedisSession session, RedisCommand command) =>
         session.Transaction.IsOpen && (command.Traits & CommandTraits.ControlsTransaction) == 0;
 
     private static ValueTask<RespValue> RunScriptAsync(RedisSession session, ScriptCommand script, CommandArguments arguments)

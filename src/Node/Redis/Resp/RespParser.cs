@@ -8,6 +8,9 @@ internal enum ParseResult
     Incomplete,
     Command,
 
+    /// <summary>The budget has no room for the next argument. Pass the remaining input again later.</summary>
+    Blocked,
+
     /// <summary>A well-formed command exceeded a limit and was skipped. The next command can be parsed.</summary>
     Skipped,
 
@@ -26,7 +29,8 @@ internal readonly record struct ParsedCommand(CommandArguments Arguments, int By
 /// <para>The parser consumes all the input that it is given and copies each argument directly to its own array. Its work is therefore
 /// linear however the input is split, and it holds no buffer between commands. A command cannot contain an array, so nothing nests.</para>
 /// <para>An argument is charged to the budget when its length is announced. Small commands may overdraw the budget, so that large ones
-/// cannot lock them out; the connection limit bounds their total.</para>
+/// cannot lock them out; the connection limit bounds their total. A command waits for room only for its first large argument, because
+/// commands that wait while they hold memory could block each other.</para>
 /// </remarks>
 /// <param name="commandBytes">The maximum size of a command.</param>
 /// <param name="budget">The memory for the commands of all connections.</param>
@@ -48,9 +52,6 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     private const int ArgumentsBeforeLogin = 10;
     private const int LengthBeforeLogin = 4 * 1024;
     private const byte TlsHandshake = 0x16;
-
-    private static readonly RespValue OutOfMemory = RespValue.Error(
-        "TRYAGAIN The node is receiving too many large commands (akkakv.redis.input-bytes). The command was not executed.");
 
     private State _state;
 
@@ -74,21 +75,29 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         Inline,
         Count,
         Length,
+        Reserve,
         Bulk,
     }
+
+    public static RespValue OutOfMemory { get; } = RespValue.Error(
+        "TRYAGAIN The node is receiving too many large commands (akkakv.redis.input-bytes). The command was not executed.");
 
     /// <summary>True if a command has begun but is not complete.</summary>
     public bool IsInCommand => _state != State.Idle;
 
+    /// <summary>The budget that the incomplete command holds.</summary>
+    public int HeldBytes => _bytes + (_line?.WrittenCount ?? 0);
+
     /// <summary>Consumes input up to the end of the next command.</summary>
     /// <param name="input">Advanced past the consumed bytes.</param>
     /// <param name="needsLogin">Applies limits that are only large enough for logging in.</param>
-    /// <param name="command">The command or its error, unless the result is <see cref="ParseResult.Incomplete"/>.</param>
+    /// <param name="command">The command or its error, if the result has one.</param>
     public ParseResult Parse(ref ReadOnlySpan<byte> input, bool needsLogin, out ParsedCommand command)
     {
         command = default;
         while (!input.IsEmpty)
         {
+            if (_state == State.Reserve && !TryReserve()) return ParseResult.Blocked;
             var fault = _state switch
             {
                 State.Idle => Begin(input[0]),
@@ -116,7 +125,7 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     /// <summary>Frees an incomplete command.</summary>
     public void Release()
     {
-        budget.Return(_bytes + (_line?.WrittenCount ?? 0));
+        budget.Return(HeldBytes);
         (_arguments, _bulk, _line, _bytes) = ([], null, null, 0);
     }
 
@@ -159,9 +168,19 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         if (!TryReadLine(ref input, out var line)) return null;
         if (!TryParseHeader(line, out var length) || length is < 0 or > BulkLimit) return Invalid;
         if (needsLogin && length > LengthBeforeLogin) return "unauthenticated bulk length";
-        (_missing, _state) = ((int)length + 2, State.Bulk);
-        if (!_error.IsError && Charge((int)length)) _arguments[_index] = _bulk = GC.AllocateUninitializedArray<byte>((int)length);
+        (_missing, _state) = ((int)length + 2, _error.IsError ? State.Bulk : State.Reserve);
         return null;
+    }
+
+    /// <summary>Allocates the next argument, or skips the command. Returns false if the command must wait for room.</summary>
+    private bool TryReserve()
+    {
+        var length = _missing - 2;
+        var mayWait = _bytes <= SmallCommandBytes && _bytes + length > SmallCommandBytes && _bytes + length <= commandBytes;
+        if (mayWait && !budget.HasRoomFor(length)) return false;
+        if (Charge(length)) _arguments[_index] = _bulk = GC.AllocateUninitializedArray<byte>(length);
+        _state = State.Bulk;
+        return true;
     }
 
     private string? ReadBulk(ref ReadOnlySpan<byte> input)

@@ -14,8 +14,14 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 {
-    /// <summary>The commands that one connection may start before the loop polls the other sockets.</summary>
+    /// <summary>The commands that one connection may start before the loop polls the other sockets. A KiB of replies counts as one.</summary>
     private const int CommandsPerTurn = 256;
+
+    /// <summary>How often a command that waits for the input budget tries again.</summary>
+    private const int BlockedRetryMilliseconds = 20;
+
+    /// <summary>While memory is scarce, a client that holds some must send this much within the short timeout.</summary>
+    private const int ProgressBytes = 16 * 1024;
 
     /// <summary>Output below this size neither pauses a connection nor counts as a stall.</summary>
     private const int SmallOutputBytes = 64 * 1024;
@@ -31,10 +37,16 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     /// <summary>A parsed command that waits for earlier ones.</summary>
     private (RedisCommand Command, ParsedCommand Parsed)? _next;
     private long _parsedCount;
+    private long _receivedBytes;
+
+    /// <summary>The input budget that the commands queued by <c>MULTI</c> hold.</summary>
+    private int _transactionBytes;
+
+    /// <summary>Negative while the next turn is scheduled.</summary>
     private int _turnLeft = CommandsPerTurn;
     private bool _isResumeScheduled;
     private bool _isEnding;
-    private StallTimer _input, _output, _login;
+    private StallTimer _command, _input, _output, _login;
 
     /// <exception cref="SocketException">The connection has already been reset.</exception>
     public RedisConnection(RedisServer server, Socket socket, long id)
@@ -61,7 +73,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     private IPAddress Source => Session.Client.Remote.Address;
 
-    private bool IsOutputFull => UnsentBytes >= (_server.Output.IsScarce ? SmallOutputBytes : _server.OutputBytesPerClient);
+    private bool IsOutputFull =>
+        UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _server.OutputBytesPerClient || _server.Output.IsScarce || Session.NeedsLogin);
 
     public RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right) => Access.CheckKey(Session.Caller, key, right, Source);
 
@@ -101,6 +114,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var before = output.Length;
         RespWriter.Write(output, reply, Session.Protocol);
         var written = output.Length - before;
+        if (_turnLeft > 0) _turnLeft = (int)Math.Max(0, _turnLeft - (written / 1024));
         _server.EnforceOutputLimit();
         return written;
     }
@@ -120,7 +134,10 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var timeout = (long)_server.Settings.ClientTimeout.TotalMilliseconds;
         var shortTimeout = Math.Min(timeout, ShortTimeoutMilliseconds);
         var isFinished = _isEnding && _replies.IsEmpty;
-        var input = _input.Sample(!_isEnding && _parser.IsInCommand && !_socket.HasUnread, _parsedCount, now);
+        var awaitsInput = !_isEnding && !_socket.HasUnread;
+        var holdsInput = _parser.HeldBytes + _transactionBytes > RespParser.SmallCommandBytes;
+        var command = _command.Sample(awaitsInput && _parser.IsInCommand, _parsedCount, now);
+        var input = _input.Sample(awaitsInput && holdsInput && _server.Input.IsScarce, _receivedBytes / ProgressBytes, now);
         var output = _output.Sample(isFinished || (IsOutputFull && _socket.UnsentBytes > 0), _socket.SentBytes, now);
         var login = _login.Sample(!_isEnding && (_socket.IsHandshaking || Session.NeedsLogin), 0, now);
         if (output >= (_server.Output.IsScarce || UnsentBytes == 0 ? shortTimeout : timeout))
@@ -132,7 +149,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         // The client logs in again when it reconnects.
         else if (Session.IsLoginUnverified && Access.Mode != AccessMode.Off)
             Close();
-        else if (input >= (_server.Input.IsScarce ? shortTimeout : timeout))
+        else if (command >= timeout || input >= shortTimeout)
             Reject(Rejection.Timeout, RespValue.Error("ERR Timed out waiting for the rest of the command (akkakv.redis.client-timeout)."));
     }
 
@@ -142,15 +159,17 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         while (!_isEnding && TryStartNext() && !rest.IsEmpty && !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull && TakeTurn())
         {
             var result = _parser.Parse(ref rest, Session.NeedsLogin, out var parsed);
-            if (result != ParseResult.Incomplete) Accept(result, parsed);
+            if (result == ParseResult.Blocked) EndTurn(BlockedRetryMilliseconds);
+            else if (result != ParseResult.Incomplete) Accept(result, parsed);
         }
 
+        _receivedBytes += input.Length - rest.Length;
         return _isEnding ? input.Length : input.Length - rest.Length;
     }
 
     void IRedisSocketHandler.OnProgress()
     {
-        _turnLeft = CommandsPerTurn;
+        if (_turnLeft >= 0) _turnLeft = CommandsPerTurn;
         ScheduleResume();
     }
 
@@ -176,11 +195,19 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         }
         else if (CommandDispatcher.Resolve(Session, parsed.Arguments, out error) is { } command)
         {
-            _next = (command, parsed);
-            return;
+            // The small commands of a transaction add up, so they may not overdraw the budget.
+            if (_transactionBytes <= RespParser.SmallCommandBytes || _server.Input.HasRoomFor(0) || !IsQueued(command))
+            {
+                _next = (command, parsed);
+                return;
+            }
+
+            _server.Reject(Rejection.CommandSize, Session.Client);
+            error = RespParser.OutOfMemory;
         }
 
         Session.Transaction.Fail();
+        ReleaseTransaction();
         _server.Input.Return(parsed.Bytes);
         _replies.Append(error);
     }
@@ -195,9 +222,14 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         if (!_replies.CanStart(overlap)) return false;
         _next = null;
         _server.CountCommand(Session.Client, command);
-        _replies.Start(command, parsed, overlap);
+        var isQueued = IsQueued(command);
+        if (isQueued) _transactionBytes += parsed.Bytes;
+        _replies.Start(command, isQueued ? parsed with { Bytes = 0 } : parsed, overlap);
+        if (Session.Transaction.Count == 0) ReleaseTransaction();
         return !_isEnding;
     }
+
+    private bool IsQueued(RedisCommand command) => CommandExecutor.IsQueued(Session, command);
 
     /// <summary>Counts a command against this connection's turn. At the end of the turn, continues in the next iteration.</summary>
     private bool TakeTurn()
@@ -208,9 +240,26 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             return true;
         }
 
-        if (_turnLeft == 0) _server.Loop.PostAfter(0, static connection => ((IRedisSocketHandler)connection).OnProgress(), this);
-        _turnLeft = -1;
+        if (_turnLeft == 0) EndTurn(0);
         return false;
+    }
+
+    private void EndTurn(int pauseMilliseconds)
+    {
+        _turnLeft = -1;
+        _server.Loop.PostAfter(pauseMilliseconds, static connection => ((RedisConnection)connection).BeginTurn(), this);
+    }
+
+    private void BeginTurn()
+    {
+        _turnLeft = CommandsPerTurn;
+        ScheduleResume();
+    }
+
+    private void ReleaseTransaction()
+    {
+        _server.Input.Return(_transactionBytes);
+        _transactionBytes = 0;
     }
 
     private void Resume()
@@ -234,6 +283,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         _server.Input.Return(_next?.Parsed.Bytes ?? 0);
         _next = null;
         _parser.Release();
+        ReleaseTransaction();
         // A command or a publisher may be on the stack, so its subscriptions and other state must not change under it.
         _server.Loop.Post(static session => ((RedisSession)session).Close(), Session);
     }

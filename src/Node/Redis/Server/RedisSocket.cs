@@ -129,7 +129,7 @@ internal sealed class RedisSocket : ILoopSocket
 
         if (!canRead || IsClosed) return;
         // Only a failure is reported while the socket is not watched for data.
-        if (!_watched.Read && !(IsInputEnded && _isShutDown)) Close();
+        if (!_watched.Read) Close();
         // Pausing only when more input arrives saves two system calls in the common case.
         else if (HasUnread || _tls is { IsBusy: true }) Watch(read: false, _watched.Write);
         else Receive();

@@ -56,7 +56,8 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
     /// <summary>The size of the pushed messages that wait for earlier replies.</summary>
     public long HeldBytes { get; private set; }
 
-    public bool IsFull => _count >= CommandLimit || _commandBytes >= CommandBytesLimit;
+    public bool IsFull =>
+        _count >= CommandLimit || _commandBytes >= (server.Input.IsScarce ? RespParser.SmallCommandBytes : CommandBytesLimit);
 
     public bool CanStart(Overlap overlap) => overlap switch
     {
@@ -118,7 +119,8 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
             server.Output.Return(entry.HeldBytes);
             server.Input.Return(entry.CommandBytes);
             var written = connection.Write(entry.Reply);
-            if (entry.Overlap == Overlap.Read) _readLimit = (int)Math.Clamp(ReadBytes / (written + 1), 1, Math.Min(_readLimit + 1, ReadLimit));
+            if (entry.Overlap == Overlap.Read)
+                _readLimit = (int)Math.Clamp(ReadBytes / (written + 1), 1, Math.Min(_readLimit + 1, ReadLimit));
             entry.Clear();
             if ((_free ??= new()).Count < KeptEntries) _free.Push(entry);
         }

@@ -65,8 +65,8 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
     {
         var (now, admission) = (Environment.TickCount64, node.Traffic.Admission);
 
-        // The last quarter of the limit is left for the other listeners.
-        var room = Math.Max((admission.Limit * 3 / 4) - Math.Max(admission.Count, _inFlight), _inFlight == 0 ? 1 : 0);
+        // The last quarter of the limit is left for the other listeners, and they cannot take the first eighth from this one.
+        var room = Math.Max((admission.Limit * 3 / 4) - Math.Max(admission.Count, _inFlight), (admission.Limit / 8) + 1 - _inFlight);
         var readLimit = Math.Max(MinimumReads, readBytesLimit / Math.Max(1, _router.ExpectedReadBytes));
         while (_waiting.TryPeek(out var call))
         {
@@ -76,7 +76,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
                 continue;
             }
 
-            if (_admitted.Count == room || (!call.IsWrite && _readsInFlight >= readLimit)) break;
+            if (_admitted.Count >= room || (!call.IsWrite && _readsInFlight >= readLimit)) break;
             _admitted.Add(_waiting.Dequeue());
             _inFlight++;
             if (!call.IsWrite) _readsInFlight++;

@@ -1,0 +1,201 @@
+using System.Net.Sockets;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>Slow, malformed and oversized input, and clients that do not read. None of them may affect another connection.</summary>
+public sealed class ListenerLimitTests
+{
+    private const string SmallInput = "command-bytes = 64KiB, input-bytes = 128KiB";
+
+    [Theory]
+    [InlineData("GET")]
+    [InlineData("POST")]
+    [InlineData("OPTIONS")]
+    [InlineData("SET")]
+    [InlineData("*3")]
+    public async Task Http_request_should_execute_nothing(string method)
+    {
+        await using var node = await LoneListener.StartAsync();
+        using var client = await node.ConnectAsync();
+
+        await client.SendRawAsync($"{method} /key HTTP/1.1\r\nSET header 1\r\nHost: localhost\r\n\r\nSET body 1\r\n*1\r\n$4\r\nPING\r\n");
+
+        Assert.Matches("^-ERR Protocol error: [^\r]*\r\n$", await client.ReadToEndAsync());
+        Assert.Equal((0, 1), await node.ReadAsync(server => (server.Meters.Commands, server.Meters[Rejection.Protocol])));
+    }
+
+    [Fact]
+    public async Task Malformed_input_should_get_its_error_after_the_earlier_replies_even_if_more_input_follows()
+    {
+        await using var node = await LoneListener.StartAsync();
+        using var client = await node.ConnectAsync();
+
+        var sending = client.SendRawAsync($"SET a 1\r\n*1\r\n*1\r\n{new string('x', 1 << 20)}");
+        (await node.Router.NextAsync()).Complete();
+        await sending;
+
+        Assert.Equal("+OK\r\n-ERR Protocol error: expected '$', got '*'\r\n", await client.ReadToEndAsync());
+    }
+
+    [Fact]
+    public async Task Oversized_command_should_be_skipped_and_abort_its_transaction()
+    {
+        await using var node = await LoneListener.StartAsync();
+        using var client = await node.ConnectAsync();
+
+        var refused = await client.TextAsync("SET", "k", new byte[(1 << 20) + 1]);
+        Assert.Matches("^Error ERR .*(1048576|1,048,576|1 MiB)", refused);
+        await client.CallAsync("MULTI");
+        Assert.Equal(
+            "Error ERR The command is larger than the limit of 8388608 bytes (akkakv.redis.command-bytes).",
+            await client.TextAsync("SET", "k", new byte[9 << 20]));
+        Assert.StartsWith("Error EXECABORT ", await client.TextAsync("EXEC"), StringComparison.Ordinal);
+        Assert.Equal(0, node.Router.Count);
+    }
+
+    [Fact]
+    public async Task Connection_over_the_limit_should_be_rejected_until_another_one_closes()
+    {
+        await using var node = await LoneListener.StartAsync("max-connections = 1");
+        using var first = await node.ConnectAsync();
+        await first.CallAsync("PING");
+
+        using var second = await node.ConnectAsync();
+        Assert.Equal("-ERR max number of clients reached\r\n", await second.ReadToEndAsync());
+        first.Dispose();
+        await node.WaitAsync(server => server.Connections.Count == 0, "the first connection closes");
+
+        using var third = await node.ConnectAsync();
+        Assert.Equal("Status PONG", await third.TextAsync("PING"));
+    }
+
+    [Fact]
+    public async Task Unfinished_command_should_time_out_but_an_idle_connection_should_not()
+    {
+        await using var node = await LoneListener.StartAsync("client-timeout = 100ms");
+        using var idle = await node.ConnectAsync();
+        using var slow = await node.ConnectAsync();
+
+        await slow.SendRawAsync("*2\r\n$4\r\nECHO\r\n$5\r\nab");
+
+        Assert.StartsWith("-ERR Timed out waiting for the rest of the command", await slow.ReadToEndAsync(), StringComparison.Ordinal);
+        Assert.Equal("Status PONG", await idle.TextAsync("PING"));
+    }
+
+    [Fact]
+    public async Task Large_command_should_wait_for_input_memory_while_small_ones_run()
+    {
+        await using var node = await LoneListener.StartAsync(SmallInput);
+        using var first = await node.ConnectAsync();
+        using var second = await node.ConnectAsync();
+        using var waiting = await node.ConnectAsync();
+        using var small = await node.ConnectAsync();
+        await first.SendAsync("SET", "a", new byte[60_000]);
+        await second.SendAsync("SET", "b", new byte[60_000]);
+        var writes = await node.Router.NextAsync(2);
+
+        await waiting.SendAsync("ECHO", new byte[60_000]);
+        Assert.StartsWith(
+            "Error TRYAGAIN ", await small.TextAsync("MSET", "c", new byte[8_000], "d", new byte[8_000]), StringComparison.Ordinal);
+        Assert.Equal("Status PONG", await small.TextAsync("PING"));
+        Assert.Equal(3, await node.ReadAsync(server => server.Meters.Commands));
+        foreach (var write in writes) write.Complete();
+
+        Assert.Equal(60_000, (await waiting.ReadAsync()).Bytes.Length);
+    }
+
+    [Fact]
+    public async Task Transaction_should_fail_when_its_commands_exhaust_the_input_memory()
+    {
+        await using var node = await LoneListener.StartAsync(SmallInput);
+        using var client = await node.ConnectAsync();
+        await client.CallAsync("MULTI");
+
+        await client.SendRawAsync(string.Concat(Enumerable.Repeat($"SET k {new string('v', 2_000)}\r\n", 100)));
+
+        Assert.StartsWith("Error TRYAGAIN ", Assert.Single(await client.ReadAsync(100), reply => reply.IsError).ToString(), StringComparison.Ordinal);
+        Assert.StartsWith("Error EXECABORT ", await client.TextAsync("EXEC"), StringComparison.Ordinal);
+        Assert.Equal(0, await node.ReadAsync(server => server.Input.Used));
+    }
+
+    [Fact]
+    public async Task Client_that_never_reads_should_be_paused_and_then_disconnected()
+    {
+        await using var node = await LoneListener.StartAsync("output-bytes = 1MiB, client-timeout = 1s");
+        using var client = await node.ConnectAsync();
+        using var other = await node.ConnectAsync();
+        var command = RespClient.Encode("ECHO", new byte[60_000]);
+
+        await Assert.ThrowsAsync<IOException>(async () =>
+        {
+            for (var count = 0; count < 10_000; count++) await client.SendRawAsync(command);
+        });
+
+        Assert.Equal("Status PONG", await other.TextAsync("PING"));
+        Assert.Equal((1, 0), await node.ReadAsync(server => (server.Meters[Rejection.Output], server.Output.Used)));
+    }
+
+    [Fact]
+    public async Task Client_that_reads_should_get_more_replies_than_the_output_limit_holds()
+    {
+        const int Count = 400;
+        await using var node = await LoneListener.StartAsync("output-bytes = 1MiB");
+        using var client = await node.ConnectAsync();
+        var command = RespClient.Encode("ECHO", new byte[60_000]);
+
+        var sending = Task.Run(async () =>
+        {
+            for (var count = 0; count < Count; count++) await client.SendRawAsync(command);
+        });
+        await node.WaitAsync(server => server.Output.Used >= server.OutputBytesPerClient, "the connection pauses");
+
+        for (var count = 0; count < Count; count++) Assert.Equal(60_000, (await client.ReadAsync()).Bytes.Length);
+        await sending;
+    }
+
+    [Fact]
+    public async Task Total_output_limit_should_disconnect_the_client_with_the_most()
+    {
+        await using var node = await LoneListener.StartAsync("output-bytes = 1MiB");
+        using var large = await node.ConnectAsync();
+        await large.CallAsync("PING");
+        using var small = await node.ConnectAsync();
+        await small.CallAsync("PING");
+
+        await node.ReadAsync(server =>
+        {
+            foreach (var connection in server.Connections.ToList())
+                connection.Push(RespValue.Bulk(new byte[connection.Session.Client.Id == 1 ? 900_000 : 200_000]));
+            return true;
+        });
+
+        Assert.Equal(200_000, (await small.ReadAsync()).Bytes.Length);
+        Assert.IsType<SocketException>((await Assert.ThrowsAsync<IOException>(large.ReadToEndAsync)).InnerException);
+    }
+
+    [Fact]
+    public async Task Pushed_messages_should_follow_pending_replies_and_count_against_the_limit()
+    {
+        await using var node = await LoneListener.StartAsync("output-bytes = 1MiB");
+        using var client = await node.ConnectAsync();
+        await client.SendAsync("SET", "a", 1);
+        var write = await node.Router.NextAsync();
+        await PushAsync(1);
+        write.Complete();
+        Assert.Equal([RespKind.Status, RespKind.Bulk], (await client.ReadAsync(2)).Select(reply => reply.Kind));
+
+        await client.SendAsync("SET", "a", 2);
+        write = await node.Router.NextAsync();
+        await PushAsync(4);
+        write.Complete();
+
+        Assert.Equal("", await client.ReadToEndAsync());
+
+        Task PushAsync(int count) => node.ReadAsync(server =>
+        {
+            var connection = server.Connections.Single();
+            for (var index = 0; index < count; index++) connection.Push(RespValue.Bulk(new byte[100_000]));
+            return true;
+        });
+    }
+}

@@ -1,0 +1,99 @@
+using System.Text;
+using System.Threading.Channels;
+using Akka.Actor;
+using AkkaKv.Protocol;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>A Redis listener on a <see cref="LoneNode"/>. The test plays the router, and so decides when each command completes.</summary>
+internal sealed class LoneListener : IAsyncDisposable
+{
+    private readonly LoneNode _node;
+
+    private LoneListener(LoneNode node, RedisListener listener) => (_node, Listener) = (node, listener);
+
+    public NodeParts Parts => _node.Parts;
+
+    public RedisListener Listener { get; }
+
+    public RedisServer Server => Listener.Server;
+
+    public ScriptedRouter Router { get; } = new();
+
+    /// <param name="settings">HOCON under <c>akkakv.redis</c>.</param>
+    /// <param name="hasRing">False for a node that has not joined a cluster.</param>
+    public static async Task<LoneListener> StartAsync(string settings = "", bool hasRing = true)
+    {
+        var node = new LoneNode($"akkakv.request.timeout = 60s\nakkakv.redis {{ port = 0\n{settings} }}", hasRing);
+        node.Time.AdjustTime(DateTimeOffset.UtcNow);
+        var started = new LoneListener(node, (await RedisListener.StartAsync(node.Parts, NullLoggerFactory.Instance))!);
+        node.Parts.Traffic.Router.Use(started.Router);
+        return started;
+    }
+
+    public Task<RespClient> ConnectAsync() => RespClient.ConnectAsync(Listener.EndPoint);
+
+    /// <summary>Reads the server's state on its loop, after the work that is already queued there.</summary>
+    public Task<T> ReadAsync<T>(Func<RedisServer, T> read)
+    {
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Server.Loop.Post(_ => result.SetResult(read(Server)), this);
+        return result.Task;
+    }
+
+    public Task WaitAsync(Func<RedisServer, bool> condition, string what) => Eventually.HoldsAsync(() => ReadAsync(condition), what);
+
+    /// <summary>Also checks that the connections have returned all their memory.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await Listener.StopAsync(TimeSpan.Zero);
+        await WaitAsync(server => server.Input.Used == 0 && server.Output.Used == 0, "all buffers are released");
+        _node.Dispose();
+    }
+}
+
+/// <summary>Collects the requests for a router.</summary>
+internal sealed class ScriptedRouter : MinimalActorRef
+{
+    private readonly Channel<RoutedCall> _calls = Channel.CreateUnbounded<RoutedCall>();
+    private int _messageCount;
+
+    public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / "kv";
+
+    public override IActorRefProvider Provider => throw new NotSupportedException();
+
+    /// <summary>The number of requests that the test has not taken.</summary>
+    public int Count => _calls.Reader.Count;
+
+    /// <summary>A batch counts as one message.</summary>
+    public int MessageCount => _messageCount;
+
+    public Task<RoutedCall> NextAsync() => Eventually.CompletesAsync(_calls.Reader.ReadAsync().AsTask(), "a request to the router");
+
+    public async Task<RoutedCall[]> NextAsync(int count)
+    {
+        var calls = new RoutedCall[count];
+        for (var index = 0; index < count; index++) calls[index] = await NextAsync();
+        return calls;
+    }
+
+    protected override void TellInternal(object message, IActorRef sender)
+    {
+        Interlocked.Increment(ref _messageCount);
+        if (message is ClientRequest bare) _calls.Writer.TryWrite(new RoutedCall(bare, reply => sender.Tell(reply, this)));
+        foreach (var request in message is RouterRequest only ? [only] : (message as Batch<RouterRequest>)?.Items ?? [])
+        {
+            _calls.Writer.TryWrite(
+                new RoutedCall((ClientRequest)request.Request, reply => sender.Tell(new WorkResponse(request.Number, reply), this)));
+        }
+    }
+}
+
+internal sealed record RoutedCall(ClientRequest Request, Action<ClientReply> Reply)
+{
+    public string Key => Encoding.UTF8.GetString(Request.Key.Span);
+
+    /// <summary>Acknowledges a write, or reports that a read found nothing.</summary>
+    public void Complete() => Reply(Request is WriteRequest ? new Written(default, "", "") : new NotFound(default));
+}
