@@ -22,6 +22,8 @@ internal static class FuzzTargets
         ["backup-manifest"] = () => new BackupManifestTarget(),
         ["backup-data"] = () => new BackupDataTarget(),
         ["restore"] = () => new RestoreTarget(),
+        ["resp"] = () => new RespTarget(),
+        ["redis-commands"] = () => new KeyCommandTarget(),
     };
 
     public static IEnumerable<string> Names => All.Keys;
