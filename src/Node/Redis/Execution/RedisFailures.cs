@@ -24,6 +24,7 @@ internal static class RedisFailures
             $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. Nothing was changed. "
             + "Use another node, or run `akkakv status` to check the nodes.",
         PreconditionFailed or StaleWrite => "TRYAGAIN Other clients kept changing the key. Nothing was changed. Try again.",
+        IndexNotReady index => $"ERR Keys cannot be listed yet: {index.Reason}. Run `akkakv status` to check the nodes' key indexes.",
         Forbidden => $"NOPERM {failure.Message}",
         Unauthorized => $"NOAUTH {failure.Message}",
         { IsTransient: true } => $"TRYAGAIN {failure.Message}",

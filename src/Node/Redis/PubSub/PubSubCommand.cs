@@ -49,7 +49,7 @@ internal static class PubSubCommand
     {
         if (pattern.Length > SubscriptionTable.MaximumNameBytes) return SubscribeCommands.NameTooLong;
         var pubSub = session.Services.PubSub;
-        var names = new HashSet<ReadOnlyMemory<byte>>(ChannelNameComparer.Instance);
+        var names = new HashSet<ReadOnlyMemory<byte>>(KeyComparer.Instance);
         foreach (var reply in await pubSub.QueryAsync(new ChannelListQuery(kind, pattern)).ConfigureAwait(false))
         {
             if (reply is not ChannelNames response) return Failed(reply);

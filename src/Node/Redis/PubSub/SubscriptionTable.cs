@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 internal sealed class Subscriber(RedisSession session)
 {
     private readonly HashSet<ReadOnlyMemory<byte>>[] _names =
-        [new(ChannelNameComparer.Instance), new(ChannelNameComparer.Instance), new(ChannelNameComparer.Instance)];
+        [new(KeyComparer.Instance), new(KeyComparer.Instance), new(KeyComparer.Instance)];
 
     public RedisSession Session => session;
 
@@ -63,7 +63,7 @@ internal sealed class SubscriptionTable(long bytesLimit)
     private const int ConnectionShare = 4;
 
     private readonly Dictionary<ReadOnlyMemory<byte>, HashSet<Subscriber>>[] _subscribers =
-        [new(ChannelNameComparer.Instance), new(ChannelNameComparer.Instance), new(ChannelNameComparer.Instance)];
+        [new(KeyComparer.Instance), new(KeyComparer.Instance), new(KeyComparer.Instance)];
 
     /// <summary>The bytes of all subscriptions, and the steps of the distinct patterns.</summary>
     public SubscriptionCost Cost { get; private set; }
@@ -77,7 +77,7 @@ internal sealed class SubscriptionTable(long bytesLimit)
     public string? Validate(Subscriber subscriber, SubscriptionKind kind, IEnumerable<ReadOnlyMemory<byte>> names)
     {
         var (connection, node) = (subscriber.Cost, Cost);
-        foreach (var name in names.Distinct(ChannelNameComparer.Instance).Where(name => !subscriber.NamesOf(kind).Contains(name)))
+        foreach (var name in names.Distinct(KeyComparer.Instance).Where(name => !subscriber.NamesOf(kind).Contains(name)))
         {
             var cost = SubscriptionCost.Of(kind, name.Span);
             connection += cost;
