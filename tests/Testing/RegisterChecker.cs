@@ -17,6 +17,9 @@ public sealed class RegisterChecker
     /// <summary>Sets of operations are stored as 64-bit masks.</summary>
     public const int OperationLimit = 64;
 
+    /// <summary>The ETag of a response that does not reveal the revision, such as a Redis reply.</summary>
+    public const string UnknownETag = "?";
+
     /// <summary>
     /// A history that needs more steps than this is assumed to be linearizable. This affects one in tens of thousands, with many writes
     /// that have no response.
@@ -90,16 +93,23 @@ public sealed class RegisterChecker
     {
         var condition = (operation.Request as WriteRequest)?.Condition ?? default;
         // A write without a response is irrelevant if the next write replaces it unobserved, or if it deletes a missing value.
-        if (state.IsUnseen && operation.Request is Put or Delete && condition.Kind == WriteConditionKind.None) return null;
+        if (state.IsUnseen && operation is { Request: Put or Delete, ExpectedValue: null } && condition.Kind == WriteConditionKind.None) return null;
         if (operation is { Reply: null, Request: Delete } && state.Value is null) return null;
         if (operation is { Reply: null, Request: Add vain } && SumOf(state, vain) is null) return null;
         state = state with { IsUnseen = false };
+        if (operation.ExpectedValue is { } expected)
+        {
+            if (operation.Reply is PreconditionFailed) return state.Value != expected ? state : null;
+            if (state.Value != expected) return null;
+        }
+
         return operation.Reply switch
         {
             Found found => state.Value == Text(found.Value) ? At(state, found.ETag) : null,
             NotFound => state.Value is null ? state : null,
             Added added when SumOf(state, (Add)operation.Request) != added.Number => null,
             UnfitValue => IsMet(state, condition) != false && SumOf(state, (Add)operation.Request) is null ? state : null,
+            WriteDone { ETag: UnknownETag } => IsMet(state, condition) != false ? Written(state, operation, state.Revision + 1, isExact: false) : null,
             WriteDone done => IsMet(state, condition) != false && Number(done.ETag) > state.Revision
                 ? Written(state, operation, Number(done.ETag), isExact: true)
                 : null,
@@ -124,7 +134,7 @@ public sealed class RegisterChecker
     /// <summary>The state after a response reveals its revision, or null on a contradiction. A key without a value reveals none.</summary>
     private static State? At(State state, string etag)
     {
-        if (etag.Length == 0) return state;
+        if (etag is "" or UnknownETag) return state;
         var revision = Number(etag);
         if (state.IsExact ? revision != state.Revision : revision < state.Revision) return null;
         return state with { Revision = revision, IsExact = true };
@@ -156,5 +166,5 @@ public sealed class RegisterChecker
 
     private static string Text(ReadOnlyMemory<byte> value) => Encoding.UTF8.GetString(value.Span);
 
-    private static ulong Number(string etag) => ulong.Parse(etag, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+    private static ulong Number(string etag) => etag == UnknownETag ? 0 : ulong.Parse(etag, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
 }

@@ -13,6 +13,9 @@ public sealed class RegisterOperation(ClientRequest request, long invoked)
     /// <summary>When it was first sent, in microseconds.</summary>
     public long Invoked { get; } = invoked;
 
+    /// <summary>The value that the key must have for the write to succeed; null if the write does not compare values.</summary>
+    public string? ExpectedValue { get; init; }
+
     /// <summary>How many times it was sent.</summary>
     public int Attempts { get; set; }
 

@@ -29,6 +29,22 @@ public sealed class RegisterCheckerTests
         AssertLinearizable(false);
     }
 
+    [Theory]
+    [InlineData("Bulk 2000", "Status OK", true)]
+    [InlineData("Bulk 1000", "Status OK", false)]
+    [InlineData("Bulk 1000", "Null", false)]
+    [InlineData("Bulk 2000", "Error UNCERTAIN", true)]
+    [InlineData("Bulk 1000", "Error UNCERTAIN", true)]
+    [InlineData("Bulk 2000", "Error TRYAGAIN", false)]
+    public void Redis_history_should_be_checked_without_revisions(string read, string compareAndSet, bool isLinearizable)
+    {
+        var history = new RedisHistory("key");
+        history.Record(history.Set("1000"), 0, ["Status OK"], 10);
+        history.Record(history.SetIfEqual("2000", "1000"), 20, [compareAndSet], 30);
+        history.Record(history.Get(), 40, [read], 50);
+        Assert.Equal(isLinearizable, history.IsLinearizable);
+    }
+
     [Fact]
     public void Acknowledged_write_that_is_lost_should_not_be_linearizable()
     {

@@ -71,6 +71,9 @@ internal sealed class StrongClient(StrongRun run, int requests)
             };
         }
 
+        // A reservation is a read that also delays the writes.
+        if (request is Get && run.UsesReservations && Chance.Of(0.5))
+            request = new Reserve(request.Key, TimeSpan.FromMilliseconds(Chance.Between(0, 30))) { WriteId = NewId() };
         run.Submit(request, Take);
         Simulation.Events.After(Chance.Between(5_000, 60_000), () => TryAgain(attempt));
 
@@ -95,7 +98,7 @@ internal sealed class StrongClient(StrongRun run, int requests)
             }
             else
             {
-                operation.Told(reply, Simulation.Events.Now);
+                operation.Told(reply is NoValue ? new NotFound(default) : reply, Simulation.Events.Now);
             }
 
             if (reply is WriteDone) Settle(operation);
@@ -115,7 +118,7 @@ internal sealed class StrongClient(StrongRun run, int requests)
 
             run.Sight("given up");
             operation.IsOver = true;
-            if (request is WriteRequest) _open.Add(operation);
+            if (operation.Request is WriteRequest) _open.Add(operation);
             // Switch to a new writer, because this one's write may take effect at any later time.
             if (Chance.Of(0.3))
             {

@@ -54,6 +54,9 @@ internal sealed class StrongRun : IStrongRun
 
     public StrongWorkload Workload => _shape.Workload;
 
+    /// <summary>Whether clients send some of their reads as reservations.</summary>
+    public bool UsesReservations => Bug == StrongBug.None && Chance.Seed % 3 == 0;
+
     public IReadOnlyList<string> Keys => _shape.Keys;
 
     /// <summary>How long a lease lasts.</summary>
