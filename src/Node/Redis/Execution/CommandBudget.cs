@@ -13,13 +13,14 @@ internal struct CommandBudget
     private const int ArgumentOverheadBytes = 16;
 
     private int _count;
-    private long _bytes;
+
+    public long Bytes { get; private set; }
 
     /// <summary>Counts a command. Returns false if a limit has been exceeded.</summary>
     public bool TryAdd(CommandArguments arguments)
     {
-        for (var i = 0; i < arguments.Count; i++) _bytes += arguments[i].Length + ArgumentOverheadBytes;
-        return ++_count <= CommandLimit && _bytes <= BytesLimit;
+        for (var i = 0; i < arguments.Count; i++) Bytes += arguments[i].Length + ArgumentOverheadBytes;
+        return ++_count <= CommandLimit && Bytes <= BytesLimit;
     }
 }
 
