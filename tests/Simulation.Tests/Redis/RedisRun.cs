@@ -70,9 +70,8 @@ internal sealed class RedisRun
         Wait(Task.WhenAll([.. Enumerable.Range(0, Clients).Select(_ => RunClientAsync())]));
         _simulation.Faults = Faults.None;
         faults.End();
-        _simulation.RunUntilQuiet();
+        Wait(DelayAsync(8_000_000));
         foreach (var node in _simulation.Nodes) Wait(CallAsync(node, _history.Get()));
-        _simulation.RunUntilQuiet();
         if (_servers.Values.Any(server => server.IsAlive && server.Services.Keys.Count + server.Services.Keys.OperationCount > 0))
             throw new SimulationFault("A node still has a queue although the cluster is idle.");
         if (!_history.IsLinearizable) throw new SimulationFault($"The history is not linearizable:\n{_history}");
