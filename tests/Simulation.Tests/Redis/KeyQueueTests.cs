@@ -76,16 +76,21 @@ public sealed class KeyQueueTests : RedisScenario
         Assert.Equal(("Get Put Put", "Bulk 2"), (Server.Sent, Other.Run("GET k")));
     }
 
-    [Fact]
-    public void Write_whose_outcome_stays_unknown_should_say_so_and_not_overtake_the_next_write()
+    [Theory]
+    [InlineData("SET k new", "Bulk new")]
+    [InlineData("GET k", "Null")]
+    [InlineData("DEL k", "Null")]
+    public void Write_whose_outcome_stays_unknown_should_say_so_and_not_overtake_the_next_command(string next, string value)
     {
         Server.Refuse = request => request is Put { WriteId.IsRetry: false } ? new RequestTimeout(0, 0) : new NotEnoughReplicas(2, 1);
         Assert.StartsWith("Error UNCERTAIN", Client.Run("SET k old"), StringComparison.Ordinal);
+        Assert.StartsWith("Error NOREPLICAS", Client.Run(next), StringComparison.Ordinal);
         Server.Refuse = _ => null;
-        var delayed = Server.Requests[0];
-        Assert.Equal("Status OK", Client.Run("SET k new"));
-        Cluster.Send<StaleWrite>(delayed);
-        Assert.Equal("Bulk new", Client.Run("GET k"));
+        Assert.DoesNotContain("Error", Client.Run(next), StringComparison.Ordinal);
+
+        Cluster.Send<StaleWrite>(Server.Requests[0]);
+        Server.Requests.Clear();
+        Assert.Equal((value, "Get"), (Client.Run("GET k"), Server.Sent));
     }
 
     [Fact]

@@ -53,8 +53,10 @@ internal abstract class KeyOperation(KeyAccess access) : IValueTaskSource<RespVa
     public void Complete()
     {
         if (_fault is null) _source.SetResult(_reply);
-        else _source.SetException(_fault);
+        else Throw(_fault);
     }
+
+    public void Throw(Exception fault) => _source.SetException(fault);
 
     /// <summary>Sends an error instead of the reply.</summary>
     public virtual void Fail(RespValue error) => _source.SetResult(error);

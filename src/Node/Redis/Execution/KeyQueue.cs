@@ -29,6 +29,8 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
     /// <summary>A batch takes no further operations after this time, which keeps the event loop responsive.</summary>
     private static readonly TimeSpan ApplyTimeLimit = TimeSpan.FromMilliseconds(5);
 
+    private static readonly WriteCondition _never = new(WriteConditionKind.ETagIs, "-");
+
     private KeyOperation? _first;
     private KeyOperation? _last;
 
@@ -79,6 +81,11 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
                     await Cluster.BackOffAsync(++_failures).ConfigureAwait(false);
             }
         }
+        catch (Exception e)
+        {
+            // Nothing awaits this method, so the connections report the bug.
+            while (_first is not null) Dequeue().Throw(e);
+        }
         finally
         {
             queues.Remove(key);
@@ -93,6 +100,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         if (!isStrong && NeedsStrongKey(_first!))
             return new NotReady(Cluster.Ring is null ? "it has no ring yet" : "the consistency of the keys with this prefix is changing");
 
+        if (isStrong && queues.IsUncertain(key) && await FenceAsync().ConfigureAwait(false) is { } unsettled) return unsettled;
         var (read, readers) = _first!.Access == KeyAccess.Overwrite ? (null, 1) : PlanRead(isStrong);
         var response = read is null ? null : await Cluster.SendAsync(read).ConfigureAwait(false);
         if (response is RequestFailure unread) return unread;
@@ -112,6 +120,17 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         var outcome = await Cluster.SendAsync(write).ConfigureAwait(false);
         if (outcome is RequestTimeout && isStrong) outcome = await Cluster.ResolveAsync(write, sentAt).ConfigureAwait(false);
         return Finish(batch, outcome, wasReserved: read is Reserve { Duration.Ticks: > 0 });
+    }
+
+    /// <summary>Ensures that a write with an unknown outcome has either taken effect or never will.</summary>
+    private async ValueTask<RequestFailure?> FenceAsync()
+    {
+        // A register records a rejected retry, and then ignores the earlier writes of the same writer.
+        var fence = new Delete(key) { Condition = _never, WriteId = queues.NextWriteId().AsRetry() };
+        var failure = (RequestFailure)await Cluster.SendAsync(fence).ConfigureAwait(false);
+        if (!failure.CoversAllAttempts) return failure;
+        queues.MarkSettled(key);
+        return null;
     }
 
     /// <summary>Chooses the cheapest read that serves the waiting operations, and counts them.</summary>
@@ -165,6 +184,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
                 for (var i = 0; i < batch.Count; i++) Dequeue().Complete();
                 return null;
             case RequestTimeout timeout:
+                queues.MarkUncertain(key);
                 Fail(batch.Count, timeout, isSent: true);
                 return null;
             case PreconditionFailed:

@@ -9,10 +9,15 @@ internal sealed class KeyQueues(IRedisCluster cluster)
     /// <summary>The maximum number of waiting operations. The listener also limits each connection's commands and their size.</summary>
     public const int OperationLimit = 1 << 19;
 
+    private const int UncertainKeyLimit = 16_384;
+
     private static readonly RespValue _full =
         RespValue.Error("TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
 
     private readonly Dictionary<byte[], KeyQueue> _queues = new(KeyComparer.Instance);
+
+    /// <summary>The keys whose last write may still take effect.</summary>
+    private readonly HashSet<byte[]> _uncertain = new(KeyComparer.Instance);
     private WriteIdSource _writeIds = new() { Time = cluster.Time };
 
     public IRedisCluster Cluster => cluster;
@@ -54,6 +59,17 @@ internal sealed class KeyQueues(IRedisCluster cluster)
 
     /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
     public void Advance(StaleWrite stale) => _writeIds.NextStamp(stale.Stamp);
+
+    public bool IsUncertain(byte[] key) => _uncertain.Count > 0 && _uncertain.Contains(key);
+
+    public void MarkUncertain(byte[] key)
+    {
+        // Keys that are never used again would stay forever.
+        if (_uncertain.Count == UncertainKeyLimit) _uncertain.Clear();
+        _uncertain.Add(key);
+    }
+
+    public void MarkSettled(byte[] key) => _uncertain.Remove(key);
 
     public void Remove(byte[] key) => _queues.Remove(key);
 
