@@ -44,8 +44,6 @@ internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnl
 
     public KeyQueues Keys { get; } = new(cluster);
 
-    public ByteBudget TransactionMemory { get; } = new(PendingTransaction.SharedBytes);
-
     public NodeParts Node { get => field ?? throw new InvalidOperationException("There is no node."); init; }
 
     public RedisServer Server { get => field ?? throw new InvalidOperationException("There is no listener."); init; }

@@ -60,7 +60,7 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     public int Database { get; set; }
 
-    public PendingTransaction Transaction { get; } = new(services.TransactionMemory);
+    public PendingTransaction Transaction { get; } = new();
 
     /// <summary>The prefix of the selected database's stored keys.</summary>
     public ReadOnlyMemory<byte> Prefix => services.Prefixes[Database];
@@ -79,7 +79,6 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
     public void Close()
     {
         IsClosed = true;
-        Transaction.Reset();
         RaiseResetting();
     }
 

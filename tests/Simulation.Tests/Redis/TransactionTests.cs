@@ -87,20 +87,6 @@ public sealed class TransactionTests : RedisScenario
     }
 
     [Fact]
-    public void Open_transactions_should_share_a_memory_limit_that_spares_small_ones()
-    {
-        var set = $"SET k {new string('v', 1_000_000)}";
-        var clients = Enumerable.Range(0, 67).Select(_ => Server.Connect()).ToList();
-        Assert.All(clients, client => Assert.Equal("Status OK; Status QUEUED", client.Run($"MULTI; {set}")));
-        Assert.Contains("Error TRYAGAIN The open transactions", Client.Run($"MULTI; {set}; EXEC"), StringComparison.Ordinal);
-        Assert.EndsWith("Array [Status OK]", Client.Run("MULTI; SET k small; EXEC"), StringComparison.Ordinal);
-        clients[0].Run("EXEC");
-        clients[1].Run("GET");
-        foreach (var client in clients.Skip(2)) client.Run("DISCARD");
-        Assert.Equal(0, Server.Services.TransactionMemory.Used);
-    }
-
-    [Fact]
     public void Transaction_with_a_huge_reply_should_change_nothing()
     {
         var commands = $"MULTI; SETRANGE k 1000000 v; {string.Join("; ", Enumerable.Repeat("GET k", 70))}; EXEC; EXISTS k";

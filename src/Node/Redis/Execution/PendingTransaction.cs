@@ -3,21 +3,14 @@ namespace AkkaKv.Node;
 internal readonly record struct QueuedCommand(RedisCommand Command, CommandArguments Arguments);
 
 /// <summary>A connection's watched key, and the commands that it has queued since <c>MULTI</c>. Used only on its event loop.</summary>
-/// <param name="memory">The memory for the queued commands of all connections.</param>
-internal sealed class PendingTransaction(ByteBudget memory)
+internal sealed class PendingTransaction
 {
-    /// <summary>The size of that memory.</summary>
-    public const int SharedBytes = 64 * 1024 * 1024;
-
-    /// <summary>A transaction of this size is accepted even if other connections have used up the memory.</summary>
-    private const int GuaranteedBytes = 4 * 1024;
+    /// <summary>A larger transaction runs alone, so that a pipeline cannot keep many of them in memory.</summary>
+    private const int OverlappingBytesLimit = 4 * 1024;
 
     private static readonly RespValue _queued = RespValue.Status("QUEUED");
 
     private CommandBudget _budget;
-
-    /// <summary>The bytes that have been taken from the shared memory.</summary>
-    private long _takenBytes;
 
     /// <summary>The queued commands; null outside <c>MULTI</c>.</summary>
     public List<QueuedCommand>? Commands { get; private set; }
@@ -48,12 +41,8 @@ internal sealed class PendingTransaction(ByteBudget memory)
             return Reject("ERR Command not allowed inside a transaction");
         if (!_budget.TryAdd(arguments)) return Reject($"ERR The transaction has more than {CommandBudget.Limits}. Split it up.");
         if (HasFailed) return _queued;
-        if (_budget.Bytes > GuaranteedBytes && !memory.HasRoomFor(_budget.Bytes - _takenBytes))
-            return Reject("TRYAGAIN The open transactions on this node use too much memory. Try again, or use another node.");
-        memory.Take(_budget.Bytes - _takenBytes);
-        _takenBytes = _budget.Bytes;
         (command as ScriptCommand)?.Prepare(session, arguments);
-        CanOverlap &= command is KeyCommand or MultiKeyCommand;
+        CanOverlap &= command is KeyCommand or MultiKeyCommand && _budget.Bytes <= OverlappingBytesLimit;
         Commands!.Add(new QueuedCommand(command, arguments));
         return _queued;
     }
@@ -63,14 +52,6 @@ internal sealed class PendingTransaction(ByteBudget memory)
     {
         HasFailed = IsOpen;
         Commands?.Clear();
-        memory.Return(TakeBytes());
-    }
-
-    /// <summary>Makes the caller responsible for returning the commands' share of the memory.</summary>
-    public long TakeBytes()
-    {
-        (var bytes, _takenBytes) = (_takenBytes, 0);
-        return bytes;
     }
 
     public void Unwatch() => (Watched, HasWatchFailed) = (null, false);
@@ -78,7 +59,6 @@ internal sealed class PendingTransaction(ByteBudget memory)
     /// <summary>Leaves <c>MULTI</c>, and forgets the watched key.</summary>
     public void Reset()
     {
-        memory.Return(TakeBytes());
         (Commands, HasFailed, CanOverlap, _budget) = (null, false, true, default);
         Unwatch();
     }

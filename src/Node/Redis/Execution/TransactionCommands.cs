@@ -67,24 +67,16 @@ internal static class TransactionCommands
         return reply;
     }
 
-    private static async ValueTask<RespValue> ExecAsync(RedisSession session)
+    private static ValueTask<RespValue> ExecAsync(RedisSession session)
     {
         var transaction = session.Transaction;
-        if (transaction.Commands is not { } commands) return RespValue.Error("ERR EXEC without MULTI");
-        var (watched, bytes) = (transaction.Watched, transaction.TakeBytes());
-        var hasFailed = transaction.HasFailed || transaction.HasWatchFailed;
+        if (transaction.Commands is not { } commands) return new(RespValue.Error("ERR EXEC without MULTI"));
+        var (watched, hasFailed) = (transaction.Watched, transaction.HasFailed || transaction.HasWatchFailed);
         transaction.Reset();
-        try
-        {
-            if (hasFailed) return RespValue.Error("EXECABORT Transaction discarded because of previous errors.");
-            var mayWrite = commands.Exists(item => item.Command is not SessionCommand && item.Command.Traits.HasFlag(CommandTraits.Write));
-            var plan = new TransactionPlan(session, session.Database, mayWrite, run => RunAsync(run, commands));
-            return await TransactionOperation.RunAsync(plan with { Watched = watched?.Version }, watched?.Key).ConfigureAwait(false);
-        }
-        finally
-        {
-            session.Services.TransactionMemory.Return(bytes);
-        }
+        if (hasFailed) return new(RespValue.Error("EXECABORT Transaction discarded because of previous errors."));
+        var mayWrite = commands.Exists(item => item.Command is not SessionCommand && item.Command.Traits.HasFlag(CommandTraits.Write));
+        var plan = new TransactionPlan(session, session.Database, mayWrite, run => RunAsync(run, commands)) { Watched = watched?.Version };
+        return TransactionOperation.RunAsync(plan, watched?.Key);
     }
 
     private static async ValueTask<RespValue> RunAsync(KeyTransaction run, List<QueuedCommand> commands)
