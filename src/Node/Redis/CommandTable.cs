@@ -19,6 +19,7 @@ internal static class CommandTable
         PubSubCommand.Definition,
         .. SubscribeCommands.All,
         .. TransactionCommands.All,
+        .. ScriptCommands.All,
     ];
 
     private static readonly FrozenDictionary<string, RedisCommand>.AlternateLookup<ReadOnlySpan<char>> _byName =

@@ -44,6 +44,8 @@ internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnl
 
     public KeyQueues Keys { get; } = new(cluster);
 
+    public ScriptService Scripts => field ??= new ScriptService(Server.Settings.Scripts, cluster.Loop);
+
     public NodeParts Node { get => field ?? throw new InvalidOperationException("There is no node."); init; }
 
     public RedisServer Server { get => field ?? throw new InvalidOperationException("There is no listener."); init; }

@@ -47,6 +47,9 @@ public sealed record RedisSettings
     /// <summary>The maximum number of keys that <c>KEYS</c> examines, and that <c>DBSIZE</c> counts exactly.</summary>
     public required int KeysLimit { get; init; }
 
+    /// <summary>The limits of Lua scripts.</summary>
+    public required ScriptSettings Scripts { get; init; }
+
     /// <summary>Validates the settings even if the listener is off, and then returns null.</summary>
     internal static RedisSettings? Read(SettingsReader read, string httpHost)
     {
@@ -66,6 +69,7 @@ public sealed record RedisSettings
             PublishWait = read.Duration("akkakv.redis.publish-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5)),
             ChannelPrefix = read.Text("akkakv.redis.prefix").Replace(DatabaseNumber, "channels", StringComparison.Ordinal),
             KeysLimit = read.Number("akkakv.redis.keys-limit", 1_000, 10_000_000),
+            Scripts = ScriptSettings.Read(read),
         };
         return port is null ? null : settings;
     }

@@ -1,0 +1,157 @@
+using System.Text;
+using Lua;
+using Lua.Runtime;
+using Lua.Standard;
+
+namespace AkkaKv.Node;
+
+/// <summary>The result of a run.</summary>
+/// <param name="Reply">The script's result or error.</param>
+/// <param name="IsStopped">True if the script did not end by itself, so its writes must be discarded.</param>
+internal readonly record struct ScriptOutcome(RespValue Reply, bool IsStopped = false);
+
+/// <summary>
+/// Runs scripts, one at a time, on the thread that calls it. LuaCSharp provides the compiler and the VM. None of its libraries is
+/// available to scripts, because they follow Lua 5.2 and have no limits; scripts see only the read-only tables that are listed here.
+/// </summary>
+/// <remarks>
+/// Every recursion on the thread's stack has a fixed limit: the compiler, calls from library functions into Lua, patterns, JSON,
+/// MessagePack and replies. A thread with <see cref="StackBytes"/> holds the deepest combination several times over.
+/// </remarks>
+internal sealed class LuaSandbox(ScriptSettings settings)
+{
+    public const int StackBytes = 8 << 20;
+
+    private const int InstructionsPerCheck = 32;
+
+    /// <summary>The maximum depth of calls between Lua functions, as in Lua 5.1. They do not use the thread's stack.</summary>
+    private const int FrameLimit = 20_000;
+
+    /// <summary>After a run that allocated more, the VM is replaced so that its memory can be collected.</summary>
+    private const int RetainedBytesLimit = 256 << 10;
+
+    private static readonly LuaFunction _checkBudget = LuaCall.Define("hook", call =>
+    {
+        if (call.State.CallStackFrameCount > FrameLimit)
+            throw call.Budget.Stop($"ERR Script changed nothing: stack overflow after {FrameLimit} nested calls.");
+        call.Budget.Check();
+        return call.Return();
+    });
+
+    private static readonly LuaTable _rejectUnknownGlobal = LuaTables.WithField("__index", LuaCall.Define("global", call =>
+        throw call.Error($"Script attempted to access nonexistent global variable '{LuaValues.ToText(call[1])}'")));
+
+    /// <summary>LuaCSharp pools 64 execution contexts, which keep the last function that they ran alive. This overwrites them.</summary>
+    private static readonly Prototype _clearPools = LuaCompiler.Compile("local function f(n) if n > 0 then pcall(f, n - 1) end end f(64)");
+
+    private readonly LuaTable _globals = CreateGlobals();
+    private LuaState? _state;
+    private volatile ScriptBudget? _running;
+
+    /// <summary>Makes a Lua thread check the budget of the current run.</summary>
+    public static void Watch(LuaState thread) => thread.SetHook(_checkBudget, "", InstructionsPerCheck);
+
+    /// <summary>Stops the current script if it has run for at least this long. Thread-safe.</summary>
+    public bool Kill(TimeSpan minimumAge)
+    {
+        if (_running is not { } budget || budget.Elapsed < minimumAge) return false;
+        budget.Kill();
+        return true;
+    }
+
+    /// <summary>Runs a script with the keys and arguments of an <c>EVAL</c> command.</summary>
+    public ScriptOutcome Run(Script script, CommandArguments command, CommandRunner commands)
+    {
+        if (!script.TryCompile(out var function, out var compileError)) return new(compileError);
+        var (state, variables) = (_state ?? CreateState(), LuaTables.Contents(_globals));
+        var budget = new ScriptBudget(settings);
+        var run = new ScriptRun(budget, _globals, commands);
+        (ScriptRun.Current, _running, _state) = (run, budget, null);
+        try
+        {
+            var keys = ScriptCommand.DeclaredKeys(command);
+            variables["KEYS"] = ToArray(command, 3, keys, budget);
+            variables["ARGV"] = ToArray(command, 3 + keys, command.Count - 3 - keys, budget);
+            var reply = RespConversion.ToReply(run, Call(run, state, function));
+            if (budget.AllocatedBytes <= RetainedBytesLimit) _state = state;
+            return new(reply);
+        }
+        catch (LuaError error)
+        {
+            var text = budget.StopReason ?? Describe(error, script);
+            return new(RespValue.Error(Encoding.Latin1.GetBytes(text)), budget.StopReason is not null);
+        }
+        finally
+        {
+            (variables["KEYS"], variables["ARGV"], _running) = (LuaValue.Nil, LuaValue.Nil, null);
+            if (budget.AllocatedBytes > RetainedBytesLimit) ClearPools();
+            ScriptRun.Current = null;
+        }
+    }
+
+    private static LuaValue Call(ScriptRun run, LuaState state, Prototype function)
+    {
+        state.Stack.Push(new LuaClosure(state, function, run.Globals));
+        run.Call(state, 0);
+        var result = state.Stack.Count > 0 ? state.Stack[0] : default;
+        state.Stack.PopUntil(0);
+        return result;
+    }
+
+    private void ClearPools()
+    {
+        var unlimited = settings with { TimeLimit = TimeSpan.MaxValue, MemoryLimitBytes = long.MaxValue };
+        ScriptRun.Current = new ScriptRun(new ScriptBudget(unlimited), _globals, ScriptRun.Current.Commands);
+        Call(ScriptRun.Current, _state = CreateState(), _clearPools);
+    }
+
+    private static string Describe(LuaError error, Script script)
+    {
+        const int LengthLimit = 64 << 10;
+        var value = error.ErrorObject;
+        var message = LuaValues.AsTable(value) is { } table
+            ? LuaValues.ToText(table["err"]) ?? "ERR unknown error"
+            : "ERR " + (LuaValues.ToText(value) ?? (value.Type == LuaValueType.Boolean ? value.ToString() : LuaValues.TypeName(value)));
+        return $"{message.AsSpan(0, Math.Min(message.Length, LengthLimit))} script: {script.Hash}, on @{Script.Name}:{error.Line}.";
+    }
+
+    private static LuaTable ToArray(CommandArguments command, int first, int count, ScriptBudget budget)
+    {
+        var array = LuaTables.NewArray(count, budget);
+        for (var index = 0; index < count; index++) array[index + 1] = LuaValues.FromBytes(command[first + index].Span, budget);
+        return array;
+    }
+
+    private static LuaTable CreateGlobals()
+    {
+        var globals = LuaTables.Library(
+            BaseFunctions.All,
+            ("_VERSION", "Lua 5.1"),
+            ("redis", RedisFunctions.Library),
+            ("server", RedisFunctions.Library),
+            ("string", StringFunctions.Library),
+            ("table", TableFunctions.Library),
+            ("math", MathFunctions.Library),
+            ("coroutine", LuaCoroutine.Library),
+            ("bit", BitFunctions.Library),
+            ("struct", StructFunctions.Library),
+            ("cjson", JsonFunctions.Library),
+            ("cmsgpack", MessagePackFunctions.Library));
+        var variables = LuaTables.Contents(globals);
+        (variables["_G"], variables.Metatable) = (globals, _rejectUnknownGlobal);
+        return globals;
+    }
+
+    private static LuaState CreateState()
+    {
+        var state = LuaState.Create();
+
+        // The debug library is the only public way to set the metatable of strings.
+        state.Stack.PushRange("", LuaTables.WithField("__index", LuaTables.Contents(StringFunctions.Library)));
+        var context = new LuaFunctionExecutionContext { State = state, ArgumentCount = 2, ReturnFrameBase = 0 };
+        DebugLibrary.Instance.SetMetatable(context, CancellationToken.None).AsTask().GetAwaiter().GetResult();
+        state.Stack.PopUntil(0);
+        Watch(state);
+        return state;
+    }
+}

@@ -1,0 +1,73 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>A node's scripts and the threads that run them. Its methods start and complete on the event loop.</summary>
+/// <remarks>
+/// A script runs on a worker against a copy of its key that has already been read (<see cref="KeyTransaction"/>), so its commands never
+/// wait. The transaction then commits the copy, and runs the script again if another writer was faster.
+/// </remarks>
+internal sealed class ScriptService(ScriptSettings settings, EventLoop loop)
+{
+    public ScriptCache Cache { get; } = new(settings.CacheEntries, settings.CacheBytes);
+
+    public ScriptWorkers Workers { get; } = new(settings);
+
+    /// <summary>Caches a script before it has been compiled, so that a pipelined <c>EVALSHA</c> finds it.</summary>
+    public bool TryAdd(ReadOnlySpan<byte> source, [NotNullWhen(true)] out Script? script, out RespValue error)
+    {
+        (script, error) = (null, default);
+        if (source.Length > settings.SizeLimitBytes)
+        {
+            error = RespValue.Error(
+                $"ERR The script has {source.Length} bytes; the limit is {settings.SizeLimitBytes} (akkakv.redis.scripts.size-limit).");
+            return false;
+        }
+        if ((script = Cache.Find(Script.HashOf(source))) is not null) return true;
+        if (!Script.TryCreate(source, out script, out error)) return false;
+        Cache.Add(script);
+        return true;
+    }
+
+    /// <summary>Returns the script's hash, or its syntax error.</summary>
+    public async ValueTask<RespValue> CompileAsync(Script script) =>
+        (await RunOnWorkerAsync(script, _ => new(script.TryCompile(out var _, out var error) ? RespValue.Bulk(script.Hash) : error))
+            .ConfigureAwait(false)).Reply;
+
+    /// <summary>Runs a script with the keys and arguments of an <c>EVAL</c> command.</summary>
+    public async ValueTask<RespValue> RunAsync(Script script, CommandArguments command, KeyTransaction transaction)
+    {
+        if (script.DeclaresWrites == false) transaction.IsReadOnly = true;
+        List<CommandArguments> messages = [];
+        var outcome = await RunOnWorkerAsync(script, sandbox => sandbox.Run(script, command, Call)).ConfigureAwait(false);
+        if (outcome.IsStopped) return transaction.Abort(outcome.Reply);
+        foreach (var message in messages)
+        {
+            if (await transaction.CallAsync(message).ConfigureAwait(false) is { IsError: true } error) return transaction.Abort(error);
+        }
+        return outcome.Reply;
+
+        RespValue? Call(CommandArguments arguments)
+        {
+            if (transaction.TryCall(arguments, out var reply)) return transaction.IsAborted ? null : reply;
+
+            // PUBLISH needs the loop. It takes effect after the commit, so the number of receivers is not known.
+            messages.Add(arguments);
+            return RespValue.Integer(0);
+        }
+    }
+
+    private async ValueTask<ScriptOutcome> RunOnWorkerAsync(Script script, Func<LuaSandbox, ScriptOutcome> work)
+    {
+        try
+        {
+            return await Workers.RunAsync(work).ConfigureAwait(false);
+        }
+        finally
+        {
+            await loop.Resume();
+            Cache.Update(script);
+        }
+    }
+}

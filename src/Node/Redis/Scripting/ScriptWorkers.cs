@@ -1,0 +1,92 @@
+using System.Diagnostics;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// The threads that run scripts, so that no script can delay the event loop or the thread pool. They start on demand and end when they
+/// are idle. A worker never waits for another thread while it runs a script. Thread-safe.
+/// </summary>
+internal sealed class ScriptWorkers(ScriptSettings settings)
+{
+    private static readonly TimeSpan _idleTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly ScriptOutcome _busy = new(
+        RespValue.Error("BUSY Too many scripts are waiting to run on this node. The script did not run; retry later."), IsStopped: true);
+
+    /// <summary>A script that waited longer is rejected, so a backlog of slow scripts cannot outlast the clients that sent it.</summary>
+    private readonly TimeSpan _waitLimit = settings.TimeLimit + TimeSpan.FromSeconds(5);
+
+    // The queue's monitor guards these three fields.
+    private readonly Queue<Job> _queue = [];
+    private readonly List<LuaSandbox> _sandboxes = [];
+    private int _idleThreads;
+
+    /// <summary>Runs work in a free sandbox. The task completes on the worker's thread, so its continuation must be brief.</summary>
+    public Task<ScriptOutcome> RunAsync(Func<LuaSandbox, ScriptOutcome> work)
+    {
+        var job = new Job(work, Stopwatch.GetTimestamp(), new TaskCompletionSource<ScriptOutcome>());
+        lock (_queue)
+        {
+            if (_queue.Count >= settings.QueueLength) return Task.FromResult(_busy);
+            if (_queue.Count >= _idleThreads && _sandboxes.Count < settings.Threads) StartThread();
+            _queue.Enqueue(job);
+            Monitor.Pulse(_queue);
+        }
+        return job.Outcome.Task;
+    }
+
+    /// <summary>Stops the scripts that have run for at least this long. Returns false if there are none.</summary>
+    public bool Kill(TimeSpan minimumAge)
+    {
+        var isKilled = false;
+        lock (_queue)
+        {
+            foreach (var sandbox in _sandboxes) isKilled |= sandbox.Kill(minimumAge);
+        }
+        return isKilled;
+    }
+
+    private void StartThread()
+    {
+        var sandbox = new LuaSandbox(settings);
+        new Thread(() => Work(sandbox), LuaSandbox.StackBytes) { Name = "akkakv-script", IsBackground = true }.UnsafeStart();
+        _sandboxes.Add(sandbox);
+    }
+
+    private void Work(LuaSandbox sandbox)
+    {
+        while (TryRunNext(sandbox))
+        {
+        }
+    }
+
+    private bool TryRunNext(LuaSandbox sandbox)
+    {
+        if (Take(sandbox) is not { } job) return false;
+        try
+        {
+            job.Outcome.SetResult(Stopwatch.GetElapsedTime(job.QueuedAt) > _waitLimit ? _busy : job.Work(sandbox));
+        }
+        catch (Exception exception)
+        {
+            job.Outcome.TrySetException(exception);
+        }
+        return true;
+    }
+
+    /// <summary>Returns null if the thread must end.</summary>
+    private Job? Take(LuaSandbox sandbox)
+    {
+        lock (_queue)
+        {
+            _idleThreads++;
+            for (var isSignaled = true; isSignaled && _queue.Count == 0;) isSignaled = Monitor.Wait(_queue, _idleTimeout);
+            _idleThreads--;
+            if (_queue.TryDequeue(out var job)) return job;
+            _sandboxes.Remove(sandbox);
+            return null;
+        }
+    }
+
+    private sealed record Job(Func<LuaSandbox, ScriptOutcome> Work, long QueuedAt, TaskCompletionSource<ScriptOutcome> Outcome);
+}
