@@ -7,6 +7,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- watch [--watchers N] [--only WORKLOAD] [--systems A,B] [--quick] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- planner [--quick]
 return args switch
 {
@@ -19,6 +20,7 @@ return args switch
     ["backup", .. var rest] => await BackupSuite.RunAsync(rest),
     ["steady", .. var rest] => await SteadyRun.RunAsync(SteadyOptions.Parse(rest)),
     ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
+    ["watch", .. var rest] => await WatchSuite.RunAsync(WatchOptions.Parse(rest)),
     ["planner", .. var rest] => PlannerSuite.Run(rest),
     _ => Usage(),
 };
@@ -46,6 +48,7 @@ static int Usage()
     Console.Error.WriteLine(BackupOptions.Usage);
     Console.Error.WriteLine(SteadyOptions.Usage);
     Console.Error.WriteLine(IdleOptions.Usage);
+    Console.Error.WriteLine(WatchOptions.Usage);
     Console.Error.WriteLine(PlannerSuite.Usage);
     return 2;
 }

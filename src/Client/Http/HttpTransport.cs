@@ -168,6 +168,8 @@ internal sealed class HttpTransport : IDisposable
             AllowAutoRedirect = followsRedirects,
             PooledConnectionLifetime = TimeSpan.FromMinutes(1),
             ConnectTimeout = ProbeTimeout,
+            // The response to a watch never ends, and the node keeps the watch until the connection closes.
+            ResponseDrainTimeout = TimeSpan.Zero,
             SslOptions = ClientTls.Copy(_options.Tls, host: null),
             UseProxy = !_endpoints.Values.All(endpoint => endpoint.DiscoveryUri.IsLoopback),
             // A batch belongs to many callers, so it must not become part of any one trace.

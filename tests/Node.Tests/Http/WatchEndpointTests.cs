@@ -59,7 +59,7 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
     [Theory]
     [InlineData("", "either key or prefix")]
     [InlineData("key=a&prefix=a", "either key or prefix")]
-    [InlineData("key=", "0 bytes")]
+    [InlineData("key=", "key is empty")]
     [InlineData("key=a&existing=maybe", "true or false")]
     [InlineData("key=a&limit=1", "Unknown parameter")]
     [InlineData("prefix=a&resume=nonsense", "token")]
