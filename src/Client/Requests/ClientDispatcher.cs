@@ -168,6 +168,7 @@ internal sealed class ClientDispatcher
         while (_delayed.TryPeek(out _, out var time) && time <= now) _waiting.Enqueue(_delayed.Dequeue());
         if (_waiting.Count > 0 && Links.OutageReason is { } reason) FailFast(NotReady.Unreachable(reason), now);
         Links.Tick(now, hasWaitingRequests: _waiting.Count > 0);
+        Watches.Tick(now);
         if (now >= _nextCheckAt) CheckDeadlines(now);
         foreach (var link in Links.All)
         {

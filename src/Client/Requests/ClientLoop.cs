@@ -108,7 +108,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     public void StartWatch(PendingWatch watch) => Dispatch(() => _dispatcher.Watches.Start(watch, _dispatcher.Now));
 
-    public void ContinueWatch(PendingWatch watch) => Dispatch(() => _dispatcher.Watches.Continue(watch));
+    public void ContinueWatch(PendingWatch watch) => Dispatch(() => _dispatcher.Watches.Continue(watch, _dispatcher.Now));
 
     public void CancelWatch(PendingWatch watch) => Dispatch(() => _dispatcher.Watches.Cancel(watch));
 

@@ -8,13 +8,16 @@ namespace AkkaKv.Protocol;
 /// ContinueWatch    -> node    sent when the consumer takes a batch, so the next one travels while it is processed
 /// CancelWatch      -> node    ends the watch
 /// </code>
-/// <para>A consumer that stops reading therefore holds up only its own watch. Watches have no deadline and do not count as requests in
-/// flight. They end with their lane, which closes if the node goes silent. Single-threaded, without I/O.</para>
+/// <para>A consumer that stops reading therefore holds up only its own watch. Watches do not count as requests in flight. They end
+/// with their lane, which closes if the node goes silent. Single-threaded, without I/O.</para>
 /// </remarks>
 internal sealed class ClientWatches(ClusterLinks links)
 {
     /// <summary>How long an attempt waits for a link before it fails with the cause of the outage.</summary>
     private const int OutageMilliseconds = 500;
+
+    /// <summary>A node sends progress at least once a minute, but an overloaded one may drop the rejection of a watch.</summary>
+    private const int ReplyLimitMilliseconds = 120_000;
 
     /// <summary>Watch numbers start here, so they never collide with the numbers of requests.</summary>
     private const ulong FirstNumber = 1ul << 62;
@@ -25,20 +28,21 @@ internal sealed class ClientWatches(ClusterLinks links)
     /// <summary>The messages that did not fit into their lane's queue yet. There are at most two per watch.</summary>
     private readonly Dictionary<LaneLink, Queue<(ulong Number, MessageKind Kind, byte[] Body)>> _unsent = [];
     private ulong _lastNumber = FirstNumber;
+    private long _nextCheckAt;
 
     public static bool IsWatchNumber(ulong number) => number is > FirstNumber and < ClusterLinks.RingQueryNumber;
 
     public void Start(PendingWatch watch, long now)
     {
-        watch.StartedAt = now;
+        watch.WaitingSince = now;
         _waiting.Enqueue(watch);
     }
 
     /// <summary>The consumer has taken a batch.</summary>
-    public void Continue(PendingWatch watch)
+    public void Continue(PendingWatch watch, long now)
     {
         if (watch.HasEnded) return;
-        watch.IsReplyDue = true;
+        (watch.IsReplyDue, watch.WaitingSince) = (true, now);
         Send(watch, MessageKind.ContinueWatch, []);
     }
 
@@ -64,6 +68,18 @@ internal sealed class ClientWatches(ClusterLinks links)
         {
             _onLanes.Remove(watch.Number);
             Fail(watch, $"the connection to {lane.Address} was lost");
+        }
+    }
+
+    /// <summary>Fails the watches whose reply is overdue.</summary>
+    public void Tick(long now)
+    {
+        if (now < _nextCheckAt) return;
+        _nextCheckAt = now + (ReplyLimitMilliseconds / 10);
+        foreach (var watch in _onLanes.Values.Where(one => one.IsReplyDue && now - one.WaitingSince > ReplyLimitMilliseconds).ToList())
+        {
+            Cancel(watch);
+            Fail(watch, $"{watch.Link!.Address} did not respond in time");
         }
     }
 
@@ -97,7 +113,7 @@ internal sealed class ClientWatches(ClusterLinks links)
                 watch.Link = endpoint;
                 watch.HandOverToHttp();
                 return true;
-            case null when now - watch.StartedAt >= OutageMilliseconds && links.OutageReason is { } reason:
+            case null when now - watch.WaitingSince >= OutageMilliseconds && links.OutageReason is { } reason:
                 Fail(watch, reason);
                 return true;
             default:

@@ -25,7 +25,8 @@ internal sealed class PendingWatch(byte[] body, Token token, NodeLink? previous)
     /// <summary>The request number on the lane; 0 while the attempt waits for a link.</summary>
     public ulong Number { get; set; }
 
-    public long StartedAt { get; set; }
+    /// <summary>Since when the attempt has waited for a link or a reply, in monotonic milliseconds.</summary>
+    public long WaitingSince { get; set; }
 
     /// <summary>True if the node may send a reply.</summary>
     public bool IsReplyDue { get; set; }

@@ -31,9 +31,9 @@ internal sealed class WatchSender(ClientLoop loop, HttpTransport? http)
             loop.CancelWatch(watch);
         }
 
-        _previous = watch.Link!;
+        var endpoint = _previous = watch.Link!;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, loop.Closing);
-        await foreach (var reply in http!.WatchAsync(_previous.Address, watch.Body, end.Token).ConfigureAwait(false))
+        await foreach (var reply in http!.WatchAsync(endpoint.Address, watch.Body, end.Token).ConfigureAwait(false))
         {
             cancellationToken.ThrowIfCancellationRequested();
             yield return Checked(reply);

@@ -36,7 +36,8 @@ internal sealed class SubscriptionsActor : ReceiveActor
     private sealed record Failed(IActorRef Subscriber, string Id, Subscription Subscription, RequestFailure Failure)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    public static Props Props(IAkkaKvClient client) => Akka.Actor.Props.Create(() => new SubscriptionsActor(client));
+    public static Props Props(IAkkaKvClient client) =>
+        Akka.Actor.Props.Create(() => new SubscriptionsActor(client)).WithDeploy(Deploy.Local);
 
     /// <inheritdoc/>
     protected override void PostStop()

@@ -34,7 +34,7 @@ internal sealed record WatchSystem(ServerGroup Servers, IClusterDriver Writer, R
                     WatchEtcdAsync(address, targets.Where((_, index) => index % members.Addresses.Count == member), deliveries, end))));
         }
 
-        var settings = name == Strong ? "cluster.conflicts.default = strong" : "";
+        var settings = name == Strong ? """cluster.consistency.strong = ["watched/", "unwatched/"]""" : "";
         var nodes = await AkkaKvServers.StartAsync(new NodeLaunch(null, settings), folder, stop);
         return new(nodes, new AkkaKvDriver(nodes, clients: 1), (targets, deliveries, end) => name == Sse
             ? WatchEventStreamsAsync(nodes.HttpAddresses, targets, deliveries, end)

@@ -18,7 +18,7 @@ public sealed class ClientWatchesTests
         Assert.Empty(_nodes.TakeSent());
         Assert.Equal("token", Assert.IsType<WatchBatch>(Assert.Single(Replies(watch))).ResumeToken);
 
-        Watches.Continue(watch);
+        Watches.Continue(watch, _nodes.Dispatcher.Now);
         _nodes.Dispatcher.Pump();
         Assert.Equal(sent with { Message = new ContinueWatch() }, _nodes.Next<ContinueWatch>());
         Watches.Cancel(watch);
@@ -27,14 +27,18 @@ public sealed class ClientWatchesTests
     }
 
     [Fact]
-    public void Watch_should_neither_time_out_nor_hold_up_requests()
+    public void Idle_watch_should_not_hold_up_requests_and_should_fail_only_when_progress_is_overdue()
     {
         var watch = Start();
         _nodes.Next<WatchKeys>();
-        _nodes.AdvanceWith(120_000, "a:1", "b:1");
+        _nodes.AdvanceWith(70_000, "a:1", "b:1");
         Assert.Empty(Replies(watch));
         _ = _nodes.Get(0, 2);
-        _nodes.Next<Get>();
+        _nodes.Respond(_nodes.Next<Get>(), new NotFound(default));
+
+        _nodes.AdvanceWith(70_000, "a:1", "b:1");
+        Assert.IsType<NotReady>(Assert.Single(Replies(watch)));
+        _nodes.Next<CancelWatch>();
     }
 
     [Fact]

@@ -302,8 +302,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         // A large request stays admitted until its response, which for a watch never comes. No valid watch is that large.
         var invalid = item.Body.Length >= Admission.LargeBytes ? new RequestTooLarge(item.Body.Length, Admission.LargeBytes) : null;
-        if ((RequestLimits.Validate(watch, 0) ?? invalid) is { } failure) Reject(item, failure);
-        else _watches.Start(item.Number, watch);
+        if ((RequestLimits.Validate(watch, 0) ?? invalid ?? _watches.Start(item.Number, watch)) is { } failure) Reject(item, failure);
     }
 
     private void Reject(in LaneItem item, RequestFailure failure)

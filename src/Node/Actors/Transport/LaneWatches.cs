@@ -20,6 +20,9 @@ internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, l
     /// <summary>Batches enter the lane's queue only while it is shorter than this.</summary>
     private const int QueueBytes = 256 * 1024;
 
+    /// <summary>No watch starts while this many replies are waiting.</summary>
+    private const int BacklogLimit = 4096;
+
     private static readonly Overloaded TooMuchUnread = new(TimeSpan.FromSeconds(1));
 
     private readonly Dictionary<ulong, Entry> _entries = [];
@@ -46,11 +49,14 @@ internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, l
         public bool HasEnded { get; set; }
     }
 
-    public void Start(ulong number, WatchKeys request)
+    /// <summary>Starts a watch, or returns why it is rejected.</summary>
+    public RequestFailure? Start(ulong number, WatchKeys request)
     {
+        if (_waiting.Count >= BacklogLimit) return TooMuchUnread;
         Cancel(number);
         _entries.Add(number, new Entry(number, request, watches.Open(request)));
         Continue(number);
+        return null;
     }
 
     public void Continue(ulong number)

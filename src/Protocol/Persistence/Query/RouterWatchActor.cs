@@ -21,7 +21,7 @@ internal sealed class RouterWatchActor : ReceiveActor
     public sealed class Processed : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     public static Props Props(ActorSelection router, WatchKeys request, ChannelWriter<ClientReply> replies) =>
-        Akka.Actor.Props.Create(() => new RouterWatchActor(router, request, replies));
+        Akka.Actor.Props.Create(() => new RouterWatchActor(router, request, replies)).WithDeploy(Deploy.Local);
 
     /// <inheritdoc/>
     protected override void PostStop() => _replies.TryComplete();
