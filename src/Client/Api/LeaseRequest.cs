@@ -18,8 +18,8 @@ internal static class LeaseRequest
         {
             while (true)
             {
-                var (reply, sentAt) = await LeaseWait.RunAsync(client.SendAsync, request, wait, time, cancellationToken)
-                    .ConfigureAwait(false);
+                var (reply, sentAt) = await LeaseWait
+                    .RunAsync(client.SendAsync, client.WatchAsync, request, wait, time, cancellationToken).ConfigureAwait(false);
                 switch (reply)
                 {
                     case Acquired acquired when time.GetElapsedTime(sentAt) < duration:

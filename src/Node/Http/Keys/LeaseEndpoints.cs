@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -18,11 +19,13 @@ internal static class LeaseEndpoints
     {
         var request = new KvRequest(http.Request, AcquirePath);
         var (acquire, wait) = (request.ReadAcquire(), request.ReadWait());
-        var time = http.RequestServices.GetRequiredService<NodeParts>().Context.Time;
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var time = node.Context.Time;
         var started = time.GetTimestamp();
         // If the caller disconnects, polling stops and the caller loses its place in the queue.
         var (reply, sentAt) = await LeaseWait.RunAsync(
-            (poll, _) => HttpDoor.AskAsync(http, poll, poll.Timeout), acquire, wait, time, http.RequestAborted).ConfigureAwait(false);
+            (poll, _) => HttpDoor.AskAsync(http, poll, poll.Timeout), (watch, stop) => WatchAsync(node, watch, stop), acquire, wait, time,
+            http.RequestAborted).ConfigureAwait(false);
         if (reply is not Acquired acquired)
         {
             await HttpDoor.FailAsync(http, (RequestFailure)reply).ConfigureAwait(false);
@@ -39,6 +42,14 @@ internal static class LeaseEndpoints
             if (wait > TimeSpan.Zero)
                 json.WriteNumber("waited", Math.Floor(time.GetElapsedTime(started, sentAt).TotalMilliseconds) / 1000);
         })).ConfigureAwait(false);
+    }
+
+    /// <summary>The caller needs no right to read the key, because it never sees the events. A failure ends the watch.</summary>
+    private static async IAsyncEnumerable<WatchBatch> WatchAsync(
+        NodeParts node, WatchKeys request, [EnumeratorCancellation] CancellationToken stop)
+    {
+        using var subscription = node.Watches.Open(request);
+        while (await subscription.ReadAsync(stop).ConfigureAwait(false) is WatchBatch batch) yield return batch;
     }
 
     private static async Task ReleaseAsync(HttpContext http)
