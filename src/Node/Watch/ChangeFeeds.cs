@@ -16,10 +16,11 @@ internal sealed class ChangeFeeds(WatchEnvironment environment, WatchScheduler s
     public ImmutableArray<ChangeFeed> All { get; private set; } = [];
 
     /// <summary>
-    /// A hash of the members and the replica count. Positions do not carry over to another membership: a new member may have committed
-    /// changes before it had a session, a removed one may have unsent changes, and with fewer replicas a minority can become a majority.
+    /// A hash of the members, the replica count and the conflict rules. Positions do not carry over to another configuration: a new member
+    /// may have committed changes before it had a session, a removed one may have unsent changes, and the other two change what readers
+    /// see without a commit.
     /// </summary>
-    public uint Membership { get; private set; }
+    public uint Configuration { get; private set; }
 
     public void UseRing(Ring ring)
     {
@@ -31,8 +32,13 @@ internal sealed class ChangeFeeds(WatchEnvironment environment, WatchScheduler s
         ];
         foreach (var removed in _byMember.Values) removed.Stop();
         _byMember = All.ToDictionary(feed => feed.Member);
-        ulong[] identity = [(ulong)ring.OwnerLists.Max(list => list.Owners.Length), .. All.Select(feed => feed.Member.Value)];
-        Membership = XxHash32.HashToUInt32(MemoryMarshal.AsBytes(identity.AsSpan()));
+        ulong[] identity =
+        [
+            (ulong)ring.OwnerLists.Max(list => list.Owners.Length),
+            .. All.Select(feed => feed.Member.Value),
+            .. ring.Document.ConflictRules.Select(rule => XxHash3.HashToUInt64(rule.Prefix.AsSpan(), (long)rule.Policy)),
+        ];
+        Configuration = XxHash32.HashToUInt32(MemoryMarshal.AsBytes(identity.AsSpan()));
     }
 
     /// <summary>Subscribes a topic at the members that hold its keys under the current ring, and nowhere else.</summary>

@@ -57,7 +57,7 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
 
     private void BeginReplay(PrefixToken token)
     {
-        if (token.Membership != context.Feeds.Membership)
+        if (token.Configuration != context.Feeds.Configuration)
         {
             End(new WatchPage([], default) { IsExpired = true });
             return;

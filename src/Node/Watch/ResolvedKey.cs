@@ -1,5 +1,5 @@
 using System.IO.Hashing;
-using System.Runtime.InteropServices;
+using System.Text;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -31,8 +31,8 @@ internal sealed class ResolvedKey
             if (version.IsDeleted) deleted++;
         }
 
-        // The ETag stays the same when one of several siblings expires.
-        Fingerprint = XxHash3.HashToUInt64(MemoryMarshal.AsBytes(row.ETag.AsSpan()), deleted) | 1;
+        // The ETag stays the same when a sibling expires, or when only the version vector advances.
+        Fingerprint = XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(row.ETag + row.Version), deleted) | 1;
     }
 
     public ReadOnlyMemory<byte> Key { get; }

@@ -13,7 +13,7 @@ namespace AkkaKv.Node;
 /// <code>
 /// 1  KeyToken      fingerprint (8 bytes)
 /// 2  ListingToken
-/// 3  PrefixToken   membership (4), next expiry (6), one position for each member (6 each)
+/// 3  PrefixToken   configuration (4), next expiry (6), one position for each member (6 each)
 /// </code>
 /// </remarks>
 internal abstract record ResumeToken
@@ -62,7 +62,7 @@ internal abstract record ResumeToken
                 break;
             case PrefixToken prefix:
                 bytes.Add(3);
-                Write(bytes, prefix.Membership, sizeof(uint));
+                Write(bytes, prefix.Configuration, sizeof(uint));
                 Write(bytes, (ulong)Math.Clamp(prefix.NextExpiry, 0, MaximumNumber), NumberBytes);
                 foreach (var position in prefix.Positions) Write(bytes, (ulong)position, NumberBytes);
                 break;
@@ -94,7 +94,7 @@ internal sealed record KeyToken(ulong Fingerprint) : ResumeToken;
 internal sealed record ListingToken : ResumeToken;
 
 /// <summary>The watcher of a prefix has seen the changes up to a position in each member's log.</summary>
-/// <param name="Membership">The <see cref="ChangeFeeds.Membership"/> to which the positions refer.</param>
+/// <param name="Configuration">The <see cref="ChangeFeeds.Configuration"/> to which the positions refer.</param>
 /// <param name="NextExpiry">No value that the watcher holds expires before this Unix time, in milliseconds.</param>
 /// <param name="Positions">The positions, in the ring's order of members; 0 for a member whose changes are unknown.</param>
-internal sealed record PrefixToken(uint Membership, long NextExpiry, ImmutableArray<long> Positions) : ResumeToken;
+internal sealed record PrefixToken(uint Configuration, long NextExpiry, ImmutableArray<long> Positions) : ResumeToken;

@@ -90,7 +90,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     public void UseRing(Ring ring)
     {
         if (ring.Epoch <= _ring?.Epoch) return;
-        var (epoch, membership) = (_ring?.Epoch, _context.Feeds.Membership);
+        var (epoch, configuration) = (_ring?.Epoch, _context.Feeds.Configuration);
         _ring = _context.Resolver.Ring = ring;
         _context.Feeds.UseRing(ring);
         foreach (var topic in _topics.Values)
@@ -99,10 +99,11 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
             if (!topic.Filter.IsPrefix)
             {
                 // A former owner's last report may never arrive.
-                if (ring.PartitionAt(ring.PartitionOf(Token.Of(topic.Filter.Key.Span))).ChangedInEpoch <= epoch) continue;
+                var hasMoved = ring.PartitionAt(ring.PartitionOf(Token.Of(topic.Filter.Key.Span))).ChangedInEpoch > epoch;
+                if (!hasMoved && _context.Feeds.Configuration == configuration) continue;
                 foreach (var owner in topic.Members) ReadAgain(topic, owner);
             }
-            else if (_context.Feeds.Membership != membership)
+            else if (_context.Feeds.Configuration != configuration)
             {
                 topic.Reset(WatchResetReason.ChangesLost);
             }

@@ -43,9 +43,9 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
         get
         {
             var (feeds, expiry) = (context.Feeds, Expiries.Earliest);
-            if (_token is var (value, text) && (value.Membership, value.NextExpiry) == (feeds.Membership, expiry) && IsCurrent(value))
+            if (_token is var (value, text) && (value.Configuration, value.NextExpiry) == (feeds.Configuration, expiry) && IsCurrent(value))
                 return text;
-            var token = new PrefixToken(feeds.Membership, expiry, [.. feeds.All.Select(PositionIn)]);
+            var token = new PrefixToken(feeds.Configuration, expiry, [.. feeds.All.Select(PositionIn)]);
             _token = (token, token.Format(context.ClusterId, filter));
             return _token.Value.Text;
         }

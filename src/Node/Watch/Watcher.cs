@@ -62,8 +62,9 @@ internal abstract class Watcher
     /// <summary>Ends a wait that has lasted for the progress interval.</summary>
     public void ReportProgress()
     {
-        if (_hasResponded) Send([]);
-        else Fail(new RequestTimeout(0, 0));
+        // The first read of a key has no token yet. It can only take this long if it is queued behind too many others.
+        if (_hasResponded || Topic.Filter.IsPrefix) Send([]);
+        else Fail(new Overloaded(TimeSpan.FromSeconds(1)));
     }
 
     public void Fail(RequestFailure failure)

@@ -90,6 +90,22 @@ public sealed class LeaseTests : IAsyncDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
     }
 
+    [Fact]
+    public async Task Waiters_should_get_a_released_lease_in_order_without_waiting_for_a_poll()
+    {
+        var lease = await _kv.AcquireAsync("lock", Duration);
+        var (first, second) = (_kv.AcquireAsync("lock", Duration), _kv.AcquireAsync("lock", Duration));
+
+        // The clock stands still, so only a watch can wake the waiters.
+        await lease.DisposeAsync();
+        var next = await Eventually.CompletesAsync(first, "the first waiter is woken");
+        Assert.False(second.IsCompleted);
+        await next.DisposeAsync();
+
+        await using var last = await Eventually.CompletesAsync(second, "the second waiter is woken");
+        Assert.True(last.FencingToken > next.FencingToken);
+    }
+
     /// <summary>
     /// Advances time until the next renewal. The lease starts its timer asynchronously, so one large step could precede it.
     /// </summary>

@@ -58,10 +58,12 @@ public sealed class HttpLeaseTests
         await Eventually.HoldsAsync(
             async () => (await PostAsync(cluster[2], "acquire?key=lock/a&ttl=600&wait=0.2")).Message.Contains("queue: 1", StringComparison.Ordinal),
             "the request is queued");
+        await Eventually.HoldsAsync(() => cluster[1].Running.Parts.Watches.Count == 1, "the request watches the key");
         await first.DisposeAsync();
         var granted = (await waiting).Json;
         Assert.Equal(5002, granted.GetProperty("token").GetInt64());
         Assert.True(granted.TryGetProperty("waited", out _));
+        await Eventually.HoldsAsync(() => cluster.Nodes.All(node => node.Running.Parts.Watches.Count == 0), "the watches have ended");
     }
 
     [Fact]

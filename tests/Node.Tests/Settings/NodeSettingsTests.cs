@@ -16,6 +16,7 @@ public sealed class NodeSettingsTests
     [InlineData("remote.port", "-1", "from 0 to 65535")]
     [InlineData("remote.port", "65536", "from 0 to 65535")]
     [InlineData("remote.public-port", "70000", "from 0 to 65535")]
+    [InlineData("watch.max-watches", "many", "'many'")]
     [InlineData("http.host", "\"\"", "empty")]
     [InlineData("http.port", "eighty", "'eighty'")]
     [InlineData("http.port", "4053", "the same as akkakv.remote.port")]

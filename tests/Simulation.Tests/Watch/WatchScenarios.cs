@@ -72,6 +72,22 @@ public sealed class WatchScenarios
     }
 
     [Fact]
+    public void Bulk_loaded_row_should_be_published()
+    {
+        var watcher = Watch(B, Prefix);
+        var dot = new Dot(new VersionActor(VersionActor.Restore, 1), 1);
+        var version = new Sibling { Dot = dot, WriteId = default, Timestamp = default, Value = "restored"u8.ToArray() };
+        using var load = A.Replica.CreateLoader(writer: null!, DotSet.Empty).Begin(TokenRange.All);
+        load.Add(RowKey.Of("w/1"u8), RecordCodec.Encode(new Record(VersionVector.Empty.With(dot), [version])), 0);
+
+        _cluster.Events.After(0, () => _ = load.CommitAsync(default));
+        _cluster.Wait(100);
+
+        Assert.Equal(1, _cluster.Checker.Sightings["row ingested"]);
+        Assert.Equal("restored", watcher.Values["w/1"]);
+    }
+
+    [Fact]
     public void Watch_should_resume_after_its_node_died_and_reset_once_when_that_node_returns()
     {
         WriteKeys(3);
@@ -177,6 +193,20 @@ public sealed class WatchScenarios
         _cluster.Wait(100);
 
         Assert.IsType<WatchCaughtUp>(Assert.Single(watcher.Events));
+    }
+
+    [Fact]
+    public void New_conflict_rule_should_update_the_view()
+    {
+        Write(new Put("each/1", "first"));
+        Write(new Put("each/1", "second"));
+        var (prefix, key) = (Watch(A, Prefix with { Key = default }), Watch(A, new WatchKeys("each/1") { IncludesExisting = true }));
+        Assert.Equal(2, key.View["each/1"]!.Versions.Length);
+
+        _cluster.Moves.Decide(RingChange.Apply(_cluster.Ring.Document, [new RuleEdit([.. "each"u8], ConflictPolicy.LastWriteWins)]));
+        _cluster.Wait(1_000);
+
+        Assert.All([prefix, key], watcher => Assert.Equal("second", watcher.Values["each/1"]));
     }
 
     [Fact]
