@@ -29,7 +29,7 @@ public abstract class RedisScenario
         new("eval", -3, CommandTraits.Write, (transaction, _) => body(transaction));
 
     private protected static ValueTask<RespValue> CallAsync(KeyTransaction transaction, string line) =>
-        transaction.CallAsync(CommandArguments.Of(line.Split(' ')));
+        new(transaction.Call(CommandArguments.Of(line.Split(' '))));
 
     protected void Sleep(int milliseconds) => Client.Wait(Server.DelayAsync(milliseconds).AsTask().ContinueWith(
         _ => true, default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default));

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// One run of a transaction or script, against a copy of one key. Nothing leaves this object until the copy has been committed, so a run
-/// can be dropped and repeated. Not thread-safe, but <see cref="TryCall"/> may be used away from the event loop.
+/// can be dropped and repeated. Not thread-safe, but <see cref="Call"/> may be used away from the event loop.
 /// </summary>
 /// <param name="plan">The transaction.</param>
 /// <param name="loaded">The key that has been read; null if the transaction's key is not known yet.</param>
@@ -46,22 +46,11 @@ internal sealed class KeyTransaction(
     /// <summary>Discards all changes. The client gets the error of the first call.</summary>
     public RespValue Abort(RespValue error) => Error ??= error;
 
-    /// <summary>Runs a script's command, whose name is at index 0. Must be called on the event loop.</summary>
-    public ValueTask<RespValue> CallAsync(CommandArguments arguments)
-    {
-        if (TryCall(arguments, out var reply)) return new(reply);
-        if (PublishCommands.Validate(Session, arguments) is { } error) return new(error);
-        if (!_published.TryAdd(arguments))
-            return new(Abort(RespValue.Error($"ERR The script published more than {CommandBudget.Limits}. Nothing was changed.")));
-        Defer((SessionCommand)CommandTable.Find(arguments[0].Span)!, arguments, place: -1);
-        return PublishCommands.CountAsync(Session, arguments);
-    }
-
-    /// <summary>Like <see cref="CallAsync"/>, on any thread. Returns false, with no effect, if the command needs the event loop.</summary>
-    public bool TryCall(CommandArguments arguments, out RespValue reply)
+    /// <summary>Runs a script's command, whose name is at index 0.</summary>
+    public RespValue Call(CommandArguments arguments)
     {
         var command = arguments.Count == 0 ? null : CommandTable.Find(arguments[0].Span);
-        RespValue? result = command switch
+        return command switch
         {
             _ when Error is { } error => error,
             null => _unknown,
@@ -70,11 +59,9 @@ internal sealed class KeyTransaction(
             KeyCommand or MultiKeyCommand => Run(command, arguments),
             SessionCommand { Name: "ping" or "echo" or "time" } keyless => ResultOf(keyless.Run(Session, arguments)),
             SessionCommand { Name: "select" } => Select(arguments),
-            SessionCommand { Name: "publish" or "spublish" } => IsReadOnly ? _readOnly : null,
+            SessionCommand { Name: "publish" or "spublish" } publish => IsReadOnly ? _readOnly : Publish(publish, arguments),
             _ => _notAllowed,
         };
-        reply = result.GetValueOrDefault();
-        return result is not null;
     }
 
     /// <summary>Runs a <see cref="KeyCommand"/> or a <see cref="MultiKeyCommand"/>.</summary>
@@ -85,10 +72,17 @@ internal sealed class KeyTransaction(
     /// <summary>Runs a script. The database that it selects does not outlast it.</summary>
     public async ValueTask<RespValue> RunScriptAsync(ScriptCommand script, CommandArguments arguments)
     {
-        var database = Database;
+        var (database, deferred) = (Database, _deferred?.Count ?? 0);
         IsReadOnly = (script.Traits & CommandTraits.Write) == 0;
         var reply = await script.Run(this, arguments).ConfigureAwait(false);
         (Database, IsReadOnly) = (database, false);
+
+        // Rights can be checked only on the event loop.
+        for (; deferred < _deferred?.Count && !IsAborted; deferred++)
+        {
+            if (PublishCommands.Validate(Session, _deferred[deferred].Arguments) is { } error) Abort(error);
+        }
+
         return reply;
     }
 
@@ -133,6 +127,11 @@ internal sealed class KeyTransaction(
         Invariant.Assert(command.IsCompleted);
         return command.Result;
     }
+
+    /// <summary>The message is sent after the commit, so the script sees no receivers.</summary>
+    private RespValue Publish(SessionCommand command, CommandArguments arguments) => _published.TryAdd(arguments)
+        ? Defer(command, arguments, place: -1)
+        : Abort(RespValue.Error($"ERR The script published more than {CommandBudget.Limits}. Nothing was changed."));
 
     private RespValue Run(
         int database, ReadOnlySpan<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,

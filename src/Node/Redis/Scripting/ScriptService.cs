@@ -39,22 +39,13 @@ internal sealed class ScriptService(ScriptSettings settings, EventLoop loop)
     public async ValueTask<RespValue> RunAsync(Script script, CommandArguments command, KeyTransaction transaction)
     {
         if (script.DeclaresWrites == false) transaction.IsReadOnly = true;
-        List<CommandArguments> messages = [];
         var outcome = await RunOnWorkerAsync(script, sandbox => sandbox.Run(script, command, Call)).ConfigureAwait(false);
-        if (outcome.IsStopped) return transaction.Abort(outcome.Reply);
-        foreach (var message in messages)
-        {
-            if (await transaction.CallAsync(message).ConfigureAwait(false) is { IsError: true } error) return transaction.Abort(error);
-        }
-        return outcome.Reply;
+        return outcome.IsStopped ? transaction.Abort(outcome.Reply) : outcome.Reply;
 
         RespValue? Call(CommandArguments arguments)
         {
-            if (transaction.TryCall(arguments, out var reply)) return transaction.IsAborted ? null : reply;
-
-            // PUBLISH needs the loop. It takes effect after the commit, so the number of receivers is not known.
-            messages.Add(arguments);
-            return RespValue.Integer(0);
+            var reply = transaction.Call(arguments);
+            return transaction.IsAborted ? null : reply;
         }
     }
 
