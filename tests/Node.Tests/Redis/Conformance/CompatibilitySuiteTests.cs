@@ -69,11 +69,11 @@ public sealed class CompatibilitySuiteTests(RedisCluster cluster, ITestOutputHel
     /// <summary>Runs a case on an empty server and a new connection. Returns the first difference, or null.</summary>
     private async Task<string?> RunAsync(Case item, List<ReadOnlyMemory<byte>[]> commands)
     {
-        await using var client = await cluster.ConnectAsync(0);
+        using var client = await cluster.ConnectAsync();
         Assert.Equal("OK", ReplyText.Of(await client.CallAsync("FLUSHALL")));
         foreach (var (index, words) in commands.Index())
         {
-            var actual = Format(await client.CallAsync([.. words.Select(word => word.ToArray())]), item.SortResult);
+            var actual = Format(await client.CallAsync([.. words]), item.SortResult);
             var expected = Format(item.Result[index], item.SortResult);
             if (actual != expected) return $"{item.Command[index]} returned {actual}, but {expected} was expected.";
         }

@@ -35,7 +35,7 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
     [InlineData(3)]
     public async Task Cluster_should_reply_like_Valkey(int protocol)
     {
-        await using var client = await cluster.ConnectAsync(0);
+        using var client = await cluster.ConnectAsync();
         await client.CallAsync("HELLO", $"{protocol}");
         await CompareAsync(protocol, Math.Max(1, Seeds / 50), generator => generator.Commands(), command => CallAsync(client, command));
     }
@@ -86,7 +86,7 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
     {
         // A hash keeps its insertion order in Valkey only while it is a listpack.
         await using var server = await ValkeyProcess.StartAsync(LoopbackPorts.Reserve(), "--hash-max-listpack-value", "100000");
-        await using var valkey = await RespClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, server.Port));
+        using var valkey = await RespClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, server.Port));
         await valkey.CallAsync("HELLO", $"{protocol}");
         var outcomes = new List<string>();
 
