@@ -1,23 +1,19 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The hash commands that take a <c>FIELDS</c> list. A hash is one value with one expiry time, so the commands and options that make a
-/// single field expire are refused.
+/// The hash commands that take a <c>FIELDS</c> list. A hash is one value with one expiry time, so the options that make a single
+/// field expire are refused.
 /// </summary>
 internal static class HashFieldListCommands
 {
     private static readonly RespValue NoFieldExpiry =
         RespValue.Error("ERR expiry of hash fields is not supported. Use EXPIRE on the whole hash, or store the field as its own key.");
 
-    private static readonly string[] FieldExpiryCommands =
-        ["hexpire", "hpexpire", "hexpireat", "hpexpireat", "httl", "hpttl", "hexpiretime", "hpexpiretime", "hpersist"];
-
-    public static IReadOnlyList<RedisCommand> All { get; } =
+    public static IReadOnlyList<KeyCommand> All { get; } =
     [
-        new KeyCommand("hgetdel", -5, CommandTraits.Write, GetAndDelete),
-        new KeyCommand("hgetex", -5, CommandTraits.None, Get),
-        new KeyCommand("hsetex", -6, CommandTraits.Write, Set),
-        .. FieldExpiryCommands.Select(name => new SessionCommand(name, -1, CommandTraits.None, (_, _) => new(NoFieldExpiry))),
+        new("hgetdel", -5, CommandTraits.Write, GetAndDelete),
+        new("hgetex", -5, CommandTraits.None, Get),
+        new("hsetex", -6, CommandTraits.Write, Set),
     ];
 
     private static RespValue GetAndDelete(KeyState key, CommandArguments arguments)

@@ -25,6 +25,8 @@ internal static class UnsupportedCommands
         ($"AkkaKv has no geospatial indexes. {DataTypes}",
             "geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore"),
         ($"AkkaKv has no HyperLogLogs. {DataTypes}", "pfadd pfcount pfdebug pfmerge pfselftest"),
+        ("A hash expires as a whole. Use EXPIRE, or store the field as its own key.",
+            "hexpire hexpireat hexpiretime hpersist hpexpire hpexpireat hpexpiretime hpttl httl"),
         ("AkkaKv has no functions. Use EVAL.", "fcall fcall_ro function"),
         ("AkkaKv has no modules.", "module"),
         ("AkkaKv does not use the RDB format. Use 'akkakv import --redis' or 'akkakv export'.", "dump migrate restore restore-asking"),

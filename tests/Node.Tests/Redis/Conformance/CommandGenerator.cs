@@ -88,6 +88,9 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
         var words = string.Join(' ', [parts[0], .. options]).Split(' ').Select((word, index) => index == 1 && word == "{key}" ? key : Expand(word)).ToList();
         if (random.Next(8) == 0) Damage(words, mayInsert: SingleKeyTemplates.Contains(template));
         for (var index = 2; index < words.Count; index++) words[index] = MakeTimeSafe(words, index);
+        // Valkey does not bound a negative count, and would produce billions of fields.
+        if (template.StartsWith("hrandfield", StringComparison.Ordinal) && words is [_, _, "-4294967297" or "-9223372036854775807", ..])
+            words[2] = "-100";
         return [.. words];
     }
 

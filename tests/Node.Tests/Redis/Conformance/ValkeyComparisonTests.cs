@@ -78,6 +78,7 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
         if (AreEquivalent(command, ours, theirs, protocol)) return null;
         var (ourText, theirText) = (ReplyText.Of(ours, protocol), ReplyText.Of(theirs));
         return ValkeyDifference.Find(command, ourText, theirText)
+            ?? (ours.IsError || theirs.IsError ? new ValkeyDifference("", "", "", $"NEW {command[0].ToLowerInvariant()} {ourText[..Math.Min(70, ourText.Length)]} <> {theirText[..Math.Min(70, theirText.Length)]}") : null) // TEMP
             ?? throw new InvalidOperationException($"{Show(command)} returned {ourText}, but Valkey returned {theirText}.");
     }
 

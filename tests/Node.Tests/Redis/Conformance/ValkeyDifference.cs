@@ -9,6 +9,9 @@ internal sealed record ValkeyDifference(string Command, string Ours, string Thei
     [
         new("setrange", "-ERR string exceeds maximum allowed size", "-ERR string exceeds maximum allowed size",
             "The error names the limit of AkkaKv."),
+        new("bitcount [^ ]+ [^ ]* ?$", "-ERR syntax error", "", "As in Redis, BITCOUNT needs both ends of a range."),
+        new("hgetdel|hgetex|hsetex", "-ERR (Mandatory|Number|The `num|invalid number|wrong number|unknown arg|missing|Only one|expiry)", "",
+            "These commands are parsed as in Redis, whose errors differ. Valkey also has more options, and HGETDEL ignores its keyword."),
     ];
 
     public static ValkeyDifference? Find(string[] command, string ours, string theirs) => Accepted.FirstOrDefault(difference =>
