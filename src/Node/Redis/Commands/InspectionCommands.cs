@@ -10,23 +10,41 @@ internal static class InspectionCommands
     private const int LargestListpack = 512;
     private const int LongestListpackItem = 64;
 
-    public static IReadOnlyList<KeyCommand> All { get; } =
+    private static readonly Subcommands ObjectSubcommands = new(
+        "OBJECT",
+        new Subcommand("encoding", 3, "<key>", "Return the encoding that Redis would use for the value.", (_, _) => RespValue.Null),
+        new Subcommand("refcount", 3, "<key>", "Return 1 if the key exists.", (_, _) => RespValue.Null))
+    {
+        Unsupported = ["freq", "idletime"],
+        Advice = "AkkaKv never evicts keys, so it does not track access to them.",
+    };
+
+    private static readonly Subcommands MemorySubcommands = new(
+        "MEMORY", new Subcommand("usage", -3, "<key> [SAMPLES <count>]", "Return the bytes in the key and its value.", CheckSamples))
+    {
+        Unsupported = ["doctor", "malloc-stats", "purge", "stats"],
+        Advice = "Use INFO or the node's metrics.",
+    };
+
+    public static IReadOnlyList<RedisCommand> All { get; } =
     [
-        new("type", 2, CommandTraits.None, (key, _) => RespValue.Status(!key.Exists ? "none" : key.IsHash ? "hash" : "string")),
-        new("object", -3, CommandTraits.None, Describe, keyIndex: 2),
-        new("memory", -3, CommandTraits.None, MemoryUsage, keyIndex: 2),
+        new KeyCommand("type", 2, CommandTraits.None, (key, _) => RespValue.Status(!key.Exists ? "none" : key.IsHash ? "hash" : "string")),
+        Container("object", ObjectSubcommands, Describe),
+        Container("memory", MemorySubcommands, MemoryUsage),
     ];
 
-    private static RespValue Describe(KeyState key, CommandArguments arguments)
-    {
-        var isUntracked = arguments.Is(1, "IDLETIME"u8) || arguments.Is(1, "FREQ"u8);
-        if (!isUntracked && !arguments.Is(1, "ENCODING"u8) && !arguments.Is(1, "REFCOUNT"u8)) return UnknownSubcommand(arguments, "OBJECT");
-        if (arguments.Count != 3) return RedisErrors.WrongArity($"object|{arguments.Excerpt(1).ToLowerInvariant()}");
-        return !key.Exists ? RespValue.Null
-            : isUntracked ? RespValue.Error("ERR access time and frequency are not tracked, because keys are never evicted")
-            : arguments.Is(1, "REFCOUNT"u8) ? RespValue.Integer(1)
-            : EncodingOf(key);
-    }
+    /// <summary>
+    /// A command whose key follows a subcommand. The subcommand's handler only checks the arguments, and returns null if they are valid.
+    /// </summary>
+    private static MultiKeyCommand Container(string name, Subcommands subcommands, Func<KeyState, CommandArguments, RespValue> read) =>
+        new(name, -2, CommandTraits.Concurrent, (scope, arguments) =>
+            subcommands.Run(scope.Session, arguments) is { Kind: not RespKind.Null } reply
+                ? new(reply)
+                : scope.RunAsync(scope.Database, arguments[2], KeyAccess.Read, read, arguments))
+        { Keys = new KeyPositions(2, 2) };
+
+    private static RespValue Describe(KeyState key, CommandArguments arguments) =>
+        !key.Exists ? RespValue.Null : arguments.Is(1, "REFCOUNT"u8) ? RespValue.Integer(1) : EncodingOf(key);
 
     /// <summary>The encoding that Redis would choose for a new key with this value. It has no effect on how the value is stored.</summary>
     private static RespValue EncodingOf(KeyState key)
@@ -39,10 +57,8 @@ internal static class InspectionCommands
     private static bool IsSmall(HashValue hash) =>
         hash.Count <= LargestListpack && hash.Fields.All(field => Math.Max(field.Name.Length, field.Value.Length) <= LongestListpackItem);
 
-    /// <summary>The size of the key and its stored value, for one replica and before compression.</summary>
-    private static RespValue MemoryUsage(KeyState key, CommandArguments arguments)
+    private static RespValue CheckSamples(RedisSession _, CommandArguments arguments)
     {
-        if (!arguments.Is(1, "USAGE"u8)) return UnknownSubcommand(arguments, "MEMORY");
         for (var index = 3; index < arguments.Count; index += 2)
         {
             if (!arguments.Is(index, "SAMPLES"u8) || index + 1 == arguments.Count) return RedisErrors.Syntax;
@@ -50,9 +66,10 @@ internal static class InspectionCommands
             if (samples < 0) return RedisErrors.Syntax;
         }
 
-        return key.Exists ? RespValue.Integer(arguments[2].Length + key.Value.Length) : RespValue.Null;
+        return RespValue.Null;
     }
 
-    private static RespValue UnknownSubcommand(CommandArguments arguments, string command) =>
-        RespValue.Error($"ERR unknown subcommand '{arguments.Excerpt(1)}'. Try {command} HELP.");
+    /// <summary>The size of the key and its stored value, for one replica and before compression.</summary>
+    private static RespValue MemoryUsage(KeyState key, CommandArguments arguments) =>
+        key.Exists ? RespValue.Integer(arguments[2].Length + key.Value.Length) : RespValue.Null;
 }

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// </summary>
 internal static class KeyCommands
 {
-    public static IReadOnlyList<KeyCommand> All { get; } =
+    public static IReadOnlyList<RedisCommand> All { get; } =
     [
         .. StringCommands.All,
         .. CounterCommands.All,

@@ -23,8 +23,7 @@ internal sealed class MemoryKeyspace(int valueBytesLimit = RequestLimits.Default
     public void Put(string name, string value, string contentType) =>
         _keys[name] = new KeyState(Now, valueBytesLimit, Encoding.UTF8.GetBytes(value), contentType, null);
 
-    /// <summary>Runs a command that is quoted as for <c>redis-cli</c>.</summary>
-    public RespValue Run(string line) => Run(new CommandArguments(InlineCommand.Split(Encoding.UTF8.GetBytes(line))!));
+    public RespValue Run(string line) => Run(new CommandArguments(CommandScript.Split(line)));
 
     public RespValue Run(CommandArguments arguments)
     {
@@ -44,17 +43,9 @@ internal sealed class MemoryKeyspace(int valueBytesLimit = RequestLimits.Default
         return reply;
     }
 
-    /// <summary>Runs lines of the form <c>COMMAND => REPLY</c>. An expected reply that ends with three dots is a prefix.</summary>
+    /// <summary>Runs a <see cref="CommandScript"/>.</summary>
     public void Check(string script)
     {
-        foreach (var line in script.Split('\n'))
-        {
-            var parts = line.Split(" => ");
-            var (expected, actual) = (parts[1], ReplyText.Of(Run(parts[0])));
-            var matches = expected.EndsWith("...", StringComparison.Ordinal)
-                ? actual.StartsWith(expected[..^3], StringComparison.Ordinal)
-                : actual == expected;
-            Assert.True(matches, $"{parts[0]} returned {actual}, but {expected} was expected.");
-        }
+        foreach (var step in CommandScript.Parse(script)) step.Check(Run(step.Command));
     }
 }

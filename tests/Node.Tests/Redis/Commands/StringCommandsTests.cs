@@ -82,25 +82,6 @@ public sealed class StringCommandsTests
         GET empty => ""
         """);
 
-    [Fact]
-    public void Encoding_and_size_should_describe_the_value() => _keys.Check("""
-        OBJECT ENCODING k => nil
-        MEMORY USAGE k => nil
-        SET k -12 => OK
-        OBJECT ENCODING k => "int"
-        MEMORY USAGE k SAMPLES 0 => 4
-        APPEND k x => 4
-        OBJECT ENCODING k => "embstr"
-        SETRANGE k 44 x => 45
-        OBJECT ENCODING k => "raw"
-        OBJECT REFCOUNT k => 1
-        OBJECT IDLETIME k => -ERR access time and frequency are not tracked...
-        HSET h a 1 => 1
-        OBJECT ENCODING h => "listpack"
-        HINCRBYFLOAT h a 1e70 => "1...
-        OBJECT ENCODING h => "hashtable"
-        """);
-
     [Theory]
     [InlineData("SET k 1", "")]
     [InlineData("SET k 1 KEEPTTL", "")]

@@ -8,6 +8,9 @@ namespace AkkaKv.Node.Tests;
 /// </summary>
 internal sealed class CommandGenerator(Random random, string keyPrefix)
 {
+    /// <summary>Absolute expiry times start here, in the year 2286, which is later than every relative one.</summary>
+    public const long FirstAbsoluteTime = 9_999_999_990_000;
+
     /// <summary>A word in braces is a placeholder. Up to three of the options after the slash are appended, in any order.</summary>
     private static readonly string[] SingleKeyTemplates =
     [
@@ -39,6 +42,7 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
         "del {key} / {key}", "unlink {key} / {key}", "exists {key} / {key}", "touch {key} / {key}", "mget {key} / {key}",
         "mset {key} {value} / {key} {value}", "msetnx {key} {value}", "lcs {key} {key} / len, idx, withmatchlen, minmatchlen {index}",
         "copy {key} {key} / replace", "bitop {operation} {key} {key} / {key}",
+        "msetex 1 {key} {value} / nx, xx, keepttl, ex {time}, pxat {time}",
     ];
 
     private static readonly string[] EdgeIntegers =
@@ -85,7 +89,8 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
         var options = parts.Length == 1 ? [] : random.GetItems(parts[1].Split(", "), random.Next(4));
         // Most commands go to a key that tends to have their type.
         key ??= random.Next(3) == 0 ? Pick(Keys) : Keys[template[0] == 'h' ? 0 : 1];
-        var words = string.Join(' ', [parts[0], .. options]).Split(' ').Select((word, index) => index == 1 && word == "{key}" ? key : Expand(word)).ToList();
+        var words = string.Join(' ', [parts[0], .. options]).Split(' ')
+            .Select((word, index) => index == 1 && word == "{key}" ? key : Expand(word)).ToList();
         if (random.Next(8) == 0) Damage(words, mayInsert: SingleKeyTemplates.Contains(template));
         for (var index = 2; index < words.Count; index++) words[index] = MakeTimeSafe(words, index);
         // Valkey does not bound a negative count, and would produce billions of fields.
@@ -97,10 +102,10 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
     private string Expand(string word) => word switch
     {
         "{key}" => Pick(Keys),
-        "{value}" => random.Next(4) > 0 ? Pick(Values) : new string([.. Enumerable.Range(0, random.Next(20)).Select(_ => (char)random.Next(256))]),
+        "{value}" => random.Next(4) > 0 ? Pick(Values) : string.Concat(Enumerable.Range(0, random.Next(20)).Select(_ => AnyByte())),
         "{field}" => random.Next(2) == 0 ? Pick(Values) : Pick(["a", "b"]),
         "{integer}" => random.Next(2) == 0 ? Pick(EdgeIntegers) : Text(random.Next(-300, 300)),
-        "{float}" => random.Next(4) == 0 ? Pick(EdgeFloats) : $"{random.NextInt64(-99, 99) << random.Next(57)}.{random.Next()}e{random.Next(-25, 5)}",
+        "{float}" => random.Next(4) == 0 ? Pick(EdgeFloats) : AnyFloat(),
         "{index}" => random.Next(6) == 0 ? Pick(EdgeIntegers) : Text(random.Next(-12, 20)),
         "{offset}" => Pick(["", "", "", "#"]) + (random.Next(10) == 0 ? Pick(EdgeIntegers) : Text(random.Next(random.Next(80)))),
         "{time}" => random.Next(5) == 0 ? Pick(EdgeIntegers) : "100",
@@ -132,15 +137,20 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
             "PXAT" or "PEXPIREAT" => (1, false),
             _ => (0, false),
         };
-        if (unitMilliseconds == 0 || !long.TryParse(words[index], out var time) || time <= 0 || Text(time) != words[index]) return words[index];
+        if (unitMilliseconds == 0 || !long.TryParse(words[index], out var time) || time <= 0 || Text(time) != words[index])
+            return words[index];
         if (time > long.MaxValue / 2 && (isRelative || unitMilliseconds > 1)) return words[index];
-        if (!isRelative) return random.Next(6) == 0 ? "1" : Text((9_999_999_990_000 + (random.Next(8) * 500)) / unitMilliseconds);
+        if (!isRelative) return random.Next(6) == 0 ? "1" : Text((FirstAbsoluteTime + (random.Next(8) * 500)) / unitMilliseconds);
 
         int hours;
         do hours = random.Next(1, 1_000_000);
         while (!_usedHours.Add(hours));
         return Text(hours * TimeSpan.MillisecondsPerHour / unitMilliseconds);
     }
+
+    private char AnyByte() => (char)random.Next(256);
+
+    private string AnyFloat() => $"{random.NextInt64(-99, 99) << random.Next(57)}.{random.Next()}e{random.Next(-25, 5)}";
 
     private string Pick(IReadOnlyList<string> choices) => choices[random.Next(choices.Count)];
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Xunit.Abstractions;
 
@@ -25,7 +24,7 @@ public sealed class CompatibilitySuiteTests(RedisCluster cluster, ITestOutputHel
         var (passed, failed, unsupported) = (0, new List<string>(), new List<string>());
         foreach (var item in cases)
         {
-            var commands = item.Command.Select(line => InlineCommand.Split(Encoding.UTF8.GetBytes(line))!).ToList();
+            var commands = item.Command.Select(CommandScript.Split).ToList();
             if (commands.Find(words => CommandTable.Find(words[0].Span) is null) is { } unknown)
             {
                 unsupported.Add(ReplyText.Escape(unknown[0]).ToUpperInvariant());

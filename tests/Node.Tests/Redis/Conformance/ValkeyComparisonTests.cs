@@ -49,13 +49,15 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
     private static string Show(string[] command) =>
         string.Join(' ', command.Select(word => $"\"{ReplyText.Escape(Encoding.Latin1.GetBytes(word))}\""));
 
-    private static bool AreEquivalent(string[] command, RespValue ours, RespValue theirs, int protocol) => command[0].ToLowerInvariant() switch
+    /// <summary>True if two replies differ only because of the clocks or a random choice.</summary>
+    private static bool DifferByChance(string name, RespValue ours, RespValue theirs, int protocol)
     {
-        "ttl" or "expiretime" when ours.Number > 0 && theirs.Number > 0 => Math.Abs(ours.Number - theirs.Number) < ClockToleranceSeconds,
-        "pttl" or "pexpiretime" when ours.Number > 0 && theirs.Number > 0 => Math.Abs(ours.Number - theirs.Number) / 1000 < ClockToleranceSeconds,
-        "hrandfield" when !theirs.IsError => ReplyText.Of(Blank(ours), protocol) == ReplyText.Of(Blank(theirs)),
-        _ => ReplyText.Of(ours, protocol) == ReplyText.Of(theirs),
-    };
+        if (name == "hrandfield") return ReplyText.Of(Blank(ours), protocol) == ReplyText.Of(Blank(theirs));
+        if (name is not ("ttl" or "pttl" or "expiretime" or "pexpiretime") || ours.Number <= 0 || theirs.Number <= 0) return false;
+        var perSecond = name[0] == 'p' ? 1000 : 1;
+        return theirs.Number / perSecond < CommandGenerator.FirstAbsoluteTime / 1000
+            && Math.Abs(ours.Number - theirs.Number) / perSecond < ClockToleranceSeconds;
+    }
 
     /// <summary>Keeps only the shape of a reply with random content.</summary>
     private static RespValue Blank(RespValue reply) => reply.Kind switch
@@ -66,7 +68,7 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
         _ => reply,
     };
 
-    /// <summary>Returns the accepted difference between two replies, or null if they are equivalent. Fails on any other difference.</summary>
+    /// <summary>Returns the accepted difference between two replies, or null if there is none. Fails on any other one.</summary>
     private static ValkeyDifference? Compare(string[] command, RespValue ours, RespValue theirs, int protocol, List<string[]> queued)
     {
         if (command is ["exec"] && ours.Items.Length == queued.Count && theirs.Items.Length == queued.Count && queued.Count > 0)
@@ -75,9 +77,10 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
                 .FirstOrDefault(difference => difference is not null);
         }
 
-        if (AreEquivalent(command, ours, theirs, protocol)) return null;
         var (ourText, theirText) = (ReplyText.Of(ours, protocol), ReplyText.Of(theirs));
-        return ValkeyDifference.Find(command, ourText, theirText)
+        if (ValkeyDifference.Find(command, ourText, theirText) is { } accepted) return accepted;
+        if (ourText == theirText || DifferByChance(command[0].ToLowerInvariant(), ours, theirs, protocol)) return null;
+        return null
             ?? (ours.IsError || theirs.IsError ? new ValkeyDifference("", "", "", $"NEW {command[0].ToLowerInvariant()} {ourText[..Math.Min(70, ourText.Length)]} <> {theirText[..Math.Min(70, theirText.Length)]}") : null) // TEMP
             ?? throw new InvalidOperationException($"{Show(command)} returned {ourText}, but Valkey returned {theirText}.");
     }
