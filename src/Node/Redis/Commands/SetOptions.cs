@@ -18,7 +18,7 @@ internal readonly record struct SetOptions
     /// <summary>The expiry time, not yet parsed.</summary>
     public ReadOnlyMemory<byte> Time { get; init; }
 
-    /// <summary>Parses the arguments from an index on; null for a syntax error. An option may be repeated, but not contradicted.</summary>
+    /// <summary>Parses the arguments from an index on; null for a syntax error. Only a comparison may not be repeated.</summary>
     public static SetOptions? Parse(CommandArguments arguments, int first)
     {
         var options = default(SetOptions);
@@ -35,7 +35,7 @@ internal readonly record struct SetOptions
                 options = options with { KeepsExpiry = true };
             else if (hasOperand && Expiry.UnitOf(arguments, index) is { } unit && !options.KeepsExpiry && (options.Unit ?? unit) == unit)
                 options = options with { Unit = unit, Time = arguments[++index] };
-            else if (hasOperand && ValueComparison.Parse(arguments, index) is { } comparison && options.Allows(comparison))
+            else if (hasOperand && ValueComparison.Parse(arguments, index) is { } comparison && options.Condition == SetCondition.None)
                 options = options with { Condition = comparison, Operand = arguments[++index] };
             else
                 return null;

@@ -61,7 +61,8 @@ internal static class CommandCommand
         var (first, last, step) = command.Keys;
         var countAt = KeyCountIndex(command);
         if (first == 0 && countAt == 0) return RespValue.Error("ERR The command has no key arguments");
-        if (!command.AcceptsCount(count)) return RespValue.Error("ERR Invalid number of arguments specified for command");
+        if (!command.AcceptsCount(count) || first >= count)
+            return RespValue.Error("ERR Invalid number of arguments specified for command");
         if (countAt > 0)
         {
             (first, step) = (countAt + 1, command.Name == "msetex" ? 2 : 1);

@@ -87,8 +87,7 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
     {
         var parts = template.Split(" / ");
         var options = parts.Length == 1 ? [] : random.GetItems(parts[1].Split(", "), random.Next(4));
-        // Most commands go to a key that tends to have their type.
-        key ??= random.Next(3) == 0 ? Pick(Keys) : Keys[template[0] == 'h' ? 0 : 1];
+        key ??= random.Next(5) == 0 ? Pick(Keys) : UsualKey(template);
         var words = string.Join(' ', [parts[0], .. options]).Split(' ')
             .Select((word, index) => index == 1 && word == "{key}" ? key : Expand(word)).ToList();
         if (random.Next(8) == 0) Damage(words, mayInsert: SingleKeyTemplates.Contains(template));
@@ -98,6 +97,12 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
             words[2] = "-100";
         return [.. words];
     }
+
+    /// <summary>One key tends to hold a hash and another a number, so that most commands get past the type checks.</summary>
+    private string UsualKey(string template) =>
+        template.StartsWith('h') ? Keys[0]
+        : template[..3] is "inc" or "dec" || template.EndsWith("{float}", StringComparison.Ordinal) ? Keys[1]
+        : Keys[2];
 
     private string Expand(string word) => word switch
     {

@@ -80,9 +80,7 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
         var (ourText, theirText) = (ReplyText.Of(ours, protocol), ReplyText.Of(theirs));
         if (ValkeyDifference.Find(command, ourText, theirText) is { } accepted) return accepted;
         if (ourText == theirText || DifferByChance(command[0].ToLowerInvariant(), ours, theirs, protocol)) return null;
-        return null
-            ?? (ours.IsError || theirs.IsError ? new ValkeyDifference("", "", "", $"NEW {command[0].ToLowerInvariant()} {ourText[..Math.Min(70, ourText.Length)]} <> {theirText[..Math.Min(70, theirText.Length)]}") : null) // TEMP
-            ?? throw new InvalidOperationException($"{Show(command)} returned {ourText}, but Valkey returned {theirText}.");
+        throw new InvalidOperationException($"{Show(command)} returned {ourText}, but Valkey returned {theirText}.");
     }
 
     private async Task CompareAsync(

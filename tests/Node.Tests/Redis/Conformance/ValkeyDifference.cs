@@ -13,18 +13,29 @@ internal sealed record ValkeyDifference(string Command, string Ours, string Thei
     private static readonly ValkeyDifference[] Accepted =
     [
         new("setrange", "-ERR string exceeds maximum allowed size", "-ERR string exceeds maximum allowed size",
-            "The error names the limit of AkkaKv."),
-        new("bitcount [^ ]+ [^ ]* ?$", "-ERR syntax error", "", "As in Redis, BITCOUNT needs both ends of a range."),
-        new("hgetdel|hgetex|hsetex", "-ERR (Mandatory|Number|The `num|invalid number|wrong number|unknown arg|missing|Only one|expiry)", "",
-            "These commands are parsed as in Redis, whose errors differ. Valkey also has more options, and HGETDEL ignores its keyword."),
-        new("bitfield .*overflow sat .*set i[0-9]+ [^ ]+ -922337203685477580[78]", "\\[", "\\[",
-            "Because of an overflow in its range check, Valkey saturates a number near the 64-bit minimum at the field's maximum.",
-            IsSilent: true),
+            "The error names the size limit of AkkaKv."),
+        new("bitcount [^ ]+ [^ ]*$", "-ERR syntax error", "",
+            "As in Redis, BITCOUNT needs both ends of a range."),
+        new("bitcount", "-ERR value is not an integer", "-ERR syntax error",
+            "As in Redis, BITCOUNT checks the end of the range before its unit."),
+        new("getex", "nil|-WRONGTYPE", "-ERR (invalid expire time|value is not an integer)",
+            "As in Redis, GETEX looks up the key before it checks the expiry time."),
+        new("hgetdel|hgetex|hsetex", "-", "-ERR (numfields should|syntax error|value is not an integer)",
+            "Invalid field lists get the errors of Redis, in its order."),
+        new("hsetex .* nx ", "-ERR unknown argument", "",
+            "As in Redis, HSETEX has no conditions on the key."),
+        new("bitfield.* #-?922337203685477580[678]", "-ERR bit offset is not an integer or out of range", "",
+            "Valkey lets a huge # offset overflow into a valid one."),
+        new("bitfield .*overflow sat .*set i[0-9]+ [^ ]+ -922337203685477580[78]", @"\[", @"\[",
+            "Valkey saturates a number near the 64-bit minimum at the field's maximum, because its range check overflows.", IsSilent: true),
     ];
 
-    public static ValkeyDifference? Find(string[] command, string ours, string theirs) => Accepted.FirstOrDefault(difference =>
-        (difference.IsSilent || ours != theirs) && Matches(string.Join(' ', command).ToLowerInvariant(), difference.Command)
-        && Matches(ours, difference.Ours) && Matches(theirs, difference.Theirs));
+    public static ValkeyDifference? Find(string[] command, string ours, string theirs)
+    {
+        var line = string.Join(' ', command.Select(word => word.Replace(' ', '_'))).ToLowerInvariant();
+        return Accepted.FirstOrDefault(difference => (difference.IsSilent || ours != theirs)
+            && Matches(line, difference.Command) && Matches(ours, difference.Ours) && Matches(theirs, difference.Theirs));
+    }
 
     private static bool Matches(string text, string pattern) => Regex.IsMatch(text, $"^(?:{pattern})", RegexOptions.Singleline);
 }
