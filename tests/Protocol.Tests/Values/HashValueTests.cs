@@ -9,7 +9,8 @@ public sealed class HashValueTests
     private static readonly Gen<byte[]> AnyBytes = Gen.OneOf(
         Gen.Byte.Array[0, 6],
         Gen.Byte[0, 127].Array[0, 6],
-        Gen.OneOfConst("a", "b", "é", "😀", "\"", "\\", "\n", "$base64:", "QQ==").Array[0, 3].Select(parts => Bytes(string.Concat(parts))));
+        Gen.OneOfConst("a", "b", "é", "😀", "\"", "\\", "\n", "$base64:", "QQ==").Array[0, 3]
+            .Select(parts => Bytes(string.Concat(parts))));
 
     [Fact]
     public void Encoding_should_match_the_specification()
@@ -66,7 +67,8 @@ public sealed class HashValueTests
     [Fact]
     public void Handwritten_JSON_should_be_read_as_text_and_keep_its_types()
     {
-        var hash = Decode(Bytes("\uFEFF {\n \"age\": 4.20e1,\n \"ok\":true, \"\\u00e9\":\"\\/\", \"b\":{ \"base64\" : \"\\u0051Q==\" } }\n"));
+        var hash = Decode(
+            Bytes("\uFEFF {\n \"age\": 4.20e1,\n \"ok\":true, \"\\u00e9\":\"\\/\", \"b\":{ \"base64\" : \"\\u0051Q==\" } }\n"));
 
         Assert.Equal(
             ["age=4.20e1", "ok=true", "é=/", "b=A"],

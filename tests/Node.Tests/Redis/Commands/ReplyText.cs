@@ -5,10 +5,9 @@ namespace AkkaKv.Node.Tests;
 /// <summary>Formats replies as text without losing their types or bytes.</summary>
 internal static class ReplyText
 {
-    /// <summary>Formats a reply as a client of the given RESP version would receive it.</summary>
-    public static string Of(RespValue reply, int protocol = 3)
+    public static string Of(RespValue reply)
     {
-        var items = reply.Items.ToArray().Select(item => Of(item, protocol));
+        var items = reply.Items.ToArray().Select(Of);
         return reply.Kind switch
         {
             RespKind.Null => "nil",
@@ -17,9 +16,9 @@ internal static class ReplyText
             RespKind.Error => $"-{Escape(reply.Bytes)}",
             RespKind.Integer => reply.Number.ToString(CultureInfo.InvariantCulture),
             RespKind.Bulk => $"\"{Escape(reply.Bytes)}\"",
-            RespKind.Map when protocol == 3 => $"{{{string.Join(", ", items)}}}",
-            RespKind.Pairs when protocol == 3 => List(items.Chunk(2).Select(List)),
-            RespKind.Array or RespKind.Map or RespKind.Pairs => List(items),
+            RespKind.Map => $"{{{string.Join(", ", items)}}}",
+            RespKind.Pairs => List(items.Chunk(2).Select(List)),
+            RespKind.Array => List(items),
             _ => reply.ToString(),
         };
     }

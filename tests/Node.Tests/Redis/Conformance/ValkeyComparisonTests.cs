@@ -26,7 +26,9 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
         return CompareAsync(protocol, Seeds, generator => [generator.SingleKeyCommand()], command =>
         {
             keys.Now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-            return Task.FromResult(keys.Run(new CommandArguments([.. command.Select(word => Encoding.Latin1.GetBytes(word))])));
+            var reply = keys.Run(new CommandArguments([.. command.Select(word => Encoding.Latin1.GetBytes(word))]));
+            var isFlattened = protocol == 2 && reply.Kind is RespKind.Map or RespKind.Pairs;
+            return Task.FromResult(isFlattened ? RespValue.Array([.. reply.Items]) : reply);
         });
     }
 
@@ -50,9 +52,9 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
         string.Join(' ', command.Select(word => $"\"{ReplyText.Escape(Encoding.Latin1.GetBytes(word))}\""));
 
     /// <summary>True if two replies differ only because of the clocks or a random choice.</summary>
-    private static bool DifferByChance(string name, RespValue ours, RespValue theirs, int protocol)
+    private static bool DifferByChance(string name, RespValue ours, RespValue theirs)
     {
-        if (name == "hrandfield") return ReplyText.Of(Blank(ours), protocol) == ReplyText.Of(Blank(theirs));
+        if (name == "hrandfield") return ReplyText.Of(Blank(ours)) == ReplyText.Of(Blank(theirs));
         if (name is not ("ttl" or "pttl" or "expiretime" or "pexpiretime") || ours.Number <= 0 || theirs.Number <= 0) return false;
         var perSecond = name[0] == 'p' ? 1000 : 1;
         return theirs.Number / perSecond < CommandGenerator.FirstAbsoluteTime / 1000
@@ -69,17 +71,17 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
     };
 
     /// <summary>Returns the accepted difference between two replies, or null if there is none. Fails on any other one.</summary>
-    private static ValkeyDifference? Compare(string[] command, RespValue ours, RespValue theirs, int protocol, List<string[]> queued)
+    private static ValkeyDifference? Compare(string[] command, RespValue ours, RespValue theirs, List<string[]> queued)
     {
         if (command is ["exec"] && ours.Items.Length == queued.Count && theirs.Items.Length == queued.Count && queued.Count > 0)
         {
-            return queued.Select((item, index) => Compare(item, ours.Items[index], theirs.Items[index], protocol, []))
+            return queued.Select((item, index) => Compare(item, ours.Items[index], theirs.Items[index], []))
                 .FirstOrDefault(difference => difference is not null);
         }
 
-        var (ourText, theirText) = (ReplyText.Of(ours, protocol), ReplyText.Of(theirs));
+        var (ourText, theirText) = (ReplyText.Of(ours), ReplyText.Of(theirs));
         if (ValkeyDifference.Find(command, ourText, theirText) is { } accepted) return accepted;
-        if (ourText == theirText || DifferByChance(command[0].ToLowerInvariant(), ours, theirs, protocol)) return null;
+        if (ourText == theirText || DifferByChance(command[0].ToLowerInvariant(), ours, theirs)) return null;
         throw new InvalidOperationException($"{Show(command)} returned {ourText}, but Valkey returned {theirText}.");
     }
 
@@ -108,7 +110,7 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
                 else if (ReplyText.Of(theirs) == "QUEUED") queued.Add(command);
                 try
                 {
-                    var difference = Compare(command, ours, theirs, protocol, queued);
+                    var difference = Compare(command, ours, theirs, queued);
                     outcomes.Add(difference?.Reason ?? (theirs.IsError ? "Same error" : "Same reply"));
                     if (difference is not null && !(ours.IsError && theirs.IsError)) await DeleteOnBothAsync(generator.Keys);
                 }
