@@ -51,7 +51,8 @@ public sealed class ClientLibraryTests(RedisNodes nodes)
         string[][] commands =
         [
             ["add", "root", "--password-file", password], ["grant", "root", "admin"],
-            ["add", "app", "--password-file", password], ["grant", "app", "write", "redis/0/"], ["mode", "enforced"],
+            ["add", "app", "--password-file", password], ["grant", "app", "write", "redis/0/"],
+            ["grant", "app", "write", "redis/channels/"], ["mode", "enforced"],
         ];
         foreach (var command in commands) await cluster.JsonAsync(["user", .. command]);
         var options = ConfigurationOptions.Parse(

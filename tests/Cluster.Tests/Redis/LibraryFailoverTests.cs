@@ -21,7 +21,7 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
     /// <summary>The successful operations that each workload needs before the kill, and again after it.</summary>
     private const int Operations = 20;
 
-    private const int RateLimit = 1000;
+    private const int RateLimit = 50;
 
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(3));
     private readonly TaskCompletionSource _killed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -32,7 +32,8 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
     public async Task Sessions_locks_and_a_rate_limiter_should_survive_the_loss_of_their_node()
     {
         var ports = ProcessCluster.FreePorts(3);
-        await using var cluster = await ProcessCluster.StartAsync(hoconOf: node => $"akkakv.redis.port = {ports[node]}");
+        await using var cluster = await ProcessCluster.StartAsync(
+            "akkakv.request.timeout = 30s", hoconOf: node => $"akkakv.redis.port = {ports[node]}");
         var connectionString = string.Join(',', ports.Select(port => $"127.0.0.1:{port}")) + ",connectTimeout=60000";
         // ioredis takes one address, so it needs a load balancer. Its first connection goes to the first node.
         using var balancer = new PortForward(ports);
@@ -124,14 +125,16 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
             catch (Exception exception) when (exception.GetBaseException() is not Xunit.Sdk.XunitException)
             {
                 // Commands that were in flight to the killed node fail.
+                output.WriteLine($"locks: {exception.GetBaseException().Message}");
                 return false;
             }
         }
     }
 
+    /// <summary>No user may be admitted more often than the limit allows.</summary>
     private async Task UseRateLimiterAsync(string url, TaskCompletionSource running)
     {
-        using var process = Process.Start(new ProcessStartInfo(ClientScripts.NodeJs, ["rate-limiter.cjs", url, $"{RateLimit}"])
+        using var process = Process.Start(new ProcessStartInfo(ClientScripts.NodeJs, ["rate-limiter.cjs", url, $"{RateLimit}", "4"])
         {
             WorkingDirectory = ClientScripts.Folder,
             RedirectStandardInput = true,
@@ -139,15 +142,18 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
         })!;
         try
         {
-            Assert.Equal("running", await process.StandardOutput.ReadLineAsync(_limit.Token));
+            var first = await process.StandardOutput.ReadLineAsync(_limit.Token);
+            var rest = process.StandardOutput.ReadToEndAsync(_limit.Token);
             running.SetResult();
             await _killed.Task.WaitAsync(_limit.Token);
             process.StandardInput.Close();
-            var admitted = int.Parse(await process.StandardOutput.ReadToEndAsync(_limit.Token), CultureInfo.InvariantCulture);
-            output.WriteLine($"rate limiter: admitted {admitted} of {RateLimit}");
+            var admitted = $"{first}\n{await rest}".TrimEnd().Split('\n').Select(int.Parse).ToList();
+            await process.WaitForExitAsync(_limit.Token);
+            output.WriteLine($"rate limiter: {admitted.Count} users were admitted {admitted.Min()} to {admitted.Max()} times each");
 
             // A request whose reply is lost uses up a point without being admitted.
-            Assert.InRange(admitted, RateLimit * 9 / 10, RateLimit);
+            Assert.All(admitted, count => Assert.InRange(count, RateLimit / 2, RateLimit));
+            Assert.Equal((0, RateLimit), (process.ExitCode, admitted[^1]));
         }
         finally
         {

@@ -16,7 +16,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
 {
     private const string HashType = "application/vnd.akkakv.hash+json";
     private const string Password = "p@ss:w/rd";
-    private const string ReadOnlyRights = "+@read +@connection +@transaction +info";
+    private const string ReadOnlyRights = "+@read +@connection +@transaction +info +select";
 
     private InProcessCluster Cluster => target.Cluster;
 

@@ -167,6 +167,8 @@ internal sealed class RedisServer : IAsyncDisposable
         _ when exception.GetBaseException() is AuthenticationException => "Check --redis-ca, --redis-cert and the host name in the URL.",
         RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure } => "Check the user and the password.",
         RedisConnectionException => "Check that the server is running, its address, and whether it expects redis:// or rediss://.",
+        RedisServerException when exception.Message.StartsWith("EXECABORT", StringComparison.Ordinal) =>
+            "Check the user's rights. Older servers also refuse transactions while their memory use exceeds maxmemory.",
         _ => null,
     };
 

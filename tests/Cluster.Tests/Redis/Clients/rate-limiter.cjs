@@ -1,29 +1,32 @@
-// Sends concurrent requests through rate-limiter-flexible until its limit is exhausted. Usage: rate-limiter.cjs URL LIMIT
-// It prints "running" after a quarter of the limit, and holds back the second half until its standard input closes.
-const { once } = require('node:events');
+// Exhausts the limit of one user after another with concurrent requests through rate-limiter-flexible.
+// Usage: rate-limiter.cjs URL LIMIT CONCURRENCY
+// It prints the number of admitted requests for each user, and stops two users after its standard input closes.
 const Redis = require('ioredis');
 const { RateLimiterRedis } = require('rate-limiter-flexible');
 
-const [url, limit] = [process.argv[2], Number(process.argv[3])];
+const [url, limit, concurrency] = process.argv.slice(2);
 const client = new Redis(url).on('error', () => {});
-const limiter = new RateLimiterRedis({ storeClient: client, points: limit, duration: 3600 });
-const released = once(process.stdin.resume(), 'end');
-let admitted = 0;
+const limiter = new RateLimiterRedis({ storeClient: client, points: Number(limit), duration: 3600 });
 
-async function work() {
-  for (let rejected = 0; rejected < 10;) {
-    if (admitted >= limit / 2) await released;
+async function consumeUntilRejected(user) {
+  for (let admitted = 0; ;) {
     try {
-      await limiter.consume('user');
-      if (++admitted === limit / 4) console.log('running');
+      await limiter.consume(user);
+      admitted++;
     } catch (reason) {
-      if (reason instanceof Error) console.error(reason.message);
-      else rejected++;
+      // An Error is a failed command. Anything else is the limiter's rejection.
+      if (!(reason instanceof Error)) return admitted;
     }
   }
 }
 
-Promise.all(Array.from({ length: 4 }, work)).then(async () => {
-  console.log(admitted);
+(async () => {
+  let [user, last] = [0, Infinity];
+  process.stdin.resume().on('end', () => last = user + 2);
+  for (; user <= last; user++) {
+    const admitted = await Promise.all(Array.from({ length: Number(concurrency) }, () => consumeUntilRejected(`user${user}`)));
+    console.log(admitted.reduce((sum, count) => sum + count));
+  }
+
   await client.quit();
-});
+})();
