@@ -6,11 +6,12 @@ namespace AkkaKv.Protocol.Tests;
 
 public sealed class HashValueTests
 {
+    private static readonly string[] NameParts = ["a", "b", "é", "😀", "\"", "\\", "\n", "$base64:", "QQ=="];
+
     private static readonly Gen<byte[]> AnyBytes = Gen.OneOf(
         Gen.Byte.Array[0, 6],
         Gen.Byte[0, 127].Array[0, 6],
-        Gen.OneOfConst("a", "b", "é", "😀", "\"", "\\", "\n", "$base64:", "QQ==").Array[0, 3]
-            .Select(parts => Bytes(string.Concat(parts))));
+        Gen.Int[0, NameParts.Length - 1].Array[0, 3].Select(indexes => Bytes(string.Concat(indexes.Select(index => NameParts[index])))));
 
     [Fact]
     public void Encoding_should_match_the_specification()
