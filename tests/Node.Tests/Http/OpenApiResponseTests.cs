@@ -37,7 +37,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         // These are binary or endless, or would disrupt the cluster. The JSON ones share their contracts with checked routes.
         string[] skipped =
         [
-            "GET /cluster/akka/events", "GET /kv:watch", "POST /cluster/akka:down", "POST /cluster/akka:join", "POST /cluster/akka:leave", "POST /kv:batch",
+            "GET /cluster/akka/events", "POST /cluster/akka:down", "POST /cluster/akka:join", "POST /cluster/akka:leave", "POST /kv:batch",
         ];
         Assert.Equal(skipped, _api.Routes.Except(_checkedRoutes).Order(StringComparer.Ordinal));
     }
