@@ -6,8 +6,8 @@ namespace AkkaKv.Node;
 // The requests that watches send to the local coordinator. None of them leaves the process.
 
 /// <summary>
-/// Reads a state of a key that a majority of its owners holds. The response is <see cref="AgreedState"/>, a <see cref="RequestFailure"/>, or
-/// a <c>ContendedRead</c> if a strong key needs a consensus round.
+/// Reads a state of a key that a majority of its owners holds. The response is <see cref="AgreedState"/>, a <see cref="RequestFailure"/>,
+/// or a <c>ContendedRead</c> if a strong key needs a consensus round.
 /// </summary>
 /// <param name="Key">The key.</param>
 /// <param name="Sources">The nodes that have reported a change of the key. They are read first.</param>

@@ -27,8 +27,8 @@ internal sealed class ChangeFeeds(WatchEnvironment environment, WatchScheduler s
         _ring = ring;
         All =
         [
-            .. ring.Members.Select(member =>
-                _byMember.Remove(member.ReplicaId, out var feed) ? feed : new ChangeFeed(member.ReplicaId, environment, scheduler, listener)),
+            .. ring.Members.Select(member => member.ReplicaId)
+                .Select(member => _byMember.Remove(member, out var feed) ? feed : new ChangeFeed(member, environment, scheduler, listener)),
         ];
         foreach (var removed in _byMember.Values) removed.Stop();
         _byMember = All.ToDictionary(feed => feed.Member);

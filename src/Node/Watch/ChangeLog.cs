@@ -93,7 +93,7 @@ internal sealed class ChangeLog(WatchSettings settings, TimeProvider time, Rando
         }
     }
 
-    /// <summary>Responds to polls that have waited long enough, and drops silent sessions and old prefixes. Call it once a second.</summary>
+    /// <summary>Responds to overdue polls, and drops silent sessions and old prefixes. Call it once a second.</summary>
     public void Sweep()
     {
         lock (_lock)

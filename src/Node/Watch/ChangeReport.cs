@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A member may hold a state of a key that watchers have not seen. The report is open until a read has covered that state.</summary>
+/// <summary>A member may hold a state of a key that watchers have not seen. The report is open until a read covers it.</summary>
 internal sealed class ChangeReport(ReplicaId source, ReadOnlyMemory<byte> key, ulong hash)
 {
     public ReplicaId Source => source;
@@ -18,7 +18,7 @@ internal sealed class ChangeReport(ReplicaId source, ReadOnlyMemory<byte> key, u
     /// <summary>True if a read has succeeded without the source, so that another is pointless while the source is unreachable.</summary>
     public bool NeedsSource { get; set; }
 
-    /// <summary>The change's entry among the open positions of its <see cref="ChangeFeed"/>; null if no feed delivered the report.</summary>
+    /// <summary>The entry among the open positions of its <see cref="ChangeFeed"/>; null if no feed delivered the report.</summary>
     public LinkedListNode<long>? Position { get; init; }
 
     /// <summary>False if this node only suspects a change, because it may have missed one.</summary>

@@ -172,7 +172,8 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
         foreach (var report in read.Reports)
         {
             (report.IsRetry, report.NeedsSource) = (true, state is not null);
-            if (state?.Unread.Contains(report.Source) == false) report.Close();
+            // A lost session makes up for its reports with a reset. Dropping them keeps the retries within the feeds' limits.
+            if (state?.Unread.Contains(report.Source) == false || report is { IsCommit: true, IsHoldingPosition: false }) report.Close();
             else later.Insert(0, report);
         }
 

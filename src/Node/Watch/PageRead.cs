@@ -86,7 +86,8 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
                     if (!_candidates.TryAdd(key, [member])) _candidates[key].Add(member);
                 }
 
-                if (!page.IsEnd && (_next.IsEmpty || KeyBounds.Compare(page.Keys[^1], _next) < 0)) _next = KeyBounds.After(page.Keys[^1].Span);
+                if (!page.IsEnd && (_next.IsEmpty || KeyBounds.Compare(page.Keys[^1], _next) < 0))
+                    _next = KeyBounds.After(page.Keys[^1].Span);
                 break;
             case ReplicaRefusal { Reason: RefusalReason.Changed }:
                 End(new WatchPage([], default) { IsExpired = true });

@@ -6,7 +6,7 @@ internal sealed class ExpiryBudget(int limit)
     public int Left { get; set; } = limit;
 }
 
-/// <summary>Tracks when the values of a topic expire, because an ordinary key expires without a commit that an owner could report.</summary>
+/// <summary>Tracks when the values of a topic expire, because an ordinary key expires without a commit to report.</summary>
 /// <remarks>
 /// If the budget is spent, the latest times are dropped, and only the earliest of those is kept as the <see cref="Horizon"/>. A resumed
 /// watcher also lowers the horizon, because another node has read its values. At the horizon, the topic lists its prefix to find the values

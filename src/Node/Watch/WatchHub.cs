@@ -48,7 +48,9 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     {
         var filter = new KeyFilter(request.Key.ToArray(), request.IsPrefix);
         ResumeToken? token = null;
-        if ((Validate(filter) ?? CheckCluster() ?? ParseToken(request.ResumeToken, filter, out token) ?? CheckLimit()) is { } failure)
+        var failure = Validate(filter) ?? CheckCluster() ?? ParseToken(request.ResumeToken, filter, out token);
+        if (Count >= _environment.Settings.MaxWatches) failure ??= new TooManyWatches(_environment.Settings.MaxWatches);
+        if (failure is not null)
         {
             consumer.OnFailure(failure);
             return null;
@@ -184,9 +186,6 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         return text.Length == 0 || token is not null ? null : new BadRequest(
             "The resume token is malformed, or belongs to another key, prefix or cluster. Start the watch again without a token.");
     }
-
-    private RequestFailure? CheckLimit() =>
-        Count < _environment.Settings.MaxWatches ? null : new TooManyWatches(_environment.Settings.MaxWatches);
 
     private WatchTopic AddTopic(KeyFilter filter)
     {

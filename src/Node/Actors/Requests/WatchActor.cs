@@ -19,7 +19,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class WatchActor : ActorBase, IWatchPort
 {
-    /// <summary>More responses than this are completed on the thread pool, so that a large fan-out does not hold up the event loop.</summary>
+    /// <summary>More responses are completed on the thread pool, so that a large fan-out does not block the event loop.</summary>
     private const int InlineResponses = 32;
 
     private const long LogSweepMilliseconds = 1_000;

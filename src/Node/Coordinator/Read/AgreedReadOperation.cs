@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -19,6 +20,7 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
     private readonly List<ReplicaId> _tried = new(3), _pending = new(3), _counted = new(3);
 
     private QuorumRequirement _majority = null!;
+    private ImmutableArray<ReplicaId> _unread;
     private bool _isStrong;
     private bool _isHedged;
     private long _beganAt;
@@ -49,6 +51,7 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
         (_isStrong, _isHedged, _beganAt, _result) = (Ring.Conflicts.IsStrong(request.Key.Span), false, Coordinator.Now, null);
         _majority = MajorityOf(Ring, request.Key, Environment.Self);
         _records.Clear();
+        _unread = request.Sources;
         ClearStep();
         foreach (var source in request.Sources)
         {
@@ -70,6 +73,8 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
         _pending.Remove(from);
         if (reply is ReplicaRecord record) _records.Add((from, record));
         if (reply is not ReplicaRefusal) _counted.Add(from);
+        // A replica that is rebuilding the key has only what the other owners have sent it.
+        if (reply is ReplicaRecord or ReplicaRefusal { Reason: RefusalReason.Rebuilding }) _unread = _unread.Remove(from);
         Advance();
     }
 
@@ -182,7 +187,7 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
         var isDeleted = visible is null || visible.IsDeletedAt(now);
         return new AgreedState(isDeleted ? null : Presenter.Found(ring, _token, visible!, purgeNumber, isSloppy: false, now))
         {
-            Unread = request.Sources.RemoveAll(_counted.Contains),
+            Unread = _unread,
             ExpiredAt = visible?.Versions.Max(version => version.IsDeletedAt(now) ? version.ExpiresAtUnixMilliseconds : null),
         };
     }
