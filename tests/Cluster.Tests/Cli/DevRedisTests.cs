@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using AkkaKv.Node;
 using AkkaKv.Testing;
 
@@ -46,6 +47,22 @@ public sealed class DevRedisTests : IDisposable
         Assert.Equal([$"127.0.0.1:{_first + 1}", $"127.0.0.1:{_first + 6}"], Start($"{_first}"));
     }
 
+    [Fact]
+    public void Ready_event_should_have_the_addresses_and_the_command()
+    {
+        var plan = NewPlan() with { Redis = DevRedis.Choose(NewPlan(), $"{_first}") };
+        DevPreflight.Run(plan);
+        using var output = new MemoryStream();
+        using var stop = new StopSignals();
+        var report = new JsonDevReport(new Terminal { Input = Stream.Null, Output = output, Error = TextWriter.Null, Stop = stop });
+
+        report.Ready(plan, [.. plan.Nodes.Select(node => new StoppedNode(node))]);
+
+        var ready = JsonElement.Parse(output.ToArray());
+        Assert.Equal($"redis-cli -p {_first}", ready.GetProperty("redisCli").GetString());
+        Assert.Equal($"redis://127.0.0.1:{_first + 1}", ready.GetProperty("nodes")[1].GetProperty("redis").GetString());
+    }
+
     [Theory]
     [InlineData("--redis-port must be off or a port", "--redis-port", "0")]
     [InlineData("--redis-port must be off or a port", "--redis-port", "65536")]
@@ -68,5 +85,14 @@ public sealed class DevRedisTests : IDisposable
         DevPreflight.Run(plan);
         foreach (var node in plan.Nodes) Directory.CreateDirectory(node.DataDirectory);
         return [.. plan.Nodes.Select(node => NodeSettings.FromFile(node.ConfigPath).Redis is { } redis ? $"{redis.Host}:{redis.Port}" : "off")];
+    }
+
+    private sealed class StoppedNode(NodePlan plan) : LocalNode(plan)
+    {
+        public override int ProcessId => 0;
+
+        public override Task<NodeEnd> Ended => Task.FromResult(NodeEnd.Left);
+
+        public override Task StopAsync() => Ended;
     }
 }

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using AkkaKv.Cli;
-using AkkaKv.Cli.Tests;
 using AkkaKv.Node.Tests;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
@@ -103,6 +102,30 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
         Assert.Matches("redis/15/ are not strong.*akkakv cluster rule redis/15/ strong .*&& akkakv cluster commit", run.Error);
+    }
+
+    [ProgramFact(ValkeyProcess.Program)]
+    public async Task Import_should_report_the_keys_that_the_cluster_rejects()
+    {
+        await using var valkey = await ValkeyServer.StartAsync();
+        await valkey.CallAsync("MSET allowed v forbidden v");
+        await using var cluster = await InProcessCluster.StartAsync(1);
+        using var folder = new TempDirectory();
+        await File.WriteAllTextAsync(folder["password"], "correct horse battery");
+        string[][] commands =
+        [
+            ["add", "root", "--password-file", folder["password"]], ["grant", "root", "admin"],
+            ["add", "app", "--password-file", folder["password"]], ["grant", "app", "write", "redis/0/allowed"], ["mode", "enforced"],
+        ];
+        foreach (var command in commands) await cluster.JsonAsync(["user", .. command]);
+        (cluster.Environment["AKKAKV_USER"], cluster.Environment["AKKAKV_PASSWORD_FILE"]) = ("app", folder["password"]);
+
+        var run = await cluster.RunAsync("import", "--redis", valkey.Url);
+
+        Assert.Equal(ExitCode.Failed, run.ExitCode);
+        Assert.Contains("Warning: The cluster's settings and rules cannot be read", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Skipped 'forbidden' in database 0: The user 'app' does not have", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith("1 record acknowledged, 1 failed", run.Text, StringComparison.Ordinal);
     }
 
     [Fact]

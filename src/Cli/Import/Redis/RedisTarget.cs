@@ -50,7 +50,7 @@ internal sealed record RedisTarget
             yield return $"Redis clients can select only databases 0 to {Databases - 1}. Other clients can read {NameOf(database)}.";
         if (Rules is null)
         {
-            yield return "The cluster's settings and rules cannot be read without --token or a user with read access to the cluster. "
+            yield return "The cluster's settings and rules cannot be read without --token or an administrator's login. "
                 + $"The import assumes the default akkakv.redis.prefix. Check that it is strong: {commands.Of("cluster", "rules")}";
             yield break;
         }
