@@ -8,6 +8,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- watch [--watchers N] [--only WORKLOAD] [--systems A,B] [--quick] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- redis [--rounds N] [--seconds N] [--only PART] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- planner [--quick]
 return args switch
 {
@@ -21,6 +22,7 @@ return args switch
     ["steady", .. var rest] => await SteadyRun.RunAsync(SteadyOptions.Parse(rest)),
     ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
     ["watch", .. var rest] => await WatchSuite.RunAsync(WatchOptions.Parse(rest)),
+    ["redis", .. var rest] => await RespSuite.RunAsync(RespOptions.Parse(rest)),
     ["planner", .. var rest] => PlannerSuite.Run(rest),
     _ => Usage(),
 };
@@ -49,6 +51,7 @@ static int Usage()
     Console.Error.WriteLine(SteadyOptions.Usage);
     Console.Error.WriteLine(IdleOptions.Usage);
     Console.Error.WriteLine(WatchOptions.Usage);
+    Console.Error.WriteLine(RespOptions.Usage);
     Console.Error.WriteLine(PlannerSuite.Usage);
     return 2;
 }

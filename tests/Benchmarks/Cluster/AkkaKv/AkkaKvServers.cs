@@ -21,11 +21,17 @@ internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPo
 
     /// <summary>Enforces access control.</summary>
     public bool HasUsers { get; init; }
+
+    /// <summary>Turns on the Redis listeners, whose databases are then strong.</summary>
+    public bool HasRedis { get; init; }
 }
 
 /// <summary>A node's name, ports and folder, which stay the same when its process is restarted.</summary>
 internal sealed record NodeSlot(string Name, int AkkaPort, int HttpPort, string Folder)
 {
+    /// <summary>Null if the Redis listener is off.</summary>
+    public int? RedisPort { get; init; }
+
     public string Contact => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{AkkaPort}");
 
     public Uri HttpAddress => new(string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{HttpPort}"));
@@ -108,7 +114,10 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
     {
         var name = $"n{_nodes.Count + 1}";
         var port = _launch.FirstPort + (2 * _nodes.Count) ?? LoopbackPorts.Reserve(2);
-        _nodes.Add(new NodeSlot(name, port, port + 1, Path.Combine(_folder, name)));
+        _nodes.Add(new NodeSlot(name, port, port + 1, Path.Combine(_folder, name))
+        {
+            RedisPort = _launch.HasRedis ? LoopbackPorts.Reserve() : null,
+        });
         return _nodes[^1];
     }
 
@@ -124,6 +133,7 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
               http.port = {{node.HttpPort}}
               cluster.seed-nodes = [{{string.Join(", ", Contacts.Select(contact => $"\"{contact}\""))}}]
               {{(Replicas == 1 ? "cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
+              {{(node.RedisPort is { } redis ? $"redis.port = {redis}, cluster.consistency.strong = [\"redis/\"]" : "")}}
               log-level = warning
               {{Certificate?.NodeSettings}}
               {{_launch.Settings}}

@@ -1,0 +1,56 @@
+using System.Globalization;
+
+namespace AkkaKv.Benchmarks;
+
+/// <summary>The command-line options of the Redis protocol suite.</summary>
+internal sealed record RespOptions
+{
+    public const string Usage = """
+        redis [--rounds N] [--seconds N] [--warm-up N] [--only throughput|memory] [--json FILE] [--directory DIR]
+          --rounds     Number of rounds; each system runs each command once per round (default 3)
+          --seconds    Measurement time (default 10)
+          --warm-up    Seconds of load on AkkaKv before the first round (default 20)
+          --only       Run one part: the comparison with Valkey, or the memory with 5,000 connections
+          --json       Also write the results to a JSON file
+          --directory  Data directory (default: the temporary directory)
+        """;
+
+    public int Rounds { get; init; } = 3;
+
+    public int Seconds { get; init; } = 10;
+
+    public int WarmUpSeconds { get; init; } = 20;
+
+    public bool MeasuresThroughput { get; init; } = true;
+
+    public bool MeasuresMemory { get; init; } = true;
+
+    public string? JsonFile { get; init; }
+
+    public string Directory { get; init; } = Path.GetTempPath();
+
+    public static RespOptions Parse(IReadOnlyList<string> args)
+    {
+        var options = new RespOptions();
+        for (var at = 0; at < args.Count; at += 2)
+        {
+            options = (args[at], at + 1 < args.Count ? args[at + 1] : null) switch
+            {
+                ("--rounds", { } text) => options with { Rounds = Number(text) },
+                ("--seconds", { } text) => options with { Seconds = Number(text) },
+                ("--warm-up", { } text) => options with { WarmUpSeconds = Number(text) },
+                ("--only", "throughput") => options with { MeasuresMemory = false },
+                ("--only", "memory") => options with { MeasuresThroughput = false },
+                ("--json", { } file) => options with { JsonFile = file },
+                ("--directory", { } directory) => options with { Directory = directory },
+                _ => throw new ArgumentException($"Unknown or incomplete option {args[at]}.\n{Usage}"),
+            };
+        }
+
+        return options;
+    }
+
+    private static int Number(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number > 0
+        ? number
+        : throw new ArgumentException($"'{text}' must be a positive integer.");
+}

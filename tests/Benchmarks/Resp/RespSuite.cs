@@ -1,0 +1,100 @@
+namespace AkkaKv.Benchmarks;
+
+/// <summary>Compares the Redis listener with Valkey under <c>valkey-benchmark</c>, and measures a node's memory with many clients.</summary>
+internal static class RespSuite
+{
+    private const int Connections = 64;
+    private const int ManyConnections = 5_000;
+    private const int BudgetMebibytes = 512;
+    private const string AkkaKv = "AkkaKv", Valkey = "Valkey", PromptedValkey = "Valkey prompted";
+    private const string Throughput = "64 connections", Memory = "5,000 connections";
+
+    public static async Task<int> RunAsync(RespOptions options)
+    {
+        var report = new Report(new ReportHead([Throughput, Memory], [AkkaKv, Valkey, PromptedValkey], options.Rounds, options));
+        report.AddNote("Each Valkey SET is followed by WAITAOF 1 1. When prompted, an extra connection keeps asking the replicas to report.");
+        using var stop = new CancellationTokenSource();
+        Console.CancelKeyPress += (_, press) =>
+        {
+            press.Cancel = true;
+            stop.Cancel();
+        };
+        var folder = Directory.CreateDirectory(Path.Combine(options.Directory, $"akkakv-redis-{Guid.NewGuid():N}"));
+        try
+        {
+            if (options.MeasuresThroughput) await CompareAsync(report, options, Path.Combine(folder.FullName, "throughput"), stop.Token);
+            if (options.MeasuresMemory) await MeasureMemoryAsync(report, options, Path.Combine(folder.FullName, "memory"), stop.Token);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+
+        report.Print(Console.Out);
+        if (options.JsonFile is { } file) report.WriteJson(file);
+        return report.HasFailures ? 1 : 0;
+    }
+
+    private static async Task CompareAsync(Report report, RespOptions options, string folder, CancellationToken stop)
+    {
+        await using var nodes = await StartNodesAsync("", folder, stop);
+        await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
+        var port = nodes.Nodes[0].RedisPort!.Value;
+        await ValkeyBenchmark.LoadAsync(port, stop);
+        await ValkeyBenchmark.LoadAsync(valkey.Primary.Port, stop);
+        foreach (var command in new[] { ValkeyBenchmark.Get, ValkeyBenchmark.Set })
+            await ValkeyBenchmark.RunAsync(port, Connections, (options.WarmUpSeconds + 1) / 2, command, stop);
+
+        (string System, ServerGroup Servers, int Port, string[] Commands)[] runs =
+        [
+            (AkkaKv, nodes, port, ValkeyBenchmark.Set),
+            (Valkey, valkey, valkey.Primary.Port, ValkeyBenchmark.DurableSet),
+            (PromptedValkey, valkey, valkey.Primary.Port, ValkeyBenchmark.DurableSet),
+            (AkkaKv, nodes, port, ValkeyBenchmark.Get),
+            (Valkey, valkey, valkey.Primary.Port, ValkeyBenchmark.Get),
+        ];
+        for (var round = 0; round < options.Rounds; round++)
+        {
+            foreach (var (system, servers, target, commands) in runs.Skip(round % runs.Length).Concat(runs.Take(round % runs.Length)))
+            {
+                // The poller cannot see the writes of another program. With one that never completes, it prompts continuously.
+                await using var poller = system == PromptedValkey ? new AcknowledgementPoller(valkey.Primary) : null;
+                poller?.CountStarted();
+                var cpuBefore = servers.CpuSeconds;
+                var (rate, p99) = await ValkeyBenchmark.RunAsync(target, Connections, options.Seconds, commands, stop);
+                var cpu = 1e6 * (servers.CpuSeconds - cpuBefore) / (rate * options.Seconds);
+                await Console.Error.WriteLineAsync($"Round {round + 1}: {system}, {commands[0]}: {Report.Text(rate)} ops/s");
+                report.Add(Throughput, system, new Figure(commands[0], rate, "ops/s", MoreIsBetter: true));
+                report.Add(Throughput, system, new Figure($"{commands[0]} p99", p99, "ms", MoreIsBetter: false));
+                report.Add(Throughput, system, new Figure($"{commands[0]} server CPU", cpu, "µs/op", MoreIsBetter: false));
+            }
+        }
+    }
+
+    /// <summary>Uses a small budget, because the default on a large machine would leave room for anything.</summary>
+    private static async Task MeasureMemoryAsync(Report report, RespOptions options, string folder, CancellationToken stop)
+    {
+        await using var nodes = await StartNodesAsync($"memory = {BudgetMebibytes}MiB", folder, stop);
+        var (port, process) = (nodes.Nodes[0].RedisPort!.Value, nodes.ProcessOf(nodes.Nodes[0]));
+        await ValkeyBenchmark.LoadAsync(port, stop);
+        AddMebibytes("peak while loading over 16 connections", process.PeakMemoryBytes);
+        foreach (var command in new[] { ValkeyBenchmark.Set, ValkeyBenchmark.Get })
+        {
+            var (rate, _) = await ValkeyBenchmark.RunAsync(port, ManyConnections, options.Seconds, command, stop);
+            report.Add(Memory, AkkaKv, new Figure(command[0], rate, "ops/s", MoreIsBetter: true));
+        }
+
+        AddMebibytes("peak", process.PeakMemoryBytes);
+        AddMebibytes("budget", (long)BudgetMebibytes << 20);
+        if (process.PeakMemoryBytes >> 20 >= BudgetMebibytes) report.AddFailure(Memory, AkkaKv, "peak", "the node exceeded its budget");
+
+        void AddMebibytes(string name, long bytes) => report.Add(Memory, AkkaKv, new Figure(name, bytes >> 20, "MiB", MoreIsBetter: false));
+    }
+
+    private static async Task<AkkaKvServers> StartNodesAsync(string settings, string folder, CancellationToken stop)
+    {
+        var nodes = await AkkaKvServers.StartAsync(new NodeLaunch(null, settings) { HasRedis = true }, folder, stop);
+        await nodes.WaitUntilHealthyAsync(stop);
+        return nodes;
+    }
+}

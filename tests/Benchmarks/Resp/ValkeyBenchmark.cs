@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace AkkaKv.Benchmarks;
+
+/// <summary>Runs <c>valkey-benchmark</c> against a server on loopback. The program stops at the first error reply.</summary>
+internal static class ValkeyBenchmark
+{
+    public const int Keys = 200_000;
+
+    private const string Program = "valkey-benchmark";
+
+    public static string[] Set => ["SET", "key:__rand_int__", "__data__"];
+
+    public static string[] Get => ["GET", "key:__rand_int__"];
+
+    /// <summary>A write that is on the disks of the primary and one replica before the connection's next write.</summary>
+    public static string[] DurableSet => [.. Set, ";", "WAITAOF", "1", "1", "0"];
+
+    /// <summary>Writes every key once.</summary>
+    public static Task LoadAsync(int port, CancellationToken stop) =>
+        RunAsync(port, ["-c", "16", "-P", "16", "-n", Text(Keys), "--sequential"], Set, stop);
+
+    /// <summary>Sends a command, or a sequence that counts as one operation, with random keys.</summary>
+    public static Task<(double Rate, double P99Milliseconds)> RunAsync(
+        int port, int connections, int seconds, string[] commands, CancellationToken stop) =>
+        RunAsync(port, ["-c", Text(connections), "--duration", Text(seconds)], commands, stop);
+
+    private static async Task<(double Rate, double P99Milliseconds)> RunAsync(
+        int port, string[] options, string[] commands, CancellationToken stop)
+    {
+        string[] arguments = ["-h", "127.0.0.1", "-p", Text(port), "-r", Text(Keys), "-d", "100", "--csv", .. options, .. commands];
+        using var process = Process.Start(
+            new ProcessStartInfo(Program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        await using var cancellation = stop.Register(process.Kill);
+        var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(stop), process.StandardError.ReadToEndAsync(stop));
+        await process.WaitForExitAsync(stop);
+        if (process.ExitCode != 0 || output[0].Trim().Split('\n') is not [var header, var values])
+            throw new InvalidOperationException($"{Program} failed: {output[1]}{output[0]}");
+        var fields = Fields(header).Zip(Fields(values)).ToDictionary();
+
+        // The program counts each command of a sequence as a request.
+        return (Number("rps") / (1 + commands.Count(word => word == ";")), Number("p99_latency_ms"));
+
+        double Number(string name) => double.Parse(fields[name], CultureInfo.InvariantCulture);
+    }
+
+    private static string[] Fields(string line) => line.Trim('"').Split("\",\"");
+
+    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+}
