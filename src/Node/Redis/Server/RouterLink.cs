@@ -1,11 +1,15 @@
+using System.Diagnostics;
 using System.Threading.Tasks.Sources;
 using Akka.Actor;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Passes the requests of Redis commands to the router, one batch per event loop iteration. Used only on that loop.</summary>
+/// <summary>Passes the requests of Redis commands to the router, in batches. Used only on the router's event loop.</summary>
 /// <remarks>
+/// <para>A batch is sent as soon as an iteration adds nothing to it, so no request waits for one that has not arrived. Clients without
+/// pipelining send one small packet each, and without that last poll, every few of them would cost a log sync and a packet to each
+/// replica.</para>
 /// <para>Redis clients do not retry a command that is rejected for overload, so requests wait here until admission control has room for
 /// them. The queue is bounded by the commands that connections may have in flight.</para>
 /// <para>Each batch is a pending call of the <see cref="RouterHandle"/>. If the actor system stops before it replies, writes report an
@@ -18,6 +22,12 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
 
     private const int KeptCalls = 1024;
 
+    /// <summary>A batch of this size is sent without another poll.</summary>
+    private const int FullBatch = 64;
+
+    /// <summary>How long a batch may keep growing.</summary>
+    private static readonly TimeSpan GatherLimit = TimeSpan.FromMicroseconds(500);
+
     private readonly RouterHandle _router = node.Traffic.Router;
     private readonly Queue<Call> _waiting = new();
     private readonly Stack<Call> _free = new();
@@ -26,6 +36,10 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
     private int _inFlight;
     private int _readsInFlight;
     private bool _isFlushScheduled;
+
+    /// <summary>The number of waiting requests at the previous poll; 0 before the first one.</summary>
+    private int _gathered;
+    private long _gatheringSince;
 
     public Ring? Ring => node.Context.Ring;
 
@@ -58,7 +72,20 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
     {
         if (_isFlushScheduled || _waiting.Count == 0) return;
         _isFlushScheduled = true;
-        loop.Post(static link => ((RouterLink)link).Flush(), this);
+        (_gathered, _gatheringSince) = (0, Stopwatch.GetTimestamp());
+        loop.Post(static link => ((RouterLink)link).Gather(), this);
+    }
+
+    private void Gather()
+    {
+        if (_waiting.Count == _gathered || _waiting.Count >= FullBatch || Stopwatch.GetElapsedTime(_gatheringSince) >= GatherLimit)
+        {
+            Flush();
+            return;
+        }
+
+        _gathered = _waiting.Count;
+        loop.PostAfter(0, static link => ((RouterLink)link).Gather(), this);
     }
 
     private void Flush()
