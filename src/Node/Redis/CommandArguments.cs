@@ -3,7 +3,7 @@ using System.Text;
 
 namespace AkkaKv.Node;
 
-/// <summary>A command as the client sent it, with its name at index 0. The bytes never change, so they may be kept without a copy.</summary>
+/// <summary>A command as the client sent it, with its name at index 0. The bytes never change, so they need no copy.</summary>
 internal readonly struct CommandArguments(ReadOnlyMemory<byte>[] items)
 {
     public int Count => items.Length;

@@ -24,7 +24,7 @@ internal enum CommandTraits
     /// </summary>
     Concurrent = 16,
 
-    /// <summary>Waits for all earlier commands except those that also have this trait. Later concurrent commands do not wait for it.</summary>
+    /// <summary>Waits for all earlier commands except those with this trait. Later concurrent commands do not wait for it.</summary>
     Pipelined = 32,
 
     /// <summary>Allowed before the node has a ring.</summary>

@@ -52,7 +52,7 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     public bool IsSubscribed { get; set; }
 
-    /// <summary>True once the connection starts no more commands. Long-running commands may stop early.</summary>
+    /// <summary>True once the connection starts no more commands. The client may still be waiting for replies.</summary>
     public bool IsClosed { get; private set; }
 
     /// <summary>The RESP version: 2 or 3.</summary>

@@ -104,16 +104,18 @@ public sealed class ListenerLimitTests
         Assert.Equal(60_000, (await waiting.ReadAsync()).Bytes.Length);
     }
 
-    [Fact]
-    public async Task Transaction_should_fail_when_its_commands_exhaust_the_input_memory()
+    [Theory]
+    [InlineData(100, 2_000)]
+    [InlineData(3, 50_000)]
+    public async Task Transaction_should_fail_when_its_commands_exhaust_the_input_memory(int count, int valueBytes)
     {
         await using var node = await LoneListener.StartAsync(SmallInput);
         using var client = await node.ConnectAsync();
         await client.CallAsync("MULTI");
 
-        await client.SendRawAsync(string.Concat(Enumerable.Repeat($"SET k {new string('v', 2_000)}\r\n", 100)));
+        await client.SendRawAsync([.. Enumerable.Repeat(RespClient.Encode("SET", "k", new byte[valueBytes]), count).SelectMany(bytes => bytes)]);
 
-        Assert.StartsWith("Error TRYAGAIN ", Assert.Single(await client.ReadAsync(100), reply => reply.IsError).ToString(), StringComparison.Ordinal);
+        Assert.StartsWith("Error TRYAGAIN ", Assert.Single(await client.ReadAsync(count), reply => reply.IsError).ToString(), StringComparison.Ordinal);
         Assert.StartsWith("Error EXECABORT ", await client.TextAsync("EXEC"), StringComparison.Ordinal);
         Assert.Equal(0, await node.ReadAsync(server => server.Input.Used));
     }

@@ -85,7 +85,7 @@ public sealed class RedisLoginTests
     {
         await using var node = await StartAsync(AccessMode.Enforced, "client-timeout = 1h");
         using var client = await LogInAsync(node, "ann");
-        await node.ReadAsync(server => server.Connections.Single().Session.IsSubscribed = true);
+        Assert.Equal(RespKind.Array, (await client.CallAsync("SUBSCRIBE", "news")).Kind);
 
         node.Parts.Context.Access.Use(TestUsers.Policy(AccessMode.Enforced, annsPassword: "a new password"));
 

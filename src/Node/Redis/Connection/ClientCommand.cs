@@ -15,7 +15,7 @@ internal static class ClientCommand
         new("getname", 2, "", "Returns this connection's name.", GetName),
         new("setname", 3, "<name>", "Names this connection.", SetName),
         new("setinfo", 4, "LIB-NAME|LIB-VER <value>", "Records the name or version of the client library.", SetInfo),
-        new("info", 2, "", "Describes this connection.", (session, _) => Describe([session])),
+        new("info", 2, "", "Describes this connection.", Info),
         new("list", -2, "[TYPE NORMAL|PUBSUB] [ID <id> ...]", "Describes your user's connections to this node, or all for an admin.", List))
     {
         Unsupported =
@@ -54,6 +54,9 @@ internal static class ClientCommand
         return RespValue.Ok;
     }
 
+    private static RespValue Info(RedisSession session, CommandArguments arguments) =>
+        RespValue.Verbatim(Describe(session, Environment.TickCount64));
+
     private static RespValue List(RedisSession session, CommandArguments arguments)
     {
         var sessions = session.Services.Server.Connections.Select(connection => connection.Session).Where(other => MaySee(session, other));
@@ -80,31 +83,29 @@ internal static class ClientCommand
             return RedisErrors.Syntax;
         }
 
-        return Describe(sessions.OrderBy(other => other.Client.Id));
+        var now = Environment.TickCount64;
+        return RespValue.Verbatim(string.Concat(sessions.OrderBy(other => other.Client.Id).Select(other => Describe(other, now))));
     }
 
     private static bool MaySee(RedisSession viewer, RedisSession other) =>
         viewer == other || viewer.Caller.Has(AccessRight.Admin, [])
         || (viewer.Caller == other.Caller && viewer.Services.Cluster.Ring is not null);
 
-    private static RespValue Describe(IEnumerable<RedisSession> sessions)
+    /// <summary>Some client libraries require all the buffer fields. Those that have no counterpart here are 0.</summary>
+    private static string Describe(RedisSession session, long now)
     {
-        var (text, now) = (new StringBuilder(), Environment.TickCount64);
-        foreach (var session in sessions)
-        {
-            var (client, pubSub) = (session.Client, session.Services.PubSub);
-            var (age, idle) = ((now - client.ConnectedAt) / 1000, (now - client.ActiveAt) / 1000);
-            text.Append(
-                CultureInfo.InvariantCulture,
-                $"id={client.Id} addr={client.Remote} laddr={client.Local} name={client.Name} age={age} idle={Math.Min(age, idle)} "
-                + $"flags={(session.IsSubscribed ? 'P' : session.Transaction.IsOpen ? 'x' : 'N')} db={session.Database} "
-                + $"sub={pubSub.CountOf(session, SubscriptionKind.Channel)} psub={pubSub.CountOf(session, SubscriptionKind.Pattern)} "
-                + $"ssub={pubSub.CountOf(session, SubscriptionKind.ShardChannel)} "
-                + $"multi={(session.Transaction.IsOpen ? session.Transaction.Count : -1)} cmd={client.LastCommand} "
-                + $"user={LoginCommands.UserOf(session)} resp={session.Protocol} "
-                + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion}\n");
-        }
+        var (client, transaction) = (session.Client, session.Transaction);
+        var (age, idle) = ((now - client.ConnectedAt) / 1000, (now - client.ActiveAt) / 1000);
+        var (input, output) = session.Connection is RedisConnection connection ? (connection.InputBytes, connection.UnsentBytes) : default;
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"id={client.Id} addr={client.Remote} laddr={client.Local} name={client.Name} age={age} idle={Math.Min(age, idle)} "
+            + $"flags={(session.IsSubscribed ? 'P' : transaction.IsOpen ? 'x' : 'N')} db={session.Database} "
+            + $"sub={CountOf(SubscriptionKind.Channel)} psub={CountOf(SubscriptionKind.Pattern)} "
+            + $"multi={(transaction.IsOpen ? transaction.Count : -1)} qbuf={input} qbuf-free=0 argv-mem=0 obl=0 oll=0 omem={output} "
+            + $"tot-mem={input + output} cmd={client.LastCommand} user={LoginCommands.UserOf(session)} resp={session.Protocol} "
+            + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion}\n");
 
-        return RespValue.Verbatim(text.ToString());
+        int CountOf(SubscriptionKind kind) => session.IsSubscribed ? session.Services.PubSub.SubscriberOf(session).NamesOf(kind).Count : 0;
     }
 }

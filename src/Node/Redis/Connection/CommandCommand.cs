@@ -72,7 +72,8 @@ internal static class CommandCommand
         }
 
         var found = new List<RespValue>();
-        for (var index = first; index <= (last < 0 ? count + last : last); index += step) found.Add(RespValue.Bulk(arguments[Name + index]));
+        for (var index = first; index <= (last < 0 ? count + last : last); index += step)
+            found.Add(RespValue.Bulk(arguments[Name + index]));
         return RespValue.Array([.. found]);
     }
 

@@ -3,7 +3,7 @@ using static AkkaKv.Node.CommandTraits;
 
 namespace AkkaKv.Node;
 
-/// <summary>The commands that concern the connection and the server instead of keys. A node presents itself as a standalone Redis.</summary>
+/// <summary>The commands about the connection and the server. A node presents itself as a standalone Redis.</summary>
 internal static class ConnectionCommands
 {
     private static readonly RespValue Pong = RespValue.Status("PONG");

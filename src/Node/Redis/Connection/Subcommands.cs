@@ -44,4 +44,5 @@ internal sealed class Subcommands(string command, params Subcommand[] subcommand
 /// <param name="Usage">The arguments, for <c>HELP</c>.</param>
 /// <param name="Summary">One sentence for <c>HELP</c>.</param>
 /// <param name="Run">Runs the subcommand.</param>
-internal sealed record Subcommand(string Name, int Arity, string Usage, string Summary, Func<RedisSession, CommandArguments, RespValue> Run);
+internal sealed record Subcommand(
+    string Name, int Arity, string Usage, string Summary, Func<RedisSession, CommandArguments, RespValue> Run);

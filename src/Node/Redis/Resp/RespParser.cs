@@ -122,6 +122,13 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         return ParseResult.Incomplete;
     }
 
+    /// <summary>Skips the command that is <see cref="ParseResult.Blocked"/>, instead of waiting for room.</summary>
+    public void SkipBlocked()
+    {
+        Skip(OutOfMemory);
+        _state = State.Bulk;
+    }
+
     /// <summary>Frees an incomplete command.</summary>
     public void Release()
     {

@@ -14,7 +14,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 {
-    /// <summary>The commands that one connection may start before the loop polls the other sockets. A KiB of replies counts as one.</summary>
+    /// <summary>The commands that a connection may start before the loop polls its sockets. A KiB of replies counts as one.</summary>
     private const int CommandsPerTurn = 256;
 
     /// <summary>How often a command that waits for the input budget tries again.</summary>
@@ -64,6 +64,9 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     public RedisSession Session { get; }
 
     public ILoopSocket Socket => _socket;
+
+    /// <summary>The memory of the commands that have not started.</summary>
+    public int InputBytes => _parser.HeldBytes + _transactionBytes;
 
     public long UnsentBytes => _socket.UnsentBytes + _replies.HeldBytes;
 
@@ -135,7 +138,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var shortTimeout = Math.Min(timeout, ShortTimeoutMilliseconds);
         var isFinished = _isEnding && _replies.IsEmpty;
         var awaitsInput = !_isEnding && !_socket.HasUnread;
-        var holdsInput = _parser.HeldBytes + _transactionBytes > RespParser.SmallCommandBytes;
+        var holdsInput = InputBytes > RespParser.SmallCommandBytes;
         var command = _command.Sample(awaitsInput && _parser.IsInCommand, _parsedCount, now);
         var input = _input.Sample(awaitsInput && holdsInput && _server.Input.IsScarce, _receivedBytes / ProgressBytes, now);
         var output = _output.Sample(isFinished || (IsOutputFull && _socket.UnsentBytes > 0), _socket.SentBytes, now);
@@ -159,8 +162,10 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         while (!_isEnding && TryStartNext() && !rest.IsEmpty && !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull && TakeTurn())
         {
             var result = _parser.Parse(ref rest, Session.NeedsLogin, out var parsed);
-            if (result == ParseResult.Blocked) EndTurn(BlockedRetryMilliseconds);
-            else if (result != ParseResult.Incomplete) Accept(result, parsed);
+            if (result is not (ParseResult.Incomplete or ParseResult.Blocked)) Accept(result, parsed);
+            // Transactions that wait while they hold memory could block each other.
+            else if (result == ParseResult.Blocked && _transactionBytes > RespParser.SmallCommandBytes) _parser.SkipBlocked();
+            else if (result == ParseResult.Blocked) EndTurn(BlockedRetryMilliseconds);
         }
 
         _receivedBytes += input.Length - rest.Length;

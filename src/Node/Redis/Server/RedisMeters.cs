@@ -45,5 +45,6 @@ internal sealed class RedisMeters
         set => _rejections[(int)reason] = value;
     }
 
-    private static Measurement<long> Measure(long value, string tag, string text) => new(value, new KeyValuePair<string, object?>(tag, text));
+    private static Measurement<long> Measure(long value, string tag, string text) =>
+        new(value, new KeyValuePair<string, object?>(tag, text));
 }

@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// <summary>What a <see cref="RedisSocket"/> reports. The calls are made on its loop.</summary>
 internal interface IRedisSocketHandler
 {
-    /// <summary>Consumes received bytes, and returns how many. The socket keeps the rest until <see cref="RedisSocket.Redeliver"/>.</summary>
+    /// <summary>Consumes received bytes, and returns how many. The rest waits for <see cref="RedisSocket.Redeliver"/>.</summary>
     int OnReceived(ReadOnlySpan<byte> input);
 
     /// <summary>The socket has sent some output, or the client has finished sending.</summary>

@@ -155,7 +155,8 @@ internal sealed class RedisTls(ServerCertificate certificate, OutputBuffer recor
         {
             if (received.IsEmpty) return;
             var earlier = _unread;
-            _unread = new ArraySegment<byte>(ArrayPool<byte>.Shared.Rent(earlier.Count + received.Length), 0, earlier.Count + received.Length);
+            var length = earlier.Count + received.Length;
+            _unread = new ArraySegment<byte>(ArrayPool<byte>.Shared.Rent(length), 0, length);
             earlier.AsSpan().CopyTo(_unread);
             received.CopyTo(_unread.AsSpan(earlier.Count));
             if (!HasPendingRead) return;
