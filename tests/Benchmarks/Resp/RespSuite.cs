@@ -6,13 +6,13 @@ internal static class RespSuite
     private const int Connections = 64;
     private const int ManyConnections = 5_000;
     private const int BudgetMebibytes = 512;
-    private const string AkkaKv = "AkkaKv", Valkey = "Valkey", PromptedValkey = "Valkey prompted";
+    private const string AkkaKv = "AkkaKv", Valkey = "Valkey";
     private const string Throughput = "64 connections", Memory = "5,000 connections";
 
     public static async Task<int> RunAsync(RespOptions options)
     {
-        var report = new Report(new ReportHead([Throughput, Memory], [AkkaKv, Valkey, PromptedValkey], options.Rounds, options));
-        report.AddNote("Each Valkey SET is followed by WAITAOF 1 1. When prompted, an extra connection keeps asking the replicas to report.");
+        var report = new Report(new ReportHead([Throughput, Memory], [AkkaKv, Valkey], options.Rounds, options));
+        report.AddNote("Each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
         using var stop = new CancellationTokenSource();
         Console.CancelKeyPress += (_, press) =>
         {
@@ -49,7 +49,6 @@ internal static class RespSuite
         [
             (AkkaKv, nodes, port, ValkeyBenchmark.Set),
             (Valkey, valkey, valkey.Primary.Port, ValkeyBenchmark.DurableSet),
-            (PromptedValkey, valkey, valkey.Primary.Port, ValkeyBenchmark.DurableSet),
             (AkkaKv, nodes, port, ValkeyBenchmark.Get),
             (Valkey, valkey, valkey.Primary.Port, ValkeyBenchmark.Get),
         ];
@@ -57,15 +56,11 @@ internal static class RespSuite
         {
             foreach (var (system, servers, target, commands) in runs.Skip(round % runs.Length).Concat(runs.Take(round % runs.Length)))
             {
-                // The poller cannot see the writes of another program. With one that never completes, it prompts continuously.
-                await using var poller = system == PromptedValkey ? new AcknowledgementPoller(valkey.Primary) : null;
-                poller?.CountStarted();
                 var cpuBefore = servers.CpuSeconds;
-                var (rate, p99) = await ValkeyBenchmark.RunAsync(target, Connections, options.Seconds, commands, stop);
+                var rate = await ValkeyBenchmark.RunAsync(target, Connections, options.Seconds, commands, stop);
                 var cpu = 1e6 * (servers.CpuSeconds - cpuBefore) / (rate * options.Seconds);
                 await Console.Error.WriteLineAsync($"Round {round + 1}: {system}, {commands[0]}: {Report.Text(rate)} ops/s");
                 report.Add(Throughput, system, new Figure(commands[0], rate, "ops/s", MoreIsBetter: true));
-                report.Add(Throughput, system, new Figure($"{commands[0]} p99", p99, "ms", MoreIsBetter: false));
                 report.Add(Throughput, system, new Figure($"{commands[0]} server CPU", cpu, "µs/op", MoreIsBetter: false));
             }
         }
@@ -80,7 +75,7 @@ internal static class RespSuite
         AddMebibytes("peak while loading over 16 connections", process.PeakMemoryBytes);
         foreach (var command in new[] { ValkeyBenchmark.Set, ValkeyBenchmark.Get })
         {
-            var (rate, _) = await ValkeyBenchmark.RunAsync(port, ManyConnections, options.Seconds, command, stop);
+            var rate = await ValkeyBenchmark.RunAsync(port, ManyConnections, options.Seconds, command, stop);
             report.Add(Memory, AkkaKv, new Figure(command[0], rate, "ops/s", MoreIsBetter: true));
         }
 

@@ -21,13 +21,11 @@ internal static class ValkeyBenchmark
     public static Task LoadAsync(int port, CancellationToken stop) =>
         RunAsync(port, ["-c", "16", "-P", "16", "-n", Text(Keys), "--sequential"], Set, stop);
 
-    /// <summary>Sends a command, or a sequence that counts as one operation, with random keys.</summary>
-    public static Task<(double Rate, double P99Milliseconds)> RunAsync(
-        int port, int connections, int seconds, string[] commands, CancellationToken stop) =>
+    /// <summary>Sends a command, or a sequence that counts as one operation, with random keys. Returns operations per second.</summary>
+    public static Task<double> RunAsync(int port, int connections, int seconds, string[] commands, CancellationToken stop) =>
         RunAsync(port, ["-c", Text(connections), "--duration", Text(seconds)], commands, stop);
 
-    private static async Task<(double Rate, double P99Milliseconds)> RunAsync(
-        int port, string[] options, string[] commands, CancellationToken stop)
+    private static async Task<double> RunAsync(int port, string[] options, string[] commands, CancellationToken stop)
     {
         string[] arguments = ["-h", "127.0.0.1", "-p", Text(port), "-r", Text(Keys), "-d", "100", "--csv", .. options, .. commands];
         using var process = Process.Start(
@@ -40,9 +38,7 @@ internal static class ValkeyBenchmark
         var fields = Fields(header).Zip(Fields(values)).ToDictionary();
 
         // The program counts each command of a sequence as a request.
-        return (Number("rps") / (1 + commands.Count(word => word == ";")), Number("p99_latency_ms"));
-
-        double Number(string name) => double.Parse(fields[name], CultureInfo.InvariantCulture);
+        return double.Parse(fields["rps"], CultureInfo.InvariantCulture) / (1 + commands.Count(word => word == ";"));
     }
 
     private static string[] Fields(string line) => line.Trim('"').Split("\",\"");

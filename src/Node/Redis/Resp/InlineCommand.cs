@@ -7,6 +7,9 @@ namespace AkkaKv.Node;
 /// <summary>Splits a command that is one line of text, as typed into telnet. The quoting rules are those of <c>redis-cli</c>.</summary>
 internal static class InlineCommand
 {
+    private static readonly SearchValues<byte> _spaces = SearchValues.Create(Spaces);
+    private static readonly SearchValues<byte> _wordEnds = SearchValues.Create(" \t\r\n\"'"u8);
+
     private static ReadOnlySpan<byte> Spaces => " \t\r\n\v\f"u8;
 
     /// <summary>
@@ -16,7 +19,7 @@ internal static class InlineCommand
     public static bool IsHttp(ReadOnlySpan<byte> line)
     {
         line = line.Trim(Spaces);
-        var lastWord = line[(line.LastIndexOfAny(Spaces) + 1)..];
+        var lastWord = line[(line.LastIndexOfAny(_spaces) + 1)..];
         return StartsWith(line, "HOST:"u8) || StartsWith(line, "POST "u8)
             || (StartsWith(lastWord, "HTTP/"u8) && lastWord[5..] is [>= (byte)'0' and <= (byte)'9', ..] and { Length: <= 3 });
     }
@@ -28,7 +31,7 @@ internal static class InlineCommand
         var word = new ArrayBufferWriter<byte>();
         while (!(line = line.TrimStart(Spaces)).IsEmpty)
         {
-            var plain = line.IndexOfAny(" \t\r\n\"'"u8) is >= 0 and var end ? end : line.Length;
+            var plain = line.IndexOfAny(_wordEnds) is >= 0 and var end ? end : line.Length;
             word.Write(line[..plain]);
             line = line[plain..];
             if (line is [(byte)'"' or (byte)'\'', ..] && !TryReadQuoted(ref line, word)) return null;

@@ -52,7 +52,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     public RedisConnection(RedisServer server, Socket socket, long id)
     {
         _server = server;
-        _socket = new RedisSocket(socket, server.Loop, server.Output, server.Certificate, this);
+        var tls = server.Certificate is { } certificate ? new RedisTls(certificate, new OutputBuffer(server.Output)) : null;
+        _socket = new RedisSocket(socket, server.Loop, server.Output, tls, this);
         _parser = new RespParser(server.Settings.CommandBytes, server.Input);
         _replies = new ReplyQueue(this, server);
         Session = new RedisSession(server.Services, this)

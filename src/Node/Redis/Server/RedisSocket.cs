@@ -47,13 +47,10 @@ internal sealed class RedisSocket : ILoopSocket
     /// <param name="socket">An accepted socket in non-blocking mode.</param>
     /// <param name="loop">The calling thread's loop.</param>
     /// <param name="budget">Is charged for unsent bytes.</param>
-    /// <param name="certificate">The server's certificate; null for plaintext.</param>
+    /// <param name="tls">The TLS session, which is disposed of when the socket closes; null for plaintext.</param>
     /// <param name="handler">Receives the input.</param>
-    public RedisSocket(Socket socket, EventLoop loop, ByteBudget budget, ServerCertificate? certificate, IRedisSocketHandler handler)
-    {
-        (Socket, _loop, _handler, _output) = (socket, loop, handler, new OutputBuffer(budget));
-        if (certificate is not null) _tls = new RedisTls(certificate, new OutputBuffer(budget));
-    }
+    public RedisSocket(Socket socket, EventLoop loop, ByteBudget budget, RedisTls? tls, IRedisSocketHandler handler) =>
+        (Socket, _loop, _tls, _handler, _output) = (socket, loop, tls, handler, new OutputBuffer(budget));
 
     public Socket Socket { get; }
 
