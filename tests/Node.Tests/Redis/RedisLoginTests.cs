@@ -99,6 +99,9 @@ public sealed class RedisLoginTests
         using var client = await node.ConnectAsync();
         using var anonymous = await node.ConnectAsync();
         Assert.Equal("Status OK", await client.TextAsync("AUTH", "ann", "anything"));
+        Assert.StartsWith(
+            "Error ERR AUTH <password> called without any password configured", await anonymous.TextAsync("AUTH", "anything"),
+            StringComparison.Ordinal);
 
         node.Parts.Context.Access.Use(TestUsers.Policy(AccessMode.Permissive));
 

@@ -11,6 +11,9 @@ internal static class LoginCommands
 
     private static readonly RespValue WrongPassword = RespValue.Error("WRONGPASS invalid username-password pair or user is disabled.");
 
+    private static readonly RespValue NoPassword = RespValue.Error(
+        "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?");
+
     private static readonly RespValue HelloNeedsLogin = RespValue.Error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be "
         + "used to authenticate the client and select the RESP protocol version at the same time");
@@ -31,6 +34,7 @@ internal static class LoginCommands
 
     public static ValueTask<RespValue> AuthAsync(RedisSession session, CommandArguments arguments) => arguments.Count switch
     {
+        2 when session.Services.Node.Context.Access.IsOff => new ValueTask<RespValue>(NoPassword),
         2 => LogInAsync(session, DefaultUser, arguments[1]),
         3 => LogInAsync(session, arguments.Excerpt(1), arguments[2]),
         _ => new ValueTask<RespValue>(RedisErrors.Syntax),
