@@ -94,6 +94,21 @@ public sealed class TransactionTests : RedisScenario
     }
 
     [Fact]
+    public void Large_replies_that_wait_for_their_commit_should_be_bounded()
+    {
+        var large = RespValue.Bulk(new byte[1 << 20]);
+        var script = Script(transaction =>
+        {
+            transaction.Call(CommandArguments.Of("INCR", "k"));
+            return new(RespValue.Array([.. Enumerable.Repeat(large, 50)]));
+        });
+        var (session, arguments) = (new RedisSession(Server.Services, Client), CommandArguments.Of("eval", "", "1", "k"));
+        var replies = Client.Wait(Task.WhenAll([.. Enumerable.Range(0, 3).Select(_ => CommandExecutor.RunAsync(session, script, arguments).AsTask())]));
+        Assert.Equal([RespKind.Array, RespKind.Array, RespKind.Error], replies.Select(reply => reply.Kind));
+        Assert.Equal(("Bulk 2", 0), (Client.Run("GET k"), Server.Services.Keys.UncommittedReplies.Used));
+    }
+
+    [Fact]
     public void Side_effect_should_run_once_after_the_commit()
     {
         var effects = new List<string>();

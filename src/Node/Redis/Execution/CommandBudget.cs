@@ -31,16 +31,16 @@ internal struct ReplyBudget
 
     private const int ItemOverheadBytes = 40;
 
-    private long _bytes;
-
     public static RespValue Exceeded { get; } =
         RespValue.Error("ERR The command reads more than 64 MiB. Nothing was changed. Split it into several commands.");
+
+    public long Bytes { get; private set; }
 
     /// <summary>Counts a reply. Returns false if the limit has been exceeded.</summary>
     public bool TryAdd(RespValue reply)
     {
-        _bytes += reply.Bytes.Length + ItemOverheadBytes;
+        Bytes += reply.Bytes.Length + ItemOverheadBytes;
         foreach (var item in reply.Items) TryAdd(item);
-        return _bytes <= BytesLimit;
+        return Bytes <= BytesLimit;
     }
 }

@@ -25,6 +25,9 @@ internal sealed class KeyQueues(IRedisCluster cluster)
     /// <summary>The number of keys with operations in progress.</summary>
     public int Count => _queues.Count;
 
+    /// <summary>The memory for the large replies of transactions and scripts that wait for their commit.</summary>
+    public ByteBudget UncommittedReplies { get; } = new(2L * ReplyBudget.BytesLimit);
+
     /// <summary>The number of operations in all queues.</summary>
     public int OperationCount { get; set; }
 

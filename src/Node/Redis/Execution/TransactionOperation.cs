@@ -21,6 +21,15 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     /// <summary>A script that derives its key from the time can choose another key in each run.</summary>
     private const int KeyChoiceLimit = 8;
 
+    /// <summary>Smaller replies are bounded by the number of operations.</summary>
+    private const int SmallReplyBytes = 4 * 1024;
+
+    private static readonly RespValue _outOfMemory =
+        RespValue.Error("TRYAGAIN Too many large replies are waiting on this node. Nothing was changed. Try again.");
+
+    /// <summary>The reply's share of <see cref="KeyQueues.UncommittedReplies"/>.</summary>
+    private long _replyBytes;
+
     /// <summary>The run that produced the reply; null if the operation failed or the watched key has changed.</summary>
     private KeyTransaction? _run;
 
@@ -28,6 +37,8 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
         plan.Watched is { } watched ? watched.Revision is null ? ReadLevel.ETag : ReadLevel.Revision : base.ReadLevel;
 
     public override bool UsesVersion => plan.Watched is not null;
+
+    private KeyQueues Queues => plan.Session.Services.Keys;
 
     /// <summary>Runs a transaction in the queue of the first key that it touches, and then its deferred commands.</summary>
     /// <param name="plan">The transaction.</param>
@@ -54,7 +65,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
             else
             {
                 var operation = new TransactionOperation(plan, key, KeyAccessRules.CheckStrong(session, key.Database, key.Stored));
-                reply = await session.Services.Keys.RunAsync(key.Stored, operation).ConfigureAwait(false);
+                reply = await operation.RunInQueueAsync().ConfigureAwait(false);
                 run = operation._run;
             }
 
@@ -75,9 +86,39 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     protected override async ValueTask<(RespValue Reply, bool IsKept)> EvaluateAsync(KeyState state, KeyVersion version)
     {
         _run = null;
+        ReleaseReply();
         if (plan.Watched?.DiffersFrom(version) == true) return (RespValue.NullArray, false);
         var run = _run = new KeyTransaction(plan, key, state, writeError);
         var reply = await plan.Body(run).ConfigureAwait(false);
-        return (reply, !run.IsAborted);
+        if (!run.IsAborted && !TryHoldReply(reply)) run.Abort(_outOfMemory);
+        return run.IsAborted ? default : (reply, true);
+    }
+
+    private async ValueTask<RespValue> RunInQueueAsync()
+    {
+        try
+        {
+            return await Queues.RunAsync(key.Stored, this).ConfigureAwait(false);
+        }
+        finally
+        {
+            ReleaseReply();
+        }
+    }
+
+    private bool TryHoldReply(RespValue reply)
+    {
+        var size = default(ReplyBudget);
+        size.TryAdd(reply);
+        if (size.Bytes <= SmallReplyBytes) return true;
+        if (!Queues.UncommittedReplies.HasRoomFor(size.Bytes)) return false;
+        Queues.UncommittedReplies.Take(_replyBytes = size.Bytes);
+        return true;
+    }
+
+    private void ReleaseReply()
+    {
+        Queues.UncommittedReplies.Return(_replyBytes);
+        _replyBytes = 0;
     }
 }
