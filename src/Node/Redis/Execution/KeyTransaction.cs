@@ -53,7 +53,7 @@ internal sealed class KeyTransaction(
         return command switch
         {
             _ when Error is { } error => error,
-            null => _unknown,
+            null => (arguments.Count == 0 ? null : UnsupportedCommands.ErrorFor(arguments.Excerpt(0))) ?? _unknown,
             _ when !command.AcceptsCount(arguments.Count) => _wrongArity,
             KeyCommand or MultiKeyCommand when IsReadOnly && (command.Traits & CommandTraits.Write) != 0 => _readOnly,
             KeyCommand or MultiKeyCommand => Run(command, arguments),
