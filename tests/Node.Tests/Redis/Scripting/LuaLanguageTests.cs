@@ -13,6 +13,7 @@ public sealed class LuaLanguageTests
     [InlineData("local o = setmetatable({}, {__add = type}) return (function(a, b, c) local x = a + a return b == nil end)(o)", "1")]
     [InlineData("local g pcall(function() local x = 7 g = function() return x end; (function() return nil + 1 end)() end) return g()", "7")]
     [InlineData("return setmetatable({}, {__index = function(...) return select('#', ...) end}).x", "2")]
+    [InlineData("local n = -10 return n % 5 .. ':' .. setmetatable({}, {__mod = function(_, x) return x end}) % 3", "\"0:3\"")]
     [InlineData("return {0xff+1, '\\-\\x41'}", "[256, \"-x41\"]")]
     [InlineData("return {#'é', ('é'):byte(1, 2)}", "[2, 195, 169]")]
     public async Task Script_should_have_the_result_of_Lua_5_1(string script, string expected) =>

@@ -73,6 +73,14 @@ internal sealed class BytecodeRewriter
                 Emit(OpCode.Move, a, Scratch);
                 break;
 
+            // The VM uses another formula, by which -10 % 5 is negative zero.
+            case OpCode.Mod:
+                EmitLoad(Scratch + 1, b);
+                EmitLoad(Scratch + 2, c);
+                EmitCall(LuaOperators.Modulo, Scratch, arguments: 2, results: 1);
+                Emit(OpCode.Move, a, Scratch);
+                break;
+
             // Each assignment can double a table's array, so a few of them could allocate 800 MB between two checks of the budget.
             case OpCode.SetTable when !IsStringConstant(b):
                 Emit(OpCode.Move, Scratch + 1, a);
@@ -134,9 +142,14 @@ internal sealed class BytecodeRewriter
     /// <summary>The table must be in the second scratch register.</summary>
     private void EmitAssignmentCheck(int key)
     {
-        if (Instruction.IsConstant(key)) Add(Instruction.CreateABx(OpCode.LoadK, Scratch + 2, Instruction.ConstantIndex(key)));
-        else Emit(OpCode.Move, Scratch + 2, key);
+        EmitLoad(Scratch + 2, key);
         EmitCall(LuaOperators.BeforeAssignment, Scratch, arguments: 2, results: 0);
+    }
+
+    private void EmitLoad(int register, int operand)
+    {
+        if (Instruction.IsConstant(operand)) Add(Instruction.CreateABx(OpCode.LoadK, register, Instruction.ConstantIndex(operand)));
+        else Emit(OpCode.Move, register, operand);
     }
 
     /// <summary>Calls a function whose arguments follow the register. The results replace the register.</summary>

@@ -14,6 +14,11 @@ internal static class LuaOperators
         _ => throw call.Error($"attempt to get length of a {LuaValues.TypeName(call[0])} value"),
     }));
 
+    public static LuaFunction Modulo { get; } = LuaCall.Define("%", call =>
+        LuaValues.ToNumber(call[0]) is { } x && LuaValues.ToNumber(call[1]) is { } y
+            ? call.Return(x - (Math.Floor(x / y) * y))
+            : Metatables.Compute(call, "__mod"));
+
     /// <summary>Takes the table and the key of an assignment.</summary>
     public static LuaFunction BeforeAssignment { get; } = LuaCall.Define("=", call =>
     {

@@ -67,6 +67,15 @@ internal static class Metatables
         return string.CompareOrdinal(first, second) < 0;
     }
 
+    /// <summary>Applies the handler of an arithmetic operator to the two arguments.</summary>
+    public static int Compute(LuaCall call, string name)
+    {
+        var handler = Handler(call.Run, call[0], call[1], name);
+        if (handler.Type != LuaValueType.Nil) return call.Return(call.Invoke(handler, call[0], call[1]));
+        var culprit = LuaValues.ToNumber(call[0]) is null ? call[0] : call[1];
+        throw call.Error($"attempt to perform arithmetic on a {LuaValues.TypeName(culprit)} value");
+    }
+
     private static LuaTable CreateDispatcher()
     {
         var dispatcher = new LuaTable(0, 16);
@@ -77,7 +86,7 @@ internal static class Metatables
         Add("__lt", call => Condition(call, IsLess(call, call[0], call[1])));
         Add("__le", call => Condition(call, Compare(call, call[0], call[1], "__le") ?? !Compare(call, call[1], call[0], "__lt")
             ?? throw CannotCompare(call, call[0], call[1])));
-        foreach (var name in new[] { "__add", "__sub", "__mul", "__div", "__mod", "__pow", "__unm" })
+        foreach (var name in new[] { "__add", "__sub", "__mul", "__div", "__pow", "__unm" })
             Add(name, call => Compute(call, name));
         return dispatcher;
 
@@ -116,14 +125,6 @@ internal static class Metatables
         stack.PushRange(call.Arguments);
         call.Run.Call(call.State, call.Base + call.Count);
         return call.Return(stack.AsSpan()[(call.Base + call.Count)..]);
-    }
-
-    private static int Compute(LuaCall call, string name)
-    {
-        var handler = Handler(call.Run, call[0], call[1], name);
-        if (handler.Type != LuaValueType.Nil) return call.Return(call.Invoke(handler, call[0], call[1]));
-        var culprit = LuaValues.ToNumber(call[0]) is null ? call[0] : call[1];
-        throw call.Error($"attempt to perform arithmetic on a {LuaValues.TypeName(culprit)} value");
     }
 
     /// <summary>Null unless both operands have the same handler.</summary>
