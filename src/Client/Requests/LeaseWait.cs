@@ -47,7 +47,7 @@ internal static class LeaseWait
     private static double PollingPause(int waitersAhead, TimeSpan sinceAdvance) =>
         Math.Min(LongestPauseMilliseconds, Math.Max(PausePerPlaceMilliseconds * (waitersAhead + 1), sinceAdvance.TotalMilliseconds / 4));
 
-    /// <summary>Waits for the pause or a change. Waiters further back react later, so that they do not all send a request at once.</summary>
+    /// <summary>Waits for the pause or a change. Waiters further back react later, so that they do not all retry at once.</summary>
     private static async Task PauseAsync(double pause, Task change, int waitersAhead, TimeProvider time, CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

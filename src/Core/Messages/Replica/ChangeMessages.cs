@@ -21,7 +21,7 @@ internal readonly record struct KeyFilter(ReadOnlyMemory<byte> Key, bool IsPrefi
 /// </summary>
 internal abstract record ChangeRequest : ReplicaRequest;
 
-/// <summary>Changes the filters of a session. The response is <see cref="ChangeSubscribed"/>. A session ends with its last filter.</summary>
+/// <summary>Changes a session's filters. The response is <see cref="ChangeSubscribed"/>. A session ends with its last filter.</summary>
 /// <param name="Session">A random ID that the sender chooses.</param>
 /// <param name="Sequence">Numbers the session's requests of this type, which makes retries idempotent. 1 creates the session.</param>
 /// <param name="Added">The filters to add.</param>
