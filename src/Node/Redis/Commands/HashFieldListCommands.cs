@@ -65,7 +65,7 @@ internal static class HashFieldListCommands
                 if (++index == arguments.Count || !arguments.TryGetInteger(index, out var count) || count is < 1 or > int.MaxValue)
                     return RespValue.Error("ERR invalid number of fields");
                 var end = index + 1 + (count * (isSet ? 2 : 1));
-                if (end > arguments.Count) return RedisErrors.WrongArity(isSet ? "hsetex" : "hgetex");
+                if (end > arguments.Count) return RespValue.Error("ERR wrong number of arguments");
                 list = list with { First = index + 1, End = (int)end };
                 index = list.End - 1;
             }

@@ -25,7 +25,7 @@ public sealed class HashCommandsTests
         HSETEX h FNX KEEPTTL FIELDS 2 a 1 b 2 => 1
         HSETEX h FIELDS 2 c 3 b 3 FNX => 0
         HSETEX h FXX FNX FIELDS 1 a 1 => -ERR Only one of FXX or FNX arguments can be specified
-        HSETEX h FIELDS 2 a 1 => -ERR wrong number of arguments for 'hsetex' command
+        HSETEX h FIELDS 2 a 1 => -ERR wrong number of arguments
         HSETEX h EX 10 FIELDS 1 a 2 => -ERR expiry of hash fields is not supported...
         HGETEX h FIELDS 1 a PX 10 => -ERR expiry of hash fields is not supported...
         HGETEX h FIELDS 0 a => -ERR invalid number of fields
