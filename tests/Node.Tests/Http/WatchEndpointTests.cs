@@ -56,6 +56,18 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
         Assert.Equal(($"{_prefix}missed", null), (Field(events[^1], "key"), Field(events[^1], "value")));
     }
 
+    /// <summary>The encoder keeps one batch for the whole process, so a watch of another test can replace it.</summary>
+    [Fact]
+    public async Task Watchers_that_get_the_same_events_should_share_their_encoding()
+    {
+        var batch = new WatchBatch([new KeyDeleted("a"u8.ToArray())], "first");
+        static ReadOnlyMemory<byte> Encode(WatchBatch batch) => ServerSentEvents.Encode(batch, withValues: true, isFirst: false);
+
+        await Eventually.HoldsAsync(() => Encode(batch).Equals(Encode(batch with { })), "an equal batch is not encoded again");
+
+        Assert.EndsWith("id: second\n\n", Encoding.UTF8.GetString(Encode(batch with { ResumeToken = "second" }).Span), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("", "either key or prefix")]
     [InlineData("key=a&prefix=a", "either key or prefix")]

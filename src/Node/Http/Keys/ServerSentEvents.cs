@@ -11,7 +11,7 @@ internal static class ServerSentEvents
 {
     public const string ContentType = "text/event-stream";
 
-    /// <summary>Watchers of the same key or prefix often get the same batch in quick succession.</summary>
+    /// <summary>The watchers of a prefix often get equal batches, with the same array of events and token, in quick succession.</summary>
     private static volatile Encoded? _last;
 
     private sealed record Encoded(ClientReply Reply, bool WithValues, ReadOnlyMemory<byte> Bytes);
@@ -21,7 +21,7 @@ internal static class ServerSentEvents
     /// <param name="isFirst">True at the start of the response, which tells a browser how soon to reconnect.</param>
     public static ReadOnlyMemory<byte> Encode(ClientReply reply, bool withValues, bool isFirst)
     {
-        if (!isFirst && _last is { } last && ReferenceEquals(last.Reply, reply) && last.WithValues == withValues) return last.Bytes;
+        if (!isFirst && _last is { } last && last.Reply.Equals(reply) && last.WithValues == withValues) return last.Bytes;
         var output = new ArrayBufferWriter<byte>((int)WatchReplySize.Of(reply) + 256);
         if (isFirst) output.Write("retry: 1000\n"u8);
         if (reply is WatchBatch batch) WriteBatch(output, batch, withValues);
