@@ -17,6 +17,8 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
 {
     private const long SweepMilliseconds = 1_000;
 
+    private static readonly NotReady Isolated = new("it cannot reach a majority of the nodes in its data center");
+
     private readonly WatchEnvironment _environment;
     private readonly WatchContext _context;
     private readonly FilterIndex<WatchTopic> _topics = new();
@@ -28,6 +30,9 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     private readonly HashSet<WatchTopic> _changed = [];
     private Ring? _ring;
     private long _sweepAt;
+
+    /// <summary>Since when this node has served watches without reaching a majority; null if it reaches one.</summary>
+    private long? _isolatedSince;
 
     public WatchHub(WatchEnvironment environment, IWatchPort port)
     {
@@ -197,12 +202,32 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
 
     private void ReadAgain(WatchTopic topic, ReplicaId owner) => _context.Resolver.Report(new ChangeReport(owner, topic.Filter.Key, 0));
 
+    /// <summary>
+    /// An isolated node would send keep-alives but no changes, so its clients must try another node. New watches are still accepted,
+    /// because no other node may be any better, and this one may be able to read some keys.
+    /// </summary>
+    private void EndWatchesIfIsolated(long now)
+    {
+        _isolatedSince = Count > 0 && !ReachesLocalMajority(_ring!) ? _isolatedSince ?? now : null;
+        if (_isolatedSince is not { } since || now - since < _environment.Settings.ProgressInterval.TotalMilliseconds) return;
+        _isolatedSince = null;
+        FailAll(Isolated);
+    }
+
+    private bool ReachesLocalMajority(Ring ring)
+    {
+        var dataCenter = ring.DataCenterOf(_environment.Self);
+        var local = ring.Members.Select(member => member.ReplicaId).Where(member => ring.DataCenterOf(member) == dataCenter).ToList();
+        return 2 * local.Count(_environment.CanReach) > local.Count;
+    }
+
     private void Sweep()
     {
         var now = _environment.Now;
         _sweepAt = now + SweepMilliseconds;
         _context.Scheduler.FailOverdue();
         if (Count > 0 && CheckCluster() is { } failure) FailAll(failure);
+        EndWatchesIfIsolated(now);
         foreach (var feed in _context.Feeds.All) feed.Flush();
         _context.Expiries.Sweep();
         var idleSince = now - (long)_environment.Settings.ProgressInterval.TotalMilliseconds;

@@ -125,6 +125,30 @@ public sealed class WatchScenarios
     }
 
     [Fact]
+    public void Isolated_node_should_end_its_watches_so_that_they_resume_elsewhere()
+    {
+        SimWatcher[] watchers = [Watch(A, Prefix), Watch(A, new WatchKeys("w/1"))];
+        var other = Watch(B, Prefix);
+        _cluster.Network.Drops = (from, to, _) => (from == A) != (to == A);
+        foreach (var node in new[] { B, C })
+        {
+            A.Believe(node, isReachable: false);
+            node.Believe(A, isReachable: false);
+        }
+
+        Write(new Put("w/1", "1"));
+        _cluster.Wait(10_000);
+        Assert.All(watchers, watcher => Assert.Null(watcher.Failure));
+        _cluster.Wait(7_000);
+        Assert.All(watchers, watcher => Assert.True(Assert.IsType<NotReady>(watcher.Failure).IsTransient));
+
+        foreach (var watcher in watchers) watcher.Connect(B);
+        _cluster.Wait(60_000);
+        Assert.All([.. watchers, other], watcher => Assert.Equal((null, "1"), (watcher.Failure, watcher.Values["w/1"])));
+        Assert.All(watchers, watcher => Assert.Empty(watcher.Events.OfType<WatchReset>()));
+    }
+
+    [Fact]
     public void Token_of_a_prefix_should_expire_but_not_that_of_a_key()
     {
         var (prefix, key) = (Watch(A, Prefix), Watch(A, new WatchKeys("w/1")));
