@@ -7,7 +7,7 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <remarks>
 /// A watch delivers the current state of each changed key, at least once. Rapid changes may be coalesced, but the final state always
-/// arrives, and a key never returns to an older state. There is no order across keys.
+/// arrives. There is no order across keys.
 /// </remarks>
 public sealed record WatchKeys : IWatchCommand
 {
@@ -83,7 +83,7 @@ public enum WatchResetReason
     /// <summary>The watcher did not read its events fast enough.</summary>
     SlowConsumer = 1,
 
-    /// <summary>Changes were lost between the nodes, for example because a node restarted or loaded data in bulk.</summary>
+    /// <summary>Changes were lost between the nodes, for example because a node restarted or joined.</summary>
     ChangesLost = 2,
 }
 
