@@ -33,11 +33,10 @@ internal static class ChannelCodec
         Channel = Wrap(message.Channel),
         Payload = Wrap(message.Payload),
         IsSharded = message.IsSharded,
-        IsDryRun = message.IsDryRun,
     };
 
     private static ChannelMessage FromWire(Wire.ChannelMessage wire) =>
-        new(wire.Channel.Memory, wire.Payload.Memory) { IsSharded = wire.IsSharded, IsDryRun = wire.IsDryRun };
+        new(wire.Channel.Memory, wire.Payload.Memory) { IsSharded = wire.IsSharded };
 
     private static SubscriptionKind KindOf(uint number) => Enum.IsDefined((SubscriptionKind)number)
         ? (SubscriptionKind)number

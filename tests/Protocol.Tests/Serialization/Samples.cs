@@ -160,7 +160,7 @@ internal static class Samples
         ["change-poll-v1"] = new ChangePoll(0x1122, 1000),
         ["change-batch-v1"] = new ChangeBatch([new CommittedChange(1001, Bytes("user:1"), 0x0123_4567_89AB_CDEF)], 1002),
         ["change-replay-v1"] = new ChangeReplay(Bytes("user:"), 1000, Bytes("user:1")),
-        ["channel-publish-v1"] = new ChannelPublish(7, 2, [new ChannelMessage(Bytes("news"), Bytes("hello")) { IsSharded = true, IsDryRun = true }]),
+        ["channel-publish-v1"] = new ChannelPublish(7, 2, [new ChannelMessage(Bytes("news"), Bytes("hello")) { IsSharded = true }]),
         ["channel-count-query-v1"] = new ChannelCountQuery(SubscriptionKind.ShardChannel, [Bytes("a"), Bytes("b")]),
         ["channel-list-query-v1"] = new ChannelListQuery(SubscriptionKind.Pattern, Bytes("news.*")),
         ["channel-counts-v1"] = new ChannelCounts([0, 300]),

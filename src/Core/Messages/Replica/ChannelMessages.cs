@@ -22,9 +22,6 @@ internal sealed record ChannelMessage(ReadOnlyMemory<byte> Channel, ReadOnlyMemo
 {
     /// <summary>True for a <see cref="SubscriptionKind.ShardChannel"/>.</summary>
     public bool IsSharded { get; init; }
-
-    /// <summary>True to count the receivers without delivering the message.</summary>
-    public bool IsDryRun { get; init; }
 }
 
 /// <summary>Delivers messages to a node's subscribers, in order. The response has the number of receivers of each message.</summary>

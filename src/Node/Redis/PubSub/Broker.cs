@@ -127,7 +127,6 @@ internal sealed class Broker(EventLoop loop, SubscriptionTable table, ChannelRig
             }
 
             count++;
-            if (message.IsDryRun) continue;
             connection.Push(pattern is { } name ? RespValue.Push(_patternMessage, RespValue.Bulk(name), channel, payload) : push);
         }
 

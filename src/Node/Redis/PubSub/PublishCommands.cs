@@ -7,8 +7,8 @@ internal static class PublishCommands
 {
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
-        new SessionCommand("publish", 3, CommandTraits.Pipelined, (session, args) => PublishAsync(session, args, isDryRun: false)),
-        new SessionCommand("spublish", 3, CommandTraits.Pipelined, (session, args) => PublishAsync(session, args, isDryRun: false)),
+        new SessionCommand("publish", 3, CommandTraits.Pipelined, PublishAsync),
+        new SessionCommand("spublish", 3, CommandTraits.Pipelined, PublishAsync),
     ];
 
     /// <summary>The error that the command would return; null if it can be published.</summary>
@@ -22,18 +22,10 @@ internal static class PublishCommands
             : null;
     }
 
-    /// <summary>Returns the command's reply without delivering its message. A script needs the reply before it commits.</summary>
-    public static ValueTask<RespValue> CountAsync(RedisSession session, CommandArguments args) =>
-        PublishAsync(session, args, isDryRun: true);
-
-    private static async ValueTask<RespValue> PublishAsync(RedisSession session, CommandArguments args, bool isDryRun)
+    private static async ValueTask<RespValue> PublishAsync(RedisSession session, CommandArguments args)
     {
         if (Validate(session, args) is { } error) return error;
-        var message = new ChannelMessage(args[1], isDryRun ? default : args[2])
-        {
-            IsSharded = args.Is(0, "spublish"u8),
-            IsDryRun = isDryRun,
-        };
+        var message = new ChannelMessage(args[1], args[2]) { IsSharded = args.Is(0, "spublish"u8) };
         return RespValue.Integer(await session.Services.PubSub.Publisher.PublishAsync(message).ConfigureAwait(false));
     }
 }

@@ -136,17 +136,17 @@ public sealed class PubSubTests(RedisCluster redis)
     }
 
     [Fact]
-    public async Task Broker_should_skip_overtaken_batches_and_dry_runs()
+    public async Task Broker_should_skip_overtaken_batches()
     {
         using var subscriber = await redis.ConnectAsync(1);
         await subscriber.CallAsync("SUBSCRIBE", "late");
         var (link, target) = (redis.Cluster[0].Running.Parts.Channels, redis.Cluster[1].Running.Parts.Context.Self);
-        Task<ReplicaReply> SendAsync(ulong sequence, string text, bool isDryRun = false) => link.AskAsync(target, new ChannelPublish(
-            Stream: 7, sequence, [new ChannelMessage("late"u8.ToArray(), Encoding.UTF8.GetBytes(text)) { IsDryRun = isDryRun }]));
+        Task<ReplicaReply> SendAsync(ulong sequence, string text) => link.AskAsync(target, new ChannelPublish(
+            Stream: 7, sequence, [new ChannelMessage("late"u8.ToArray(), Encoding.UTF8.GetBytes(text))]));
 
-        Assert.Equal(1, Assert.IsType<ChannelCounts>(await SendAsync(2, "counted", isDryRun: true)).Counts.Single());
+        Assert.Equal(1, Assert.IsType<ChannelCounts>(await SendAsync(2, "first")).Counts.Single());
         Assert.IsType<ReplicaRefusal>(await SendAsync(1, "overtaken"));
         await SendAsync(3, "delivered");
-        Assert.Equal("Bulk delivered", (await subscriber.ReadAsync()).Items[2].ToString());
+        Assert.Equal(["Bulk first", "Bulk delivered"], (await subscriber.ReadAsync(2)).Select(message => message.Items[2].ToString()));
     }
 }

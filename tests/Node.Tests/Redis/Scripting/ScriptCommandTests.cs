@@ -171,6 +171,20 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
         Assert.Equal("Bulk a", await client.TextAsync("EVAL", Publish, 1, _key, "committed", 1));
 
         Assert.Equal("Bulk committed", (await subscriber.ReadAsync()).Items[2].ToString());
+        Assert.Equal("Integer 0", await client.TextAsync("EVAL", "return redis.call('publish', ARGV[1], 'uncounted')", 0, _key));
+        Assert.Equal("Bulk uncounted", (await subscriber.ReadAsync()).Items[2].ToString());
+    }
+
+    [Theory]
+    [InlineData("zadd", "Error ERR The command 'zadd' is not supported. AkkaKv has no sorted sets.")]
+    [InlineData("zad", "Error ERR Unknown Redis command")]
+    public async Task Script_should_learn_whether_a_command_is_unsupported_or_unknown(string command, string error)
+    {
+        using var client = await cluster.ConnectAsync();
+
+        var reply = await client.TextAsync("EVAL", "return redis.call(ARGV[1], KEYS[1], 1, 'a')", 1, _key, command);
+
+        Assert.StartsWith(error, reply, StringComparison.Ordinal);
     }
 
     [Fact]
