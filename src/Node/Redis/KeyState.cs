@@ -26,6 +26,9 @@ internal sealed class KeyState(long now, int valueBytesLimit)
     /// <summary>True if the key holds a hash. Any other value is a string.</summary>
     public bool IsHash => HashValue.IsHash(ContentType);
 
+    /// <summary>The decoded form of <see cref="Value"/>, if an earlier command has left it for the next one.</summary>
+    public HashValue? DecodedHash { get; set; }
+
     /// <summary>Unix time in milliseconds; null if the value does not expire.</summary>
     public long? ExpiresAt { get; private set; }
 
@@ -35,12 +38,14 @@ internal sealed class KeyState(long now, int valueBytesLimit)
     /// <summary>Replaces the value. An expiry time that has passed deletes the key.</summary>
     public void Set(ReadOnlyMemory<byte> value, string contentType, long? expiresAt)
     {
+        DecodedHash = null;
         if (expiresAt <= now) Delete();
         else (Exists, Value, ContentType, ExpiresAt, IsChanged) = (true, value, contentType, expiresAt, true);
     }
 
     public void Delete()
     {
+        DecodedHash = null;
         if (Exists) (Exists, Value, ContentType, ExpiresAt, IsChanged) = (false, default, "", null, true);
     }
 }

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
@@ -44,6 +45,41 @@ public sealed class PipelineTests
         foreach (var call in await node.Router.NextAsync(Count - Limit)) call.Complete();
 
         Assert.Equal(string.Concat(Enumerable.Repeat("+OK\r\n", Count)), await client.ReadToEndAsync());
+    }
+
+    [Fact]
+    public async Task Large_replies_behind_a_slow_command_should_count_against_the_output_limit()
+    {
+        await using var node = await LoneListener.StartAsync("output-bytes = 1MiB");
+        using var client = await node.ConnectAsync();
+        var found = new Found([new VersionedValue(new byte[400_000], "", false, "")], default, "", "", false);
+
+        await client.SendRawAsync("GET slow\r\nGET a\r\nGET b\r\nGET c\r\nGET d\r\n");
+        var reads = await node.Router.NextAsync(5);
+        foreach (var read in reads[1..]) read.Reply(found);
+
+        await node.WaitAsync(server => server.Meters[Rejection.Output] == 1, "the client is disconnected");
+        Assert.InRange(await node.ReadAsync(server => server.Output.Used), 1_200_000, 1_300_000);
+        reads[0].Complete();
+    }
+
+    [Theory]
+    [InlineData("GETSET k v")]
+    [InlineData("SET k v GET")]
+    [InlineData("GETEX k")]
+    [InlineData("EVAL \"return redis.call('get', KEYS[1])\" 1 k")]
+    public async Task Write_that_returns_a_value_should_wait_at_the_limit_for_reads(string command)
+    {
+        const int Limit = 16;
+        await using var node = await LoneListener.StartAsync();
+        using var client = await node.ConnectAsync();
+
+        await client.SendRawAsync(string.Concat(Enumerable.Range(0, Limit).Select(number => $"GET k{number}\r\n")) + command + "\r\n");
+        var reads = await node.Router.NextAsync(Limit);
+
+        Assert.Equal(Limit, await node.ReadAsync(server => server.Meters.Commands));
+        await node.Listener.StopAsync(TimeSpan.Zero);
+        foreach (var read in reads) read.Complete();
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Commands on the fields of a hash. Each one decodes the whole hash, and a write encodes it again.</summary>
+/// <summary>Commands on the fields of a hash. A batch decodes the whole hash once, and each write encodes it again.</summary>
 internal static class HashCommands
 {
     public static IReadOnlyList<KeyCommand> All { get; } =
@@ -44,7 +44,7 @@ internal static class HashCommands
     }
 
     private static KeyCommand Reader(string name, int arity, Func<HashValue, CommandArguments, RespValue> read) =>
-        new(name, arity, CommandTraits.None, (key, arguments) => StoredHash.Load(key, out var hash) ?? read(hash, arguments));
+        new(name, arity, CommandTraits.None, (key, arguments) => StoredHash.Read(key, out var hash) ?? read(hash, arguments));
 
     private static RespValue Set(KeyState key, CommandArguments arguments, string command)
     {

@@ -35,7 +35,7 @@ internal static class HashFieldListCommands
     }
 
     private static RespValue Get(KeyState key, CommandArguments arguments) =>
-        StoredHash.Load(key, out var hash)
+        StoredHash.Read(key, out var hash)
         ?? Parse(arguments, isSet: false, out var list)
         ?? HashCommands.ValuesOf(hash, arguments, list.First, list.End);
 

@@ -26,7 +26,7 @@ internal static class HashSelectionCommands
         const NumberStyles Cursor = NumberStyles.AllowLeadingWhite | NumberStyles.AllowLeadingSign;
         if (!ulong.TryParse(arguments[2].Span, Cursor, CultureInfo.InvariantCulture, out _)) return RespValue.Error("ERR invalid cursor");
         if (!key.Exists) return Page([]);
-        if (StoredHash.Load(key, out var hash) is { } error) return error;
+        if (StoredHash.Read(key, out var hash) is { } error) return error;
 
         var (pattern, withValues) = ((ReadOnlyMemory<byte>?)null, true);
         for (var index = 3; index < arguments.Count; index++)
@@ -51,7 +51,7 @@ internal static class HashSelectionCommands
 
     private static RespValue Page(RespValue[] items) => RespValue.Array(RespValue.Bulk("0"), RespValue.Array(items));
 
-    private static RespValue PickOne(KeyState key) => StoredHash.Load(key, out var hash)
+    private static RespValue PickOne(KeyState key) => StoredHash.Read(key, out var hash)
         ?? (hash.Count == 0 ? RespValue.Null : RespValue.Bulk(hash.Fields.ElementAt(Random.Shared.Next(hash.Count)).Name));
 
     private static RespValue PickMany(KeyState key, CommandArguments arguments)
@@ -62,7 +62,7 @@ internal static class HashSelectionCommands
             return RespValue.Error($"ERR value is out of range, value must between -{long.MaxValue} and {long.MaxValue}");
         if (arguments.Count > 3 && !withValues) return RedisErrors.Syntax;
         if (withValues && Math.Abs(count) > long.MaxValue / 2) return RespValue.Error("ERR value is out of range");
-        if (StoredHash.Load(key, out var hash) is { } error) return error;
+        if (StoredHash.Read(key, out var hash) is { } error) return error;
         if (hash.Count == 0) return RespValue.Array();
         if (count < -MaximumRepeatedFields)
             return RespValue.Error($"ERR value is out of range, the count must be at least -{MaximumRepeatedFields}");

@@ -49,7 +49,7 @@ internal static class InspectionCommands
     /// <summary>The encoding that Redis would choose for a new key with this value. It has no effect on how the value is stored.</summary>
     private static RespValue EncodingOf(KeyState key)
     {
-        if (key.IsHash) return StoredHash.Load(key, out var hash) ?? RespValue.Bulk(IsSmall(hash) ? "listpack" : "hashtable");
+        if (key.IsHash) return StoredHash.Read(key, out var hash) ?? RespValue.Bulk(IsSmall(hash) ? "listpack" : "hashtable");
         if (CommandArguments.TryParseInteger(key.Value.Span, out _)) return RespValue.Bulk("int");
         return RespValue.Bulk(key.Value.Length <= LongestEmbeddedString ? "embstr" : "raw");
     }

@@ -26,6 +26,9 @@ internal abstract class KeyOperation(KeyAccess access) : IValueTaskSource<RespVa
     /// <summary>True if the operation looks at the key's version, and so cannot follow an uncommitted change.</summary>
     public virtual bool UsesVersion => false;
 
+    /// <summary>The reply of the last <see cref="ApplyAsync"/>.</summary>
+    public RespValue Reply => _reply;
+
     /// <summary>The next operation in the queue.</summary>
     public KeyOperation? Next { get; set; }
 

@@ -26,8 +26,11 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
 
     private const int ShortestReservationMilliseconds = 100;
 
-    /// <summary>A batch takes no further operations after this time, which keeps the event loop responsive.</summary>
-    private static readonly TimeSpan ApplyTimeLimit = TimeSpan.FromMilliseconds(5);
+    /// <summary>A batch takes no further operations once the replies that wait for its commit have this size.</summary>
+    private const int BatchReplyBytes = 1024 * 1024;
+
+    /// <summary>A batch takes no further operations after this time, so that it can commit within its reservation.</summary>
+    private static readonly TimeSpan ApplyTimeLimit = TimeSpan.FromMilliseconds(ShortestReservationMilliseconds / 4);
 
     private static readonly WriteCondition _never = new(WriteConditionKind.ETagIs, "-");
 
@@ -158,18 +161,23 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         var (value, version) = response is null ? (KeySnapshot.Unread, default) : (KeySnapshot.Of(response), KeyVersion.Of(response));
         var (now, startedAt, valueBytesLimit) = (UnixMilliseconds, Cluster.Time.GetTimestamp(), Cluster.ValueBytesLimit);
         var (count, condition, operation) = (0, default(WriteCondition), _first!);
+        var (replies, hash) = (default(ReplyBudget), default(HashValue));
         while (true)
         {
             var state = value.ToState(now, valueBytesLimit);
-            var isChanged = await operation.ApplyAsync(state, version).ConfigureAwait(false);
+            state.DecodedHash = hash;
+            var isChanged = await queues.Slice.ApplyAsync(operation, state, version).ConfigureAwait(false);
             if (isChanged) value = KeySnapshot.Of(state);
+            // An aborted transaction leaves changes that must not reach the next operation.
+            hash = isChanged || !state.IsChanged ? state.DecodedHash : null;
+            if (isChanged || count > 0) replies.TryAdd(operation.Reply);
             if (isChanged && count == 0 && isStrong && operation.Access != KeyAccess.Overwrite) condition = version.Condition;
             if (isChanged || count > 0) count++;
             else Dequeue().Complete();
 
             var next = count == 0 ? (--readers > 0 ? _first : null) : operation.Next is { UsesVersion: false } later ? later : null;
             if (next is null || count == BatchLimit || (!isStrong && NeedsStrongKey(next))
-                || Cluster.Time.GetElapsedTime(startedAt) >= ApplyTimeLimit)
+                || replies.Bytes >= BatchReplyBytes || TimeSlice.ElapsedSince(Cluster.Time, startedAt) >= ApplyTimeLimit)
                 return new Batch(count, value, condition);
             operation = next;
         }

@@ -5,9 +5,6 @@ internal static class TransactionCommands
 {
     private const CommandTraits Control = CommandTraits.ControlsTransaction;
 
-    /// <summary>A long transaction lets the event loop serve other clients at this interval.</summary>
-    private static readonly TimeSpan YieldInterval = TimeSpan.FromMilliseconds(5);
-
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
         new SessionCommand("multi", 1, Control | CommandTraits.Concurrent, (session, _) => new(Multi(session.Transaction))),
@@ -85,7 +82,7 @@ internal static class TransactionCommands
         var yieldedAt = cluster.Time.GetTimestamp();
         for (var i = 0; i < replies.Length && !run.IsAborted; i++)
         {
-            if (run.HasKey && cluster.Time.GetElapsedTime(yieldedAt) >= YieldInterval)
+            if (run.HasKey && TimeSlice.ElapsedSince(cluster.Time, yieldedAt) >= TimeSlice.Length)
             {
                 await cluster.DelayAsync(0).ConfigureAwait(false);
                 yieldedAt = cluster.Time.GetTimestamp();

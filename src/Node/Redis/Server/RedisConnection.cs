@@ -71,6 +71,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     public long UnsentBytes => _socket.UnsentBytes + _replies.HeldBytes;
 
+    public bool IsClosed => _socket.IsClosed;
+
     public bool IsIdle => _replies.IsEmpty && UnsentBytes == 0;
 
     private AccessControl Access => _server.Services.Node.Context.Access;
@@ -223,7 +225,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         if (_next is not var (command, parsed)) return true;
         var overlap = CommandExecutor.CanOverlap(Session, command, parsed.Arguments)
-            ? command.Traits.HasFlag(CommandTraits.Write) ? Overlap.Write : Overlap.Read
+            ? HasShortReply(command, parsed.Arguments) ? Overlap.Write : Overlap.Read
             : command.Traits.HasFlag(CommandTraits.Pipelined) ? Overlap.Pipelined : Overlap.Never;
         if (!_replies.CanStart(overlap)) return false;
         _next = null;
@@ -234,6 +236,14 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         if (Session.Transaction.Count == 0) ReleaseTransaction();
         return !_isEnding;
     }
+
+    /// <summary>True for a write that returns no stored value. Many more of those may be in flight.</summary>
+    private static bool HasShortReply(RedisCommand command, CommandArguments arguments) => command switch
+    {
+        ScriptCommand or { Name: "getset" or "getex" or "getdel" or "hgetdel" } => false,
+        { Name: "set" } => arguments.Count == 3 || SetOptions.Parse(arguments, 3) is not { ReturnsOldValue: true },
+        _ => command.Traits.HasFlag(CommandTraits.Write),
+    };
 
     private bool IsQueued(RedisCommand command) => CommandExecutor.IsQueued(Session, command);
 

@@ -9,10 +9,10 @@ internal enum Overlap : byte
     /// <summary>Starts once all earlier commands have finished, and finishes before the next command is parsed.</summary>
     Never,
 
-    /// <summary>A read that starts without waiting for earlier commands.</summary>
+    /// <summary>A command that can return a whole value, and starts without waiting for earlier commands.</summary>
     Read,
 
-    /// <summary>A write that starts without waiting for earlier commands.</summary>
+    /// <summary>A write with a short reply that starts without waiting for earlier commands.</summary>
     Write,
 
     /// <summary>Waits for all earlier commands except those of its own kind.</summary>
@@ -31,6 +31,9 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
 
     /// <summary>The target for the total size of the replies to the reads in flight.</summary>
     private const int ReadBytes = 2 * 1024 * 1024;
+
+    /// <summary>Smaller replies are bounded by the number of commands in flight.</summary>
+    private const int SmallReplyBytes = 4 * 1024;
 
     private const int KeptEntries = 4096;
 
@@ -53,7 +56,7 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
     /// <summary>True while a command runs that may change how later input is handled, such as <c>AUTH</c>.</summary>
     public bool IsExclusive { get; private set; }
 
-    /// <summary>The size of the pushed messages that wait for earlier replies.</summary>
+    /// <summary>The size of the pushed messages and large replies that wait for earlier replies.</summary>
     public long HeldBytes { get; private set; }
 
     public bool IsFull =>
@@ -86,9 +89,33 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
         }
 
         var entry = Enqueue();
-        (entry.Reply, entry.IsDone, entry.HeldBytes) = (message, true, SizeOf(message));
-        HeldBytes += entry.HeldBytes;
-        server.Output.Take(entry.HeldBytes);
+        (entry.Reply, entry.IsDone) = (message, true);
+        Hold(entry, SizeOf(message));
+    }
+
+    private void Hold(Entry entry, long bytes)
+    {
+        HeldBytes += entry.HeldBytes = bytes;
+        server.Output.Take(bytes);
+    }
+
+    /// <summary>Writes a command's reply, or counts it as unread output while it waits for earlier ones.</summary>
+    private void Finish(Entry entry)
+    {
+        entry.IsDone = true;
+        if (entry == _first)
+        {
+            WriteFinished();
+        }
+        else if (connection.IsClosed)
+        {
+            entry.Reply = default;
+        }
+        else if (SizeOf(entry.Reply) is > SmallReplyBytes and var bytes)
+        {
+            Hold(entry, bytes);
+            server.EnforceOutputLimit();
+        }
     }
 
     private Entry Enqueue()
@@ -208,8 +235,7 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
                 Reply = Queue!.Fail(e);
             }
 
-            IsDone = true;
-            Queue!.WriteFinished();
+            Queue!.Finish(this);
         }
     }
 }

@@ -33,6 +33,26 @@ public sealed class BusyKeyTests(RedisCluster redis)
     }
 
     [Fact]
+    public async Task Discarded_changes_to_a_hash_should_not_reach_the_next_command_of_a_batch()
+    {
+        using var client = await redis.ConnectAsync();
+        await client.CallAsync("HSET", "reused", "a", 1);
+
+        await client.SendRawAsync(
+        [
+            .. RespClient.Encode("HSET", "reused", "b", 2),
+            .. RespClient.Encode("EVAL", "redis.call('hset', KEYS[1], 'aborted', 1) redis.call('get', 'other')", 1, "reused"),
+            .. RespClient.Encode("HLEN", "reused"),
+            .. RespClient.Encode("HSET", "reused", "too large", new byte[1 << 20]),
+            .. "HKEYS reused\r\nDEL reused\r\nHLEN reused\r\nHSET reused c 3\r\nSET reused text\r\nHLEN reused\r\n"u8,
+        ]);
+
+        Assert.Equal(
+            ["Integer 1", "CROSSSLOT", "Integer 2", "ERR", "Array [Bulk a, Bulk b]", "Integer 1", "Integer 0", "Integer 1", "Status OK", "WRONGTYPE"],
+            (await client.ReadAsync(10)).Select(reply => reply.IsError ? reply.ToString().Split(' ')[1] : reply.ToString()));
+    }
+
+    [Fact]
     public async Task Updates_should_not_starve_behind_overwrites_from_other_nodes()
     {
         using var stop = new CancellationTokenSource();
