@@ -159,7 +159,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
     private async ValueTask<Batch> ApplyAsync(ClientReply? response, int readers, bool isStrong)
     {
         var (value, version) = response is null ? (KeySnapshot.Unread, default) : (KeySnapshot.Of(response), KeyVersion.Of(response));
-        var (now, startedAt, valueBytesLimit) = (UnixMilliseconds, Cluster.Time.GetTimestamp(), Cluster.ValueBytesLimit);
+        var (now, startedAt, valueBytesLimit) = (UnixMilliseconds, default(long?), Cluster.ValueBytesLimit);
         var (count, condition, operation) = (0, default(WriteCondition), _first!);
         var (replies, hash) = (default(ReplyBudget), default(HashValue));
         while (true)
@@ -176,11 +176,15 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
             else Dequeue().Complete();
 
             var next = count == 0 ? (--readers > 0 ? _first : null) : operation.Next is { UsesVersion: false } later ? later : null;
-            if (next is null || count == BatchLimit || (!isStrong && NeedsStrongKey(next))
-                || replies.Bytes >= BatchReplyBytes || TimeSlice.ElapsedSince(Cluster.Time, startedAt) >= ApplyTimeLimit)
-                return new Batch(count, value, condition);
+            if (next is null || count == BatchLimit || (!isStrong && NeedsStrongKey(next)) || replies.Bytes >= BatchReplyBytes) break;
+
+            // The first operation is not timed, because it may have waited for a slice, or decoded a hash that the others reuse.
+            var timestamp = TimeSlice.ReadClock(Cluster.Time);
+            if (Cluster.Time.GetElapsedTime(startedAt ??= timestamp, timestamp) >= ApplyTimeLimit) break;
             operation = next;
         }
+
+        return new Batch(count, value, condition);
     }
 
     private RequestFailure? Finish(Batch batch, ClientReply outcome, bool wasReserved)

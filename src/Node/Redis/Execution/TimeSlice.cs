@@ -22,10 +22,10 @@ internal sealed class TimeSlice
     private bool IsOver => _spent >= Length;
 
     /// <summary>Reads a clock in the middle of a work item, during which a <see cref="LoopClock"/> would otherwise stand still.</summary>
-    public static TimeSpan ElapsedSince(TimeProvider time, long timestamp)
+    public static long ReadClock(TimeProvider time)
     {
         EventLoop.Current?.Time.Expire();
-        return time.GetElapsedTime(timestamp);
+        return time.GetTimestamp();
     }
 
     /// <summary>Applies an operation, in a later slice if its value is large and the current slice is over.</summary>

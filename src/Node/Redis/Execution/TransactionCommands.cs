@@ -82,7 +82,7 @@ internal static class TransactionCommands
         var yieldedAt = cluster.Time.GetTimestamp();
         for (var i = 0; i < replies.Length && !run.IsAborted; i++)
         {
-            if (run.HasKey && TimeSlice.ElapsedSince(cluster.Time, yieldedAt) >= TimeSlice.Length)
+            if (run.HasKey && cluster.Time.GetElapsedTime(yieldedAt, TimeSlice.ReadClock(cluster.Time)) >= TimeSlice.Length)
             {
                 await cluster.DelayAsync(0).ConfigureAwait(false);
                 yieldedAt = cluster.Time.GetTimestamp();

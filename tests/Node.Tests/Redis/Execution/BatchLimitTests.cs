@@ -51,7 +51,7 @@ public sealed class BatchLimitTests : IRedisCluster, IDisposable
     [Fact]
     public async Task Batch_should_end_at_its_time_limit_within_one_work_item()
     {
-        await RunAsync(count: 3, keys: 1, KeyAccess.Read, _ => Work(TimeSpan.FromMilliseconds(30)));
+        await RunAsync(count: 6, keys: 1, KeyAccess.Read, _ => Work(TimeSpan.FromMilliseconds(30)));
 
         Assert.Equal(3, _reads);
     }
@@ -100,7 +100,7 @@ public sealed class BatchLimitTests : IRedisCluster, IDisposable
     {
         var started = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
         _loop.Post(_ => started.SetResult(Task.WhenAll(Enumerable.Range(0, count).Select(StartAsync))), this);
-        return started.Task.Unwrap().ContinueWith(run => run.GetAwaiter().GetResult(), TaskScheduler.Default).WaitAsync(Eventually.Limit);
+        return started.Task.Unwrap().WaitAsync(Eventually.Limit);
 
         Task StartAsync(int number) =>
             _queues.RunAsync([(byte)(number % keys)], new CommandOperation(access, (key, _) => apply(key), default)).AsTask();

@@ -43,6 +43,21 @@ public sealed class LuaSandboxTests
     }
 
     [Theory]
+    [InlineData("local s = ('1'):rep(3e6) redis.call('ping') return s + s + s")]
+    [InlineData("local s = ('1'):rep(3e6) return coroutine.wrap(function() redis.call('ping') return s + s + s end)()")]
+    [InlineData("return coroutine.wrap(function() local s = ('1'):rep(3e6) redis.call('ping') return s + s + s end)()")]
+    public async Task Script_with_a_huge_string_should_be_stopped_at_its_next_instruction(string source)
+    {
+        var command = CommandArguments.Of(["EVAL", source, "0"]);
+        Assert.True(Script.TryCreate(command[1].Span, out var script, out _));
+
+        var outcome = await Sandbox.Workers.RunAsync(
+            sandbox => sandbox.Run(script, command, _ => RespValue.Boolean(sandbox.Kill(TimeSpan.Zero))));
+
+        Assert.StartsWith("Error ERR Script killed", outcome.Reply.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("local s = 'a' while true do s = s .. s end")]
     [InlineData("local s = ('a'):rep(1e6) return s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s..s")]
     [InlineData("return ('a'):rep(2^31)")]

@@ -49,7 +49,8 @@ internal sealed class LuaSandbox(ScriptSettings settings)
     private volatile ScriptBudget? _running;
 
     /// <summary>Makes a Lua thread check the budget of the current run.</summary>
-    public static void Watch(LuaState thread) => thread.SetHook(_checkBudget, "", InstructionsPerCheck);
+    public static void Watch(LuaState thread, bool hasHugeString) =>
+        thread.SetHook(_checkBudget, "", hasHugeString ? 1 : InstructionsPerCheck);
 
     /// <summary>Stops the current script if it has run for at least this long. Thread-safe.</summary>
     public bool Kill(TimeSpan minimumAge)
@@ -66,6 +67,10 @@ internal sealed class LuaSandbox(ScriptSettings settings)
         var (state, variables) = (_state ?? CreateState(), LuaTables.Contents(_globals));
         var budget = new ScriptBudget(settings);
         var run = new ScriptRun(budget, _globals, commands);
+        budget.CreatingHugeString += () =>
+        {
+            foreach (var thread in run.Coroutines.Keys.Append(state)) Watch(thread, hasHugeString: true);
+        };
         (ScriptRun.Current, _running, _state) = (run, budget, null);
         try
         {
@@ -73,7 +78,7 @@ internal sealed class LuaSandbox(ScriptSettings settings)
             variables["KEYS"] = ToArray(command, 3, keys, budget);
             variables["ARGV"] = ToArray(command, 3 + keys, command.Count - 3 - keys, budget);
             var reply = RespConversion.ToReply(run, Call(run, state, function));
-            if (budget.AllocatedBytes <= RetainedBytesLimit) _state = state;
+            if (budget.AllocatedBytes <= RetainedBytesLimit && !budget.HasHugeString) _state = state;
             return new(reply);
         }
         catch (LuaError error)
@@ -151,7 +156,7 @@ internal sealed class LuaSandbox(ScriptSettings settings)
         var context = new LuaFunctionExecutionContext { State = state, ArgumentCount = 2, ReturnFrameBase = 0 };
         DebugLibrary.Instance.SetMetatable(context, CancellationToken.None).AsTask().GetAwaiter().GetResult();
         state.Stack.PopUntil(0);
-        Watch(state);
+        Watch(state, hasHugeString: false);
         return state;
     }
 }

@@ -13,13 +13,20 @@ namespace AkkaKv.Node;
 internal sealed class ScriptBudget(ScriptSettings settings)
 {
     private const int StepsPerCheck = 4096;
+    private const int HugeStringLength = 2 << 20;
 
     private readonly long _startedAt = Stopwatch.GetTimestamp();
     private long _allocationBase = GC.GetAllocatedBytesForCurrentThread();
     private long _steps;
     private volatile bool _isKilled;
 
+    /// <summary>Raised before the script creates its first huge string.</summary>
+    public event Action? CreatingHugeString;
+
     public ScriptSettings Settings => settings;
+
+    /// <summary>True if a single instruction can be slow, because the VM converts strings to numbers without a check.</summary>
+    public bool HasHugeString { get; private set; }
 
     /// <summary>The error for the client; null unless the script has been stopped.</summary>
     public string? StopReason { get; private set; }
@@ -44,7 +51,13 @@ internal sealed class ScriptBudget(ScriptSettings settings)
         else Check(bytes);
     }
 
-    public void ReserveString(long length) => Reserve(length * sizeof(char));
+    public void ReserveString(long length)
+    {
+        Reserve(length * sizeof(char));
+        if (length < HugeStringLength || HasHugeString) return;
+        HasHugeString = true;
+        CreatingHugeString?.Invoke();
+    }
 
     /// <summary>Takes the bytes allocated since an earlier reading of <see cref="AllocatedBytes"/> out of the count.</summary>
     public void RefundSince(long reading) => _allocationBase += AllocatedBytes - reading;
