@@ -97,15 +97,16 @@ public sealed class TransactionTests : RedisScenario
     public void Large_replies_that_wait_for_their_commit_should_be_bounded()
     {
         var large = RespValue.Bulk(new byte[1 << 20]);
-        var script = Script(transaction =>
+        var session = new RedisSession(Server.Services, Client);
+        var replies = Client.Wait(Task.WhenAll(RunAsync("a"), RunAsync("b"), RunAsync("c")));
+        Assert.Equal([RespKind.Error, RespKind.Array, RespKind.Array], replies.Select(reply => reply.Kind).Order());
+        Assert.Equal(("Integer 2", 0), (Client.Run("EXISTS a b c"), Server.Services.Keys.UncommittedReplies.Used));
+
+        Task<RespValue> RunAsync(string key) => CommandExecutor.RunAsync(session, Script(transaction =>
         {
-            transaction.Call(CommandArguments.Of("INCR", "k"));
+            transaction.Call(CommandArguments.Of("INCR", key));
             return new(RespValue.Array([.. Enumerable.Repeat(large, 50)]));
-        });
-        var (session, arguments) = (new RedisSession(Server.Services, Client), CommandArguments.Of("eval", "", "1", "k"));
-        var replies = Client.Wait(Task.WhenAll([.. Enumerable.Range(0, 3).Select(_ => CommandExecutor.RunAsync(session, script, arguments).AsTask())]));
-        Assert.Equal([RespKind.Array, RespKind.Array, RespKind.Error], replies.Select(reply => reply.Kind));
-        Assert.Equal(("Bulk 2", 0), (Client.Run("GET k"), Server.Services.Keys.UncommittedReplies.Used));
+        }), CommandArguments.Of("eval", "", "1", key)).AsTask();
     }
 
     [Fact]

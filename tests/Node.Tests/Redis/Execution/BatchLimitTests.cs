@@ -53,7 +53,8 @@ public sealed class BatchLimitTests : IRedisCluster, IDisposable
     {
         await RunAsync(count: 6, keys: 1, KeyAccess.Read, _ => Work(TimeSpan.FromMilliseconds(30)));
 
-        Assert.Equal(3, _reads);
+        // The first read serves only the command that caused it. The others run in batches of two.
+        Assert.Equal(4, _reads);
     }
 
     [Fact]
