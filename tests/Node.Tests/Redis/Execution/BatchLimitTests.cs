@@ -39,7 +39,8 @@ public sealed class BatchLimitTests : IRedisCluster, IDisposable
             return Work(TimeSlice.Length);
         });
 
-        Assert.Equal(8, iterations.Distinct().Count());
+        // Within an iteration, a command may run before or after the counter, so two commands can see the same number.
+        Assert.All(iterations.CountBy(number => number), seen => Assert.InRange(seen.Value, 1, 2));
 
         void Count(object state)
         {
