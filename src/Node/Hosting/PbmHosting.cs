@@ -90,7 +90,7 @@ internal static class PbmHosting
             Process(KvPalette.Compaction.Name, (_, _) => Respond(() => CompactionAsync(start: false)));
         }
 
-        private static ReadOnlyMemory<byte> Bytes(CommandArguments arguments, string name) =>
+        private static ReadOnlyMemory<byte> Bytes(Petabridge.Cmd.CommandArguments arguments, string name) =>
             UnicodeText.ToUtf8(arguments.ArgumentValues(name).Single(), name);
 
         private async Task<IEnumerable<string>> AskAsync(ClientRequest request) =>
