@@ -14,6 +14,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     private readonly Lock _gate = new();
     private readonly SortedSet<MemoryRow> _rows = [];
     private readonly MemoryResults _results = new();
+    private readonly MemoryWaiters _waiters = new(cluster.Time);
     private bool _isClosed;
     private long _lastToken;
     private long _lastChange;
@@ -73,7 +74,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             if (_isClosed) throw new AkkaKvException(NotReady.ClientDisposed);
             var now = cluster.Time.GetUtcNow();
             var rows = _rows.Where(row => row.Key.Span.StartsWith(watch.Key.Span) && (watch.IsPrefix || row.Key.Length == watch.Key.Length))
-                .OrderBy(row => row.Key, Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare))
+                .OrderBy(row => row.Key, KeyComparer.Instance)
                 .ToList();
             List<WatchEvent> events = [];
             foreach (var row in rows)
@@ -127,8 +128,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     {
         Get get => Read(get),
         Add add => Add(add),
-        Acquire acquire => Acquire(acquire),
-        Release release => Release(release),
+        Acquire acquire => _waiters.Record(acquire, Acquire(acquire)),
+        Release release => _waiters.Record(release, Release(release)),
         WriteRequest write => Write(write),
         ListKeys list => Page(list),
         Scan scan => Page(scan),
@@ -153,8 +154,10 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         if (acquire.FencingToken != 0 && (!isOwn || lease!.FencingToken != acquire.FencingToken))
             return Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
         if (lease is null && row?.Record!.IsDeletedAt(cluster.Time.GetUtcNow()) == false) return new UnfitValue(UnfitValueReason.NoLease);
+        var ahead = isOwn ? 0 : _waiters.Ahead(acquire);
         if (lease is not null && !isOwn && lease.Duration - cluster.Time.GetElapsedTime(lease.Since) is var left && left > TimeSpan.Zero)
-            return new LeaseHeld(Encoding.UTF8.GetString(Found(row!).Value.Span), left);
+            return new LeaseHeld(Encoding.UTF8.GetString(Found(row!).Value.Span), left) { WaitersAhead = ahead };
+        if (ahead > 0) return new LeaseHeld("", TimeSpan.FromMilliseconds(LeaseQueues.SilenceMilliseconds)) { WaitersAhead = ahead };
         var reply = Write(new Put(acquire.Key, UnicodeText.ToUtf8(acquire.Name)) { WriteId = acquire.WriteId });
         if (reply is not Written done) return reply;
         row = RowOf(acquire.Key);
@@ -261,7 +264,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     {
         var (range, now) = (KeyBounds.Of(list), cluster.Time.GetUtcNow());
         var rows = _rows.Where(row => range.Contains(row.Key) && !row.Record!.IsDeletedAt(now))
-            .OrderBy(row => row.Key, Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare))
+            .OrderBy(row => row.Key, KeyComparer.Instance)
             .Take(list.Limit + 1)
             .ToList();
         var next = rows.Count > list.Limit ? rows[^1].Key : default;

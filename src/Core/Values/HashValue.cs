@@ -222,7 +222,7 @@ internal sealed class HashValue
 
     private Dictionary<ReadOnlyMemory<byte>, int> BuildIndex()
     {
-        var index = new Dictionary<ReadOnlyMemory<byte>, int>(NameComparer.Instance);
+        var index = new Dictionary<ReadOnlyMemory<byte>, int>(KeyComparer.Instance);
         for (var position = 0; position < _entries.Count; position++)
         {
             if (_entries[position] is { } entry) index.Add(entry.Field.Name, position);
@@ -269,21 +269,6 @@ internal sealed class HashValue
             }
 
             Write(text);
-        }
-    }
-
-    /// <summary><see cref="HashCode"/> has a random seed, so clients cannot choose names that collide.</summary>
-    private sealed class NameComparer : IEqualityComparer<ReadOnlyMemory<byte>>
-    {
-        public static NameComparer Instance { get; } = new();
-
-        public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
-
-        public int GetHashCode(ReadOnlyMemory<byte> name)
-        {
-            var code = default(HashCode);
-            code.AddBytes(name.Span);
-            return code.ToHashCode();
         }
     }
 }

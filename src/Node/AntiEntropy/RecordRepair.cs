@@ -51,7 +51,7 @@ internal sealed class RecordRepair(
         ulong[] tokens = [.. wanted.Union(offered).Order()];
         foreach (var slice in tokens.Chunk(RecordQuery.MaximumTokens))
         {
-            var fetched = new HashSet<ReadOnlyMemory<byte>>(RowKeys.Instance);
+            var fetched = new HashSet<ReadOnlyMemory<byte>>(KeyComparer.Instance);
             await FetchAsync([.. slice.Where(token => wanted.BinarySearch(token) >= 0)], fetched).ConfigureAwait(false);
             if (mode == ExchangeMode.Pull) continue;
             await SendOthersAsync([.. slice.Where(token => offered.BinarySearch(token) >= 0)], fetched).ConfigureAwait(false);
@@ -201,16 +201,6 @@ internal sealed class RecordRepair(
     }
 
     private static RepairException Unreadable(string detail) => new(new ReplicaRefusal(RefusalReason.Unreadable, detail));
-
-    /// <summary>Compares row keys by content. The leading token is already a hash.</summary>
-    private sealed class RowKeys : IEqualityComparer<ReadOnlyMemory<byte>>
-    {
-        public static RowKeys Instance { get; } = new();
-
-        public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
-
-        public int GetHashCode(ReadOnlyMemory<byte> rowKey) => RowKey.TokenOf(rowKey.Span).GetHashCode();
-    }
 
     /// <summary>Rows to be sent in one message.</summary>
     private sealed class RowBundle

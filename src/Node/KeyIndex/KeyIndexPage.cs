@@ -7,8 +7,6 @@ namespace AkkaKv.Node;
 /// <param name="IsEnd">True if the range has no further keys.</param>
 internal sealed record KeyIndexPage(IReadOnlyList<ReadOnlyMemory<byte>> Keys, bool IsEnd)
 {
-    private static readonly Comparer<ReadOnlyMemory<byte>> ByBytes = Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare);
-
     /// <summary>Takes ascending keys up to the limits of a request, and skips duplicates.</summary>
     public static KeyIndexPage Of(IEnumerable<ReadOnlyMemory<byte>> ascending, ReplicaKeyScan scan)
     {
@@ -32,14 +30,14 @@ internal sealed record KeyIndexPage(IReadOnlyList<ReadOnlyMemory<byte>> Keys, bo
     {
         var added = keys.Where(new KeyBounds(scan.From, EndIn(scan)).Contains).ToList();
         if (added.Count == 0) return this;
-        var page = Of(Keys.Concat(added).Order(ByBytes), scan);
+        var page = Of(Keys.Concat(added).Order(KeyComparer.Instance), scan);
         return page with { IsEnd = page.IsEnd && IsEnd };
     }
 
     /// <summary>Merges the pages of several indexes. The result ends no later than the page that covers the least.</summary>
     public static KeyIndexPage Merge(IReadOnlyList<KeyIndexPage> pages, ReplicaKeyScan scan)
     {
-        var shortest = pages.Where(page => !page.IsEnd).MinBy(page => page.Keys[^1], ByBytes) ?? pages[0];
+        var shortest = pages.Where(page => !page.IsEnd).MinBy(page => page.Keys[^1], KeyComparer.Instance) ?? pages[0];
         return shortest.With(pages.Where(page => !ReferenceEquals(page, shortest)).SelectMany(page => page.Keys), scan);
     }
 

@@ -34,19 +34,5 @@ internal sealed class LeaseArbiter(ulong minimumToken)
     }
 
     /// <summary>Updates the key's queue only after consensus, so that no waiter loses its place to a failed round.</summary>
-    public void Decided(byte[] rowKey, ClientRequest request, ClientReply reply, long now)
-    {
-        switch (request, reply)
-        {
-            case (Acquire acquire, LeaseHeld):
-                _queues.Refused(rowKey, acquire, now);
-                break;
-            case (Acquire { FencingToken: 0 } acquire, Acquired):
-                _queues.Granted(rowKey, acquire);
-                break;
-            case (Release release, _):
-                _queues.Withdraw(rowKey, release.Holder);
-                break;
-        }
-    }
+    public void Decided(byte[] rowKey, ClientRequest request, ClientReply reply, long now) => _queues.Record(rowKey, request, reply, now);
 }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Lease renewal and loss, on a fake clock.</summary>
+/// <summary>Lease renewal, loss and queuing, on a fake clock.</summary>
 public sealed class LeaseTests : IAsyncDisposable
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
@@ -105,6 +105,41 @@ public sealed class LeaseTests : IAsyncDisposable
         await using var last = await Eventually.CompletesAsync(second, "the second waiter is woken");
         Assert.True(last.FencingToken > next.FencingToken);
     }
+
+    [Fact]
+    public async Task Released_lease_should_be_reserved_for_the_first_waiter_until_it_stops_polling()
+    {
+        var (first, second) = (Waiter(), Waiter());
+        await using (await _kv.AcquireAsync("lock", Duration))
+        {
+            Assert.Equal(0, Assert.IsType<LeaseHeld>(await _kv.SendAsync(first)).WaitersAhead);
+            _time.Advance(TimeSpan.FromSeconds(2));
+            Assert.Equal(1, Assert.IsType<LeaseHeld>(await _kv.SendAsync(second)).WaitersAhead);
+        }
+
+        Assert.Equal(1, Assert.IsType<LeaseHeld>(await _kv.SendAsync(second)).WaitersAhead);
+        Assert.Null(await _kv.TryAcquireAsync("lock", Duration));
+        _time.Advance(TimeSpan.FromSeconds(2));
+        Assert.IsType<Acquired>(await _kv.SendAsync(second));
+    }
+
+    [Fact]
+    public async Task Callers_that_have_given_up_should_not_delay_a_waiter()
+    {
+        var (timedOut, canceled) = (Waiter(), Waiter());
+        await using (await _kv.AcquireAsync("lock", Duration))
+        {
+            for (var attempt = 0; attempt < 5; attempt++) Assert.Null(await _kv.TryAcquireAsync("lock", Duration));
+            Assert.IsType<LeaseHeld>(await _kv.SendAsync(timedOut));
+            Assert.IsType<LeaseHeld>(await _kv.SendAsync(canceled));
+            Assert.IsType<LeaseHeld>(await _kv.SendAsync(timedOut with { IsWaiting = false }));
+            await _kv.SendAsync(new Release(canceled.Key, canceled.Holder));
+        }
+
+        Assert.IsType<Acquired>(await _kv.SendAsync(Waiter()));
+    }
+
+    private static Acquire Waiter() => new("lock"u8.ToArray(), Guid.NewGuid(), Duration) { IsWaiting = true };
 
     /// <summary>
     /// Advances time until the next renewal. The lease starts its timer asynchronously, so one large step could precede it.

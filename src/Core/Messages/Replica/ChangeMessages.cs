@@ -7,12 +7,7 @@ internal readonly record struct KeyFilter(ReadOnlyMemory<byte> Key, bool IsPrefi
 {
     public bool Equals(KeyFilter other) => IsPrefix == other.IsPrefix && Key.Span.SequenceEqual(other.Key.Span);
 
-    public override int GetHashCode()
-    {
-        var hash = default(HashCode);
-        hash.AddBytes(Key.Span);
-        return hash.ToHashCode();
-    }
+    public override int GetHashCode() => KeyComparer.Instance.GetHashCode(Key);
 }
 
 /// <summary>

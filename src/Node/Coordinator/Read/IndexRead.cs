@@ -91,8 +91,7 @@ internal sealed class IndexRead
     public List<ReadOnlyMemory<byte>> Candidates()
     {
         Invariant.Assert(IsComplete);
-        var heads = new PriorityQueue<(int Page, int Position), ReadOnlyMemory<byte>>(
-            Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare));
+        var heads = new PriorityQueue<(int Page, int Position), ReadOnlyMemory<byte>>(KeyComparer.Instance);
         for (var page = 0; page < _pages.Count; page++) Enqueue(page, 0);
         var keys = new List<ReadOnlyMemory<byte>>();
         while (heads.TryDequeue(out var head, out var key) && (_completeTo is not { } last || KeyBounds.Compare(key, last) <= 0))

@@ -77,19 +77,4 @@ internal sealed class KeyQueues(IRedisCluster cluster)
     public void MarkSettled(byte[] key) => _uncertain.Remove(key);
 
     public void Remove(byte[] key) => _queues.Remove(key);
-
-    /// <summary>The hash is randomized per process, because clients choose the keys.</summary>
-    private sealed class KeyComparer : IEqualityComparer<byte[]>
-    {
-        public static readonly KeyComparer Instance = new();
-
-        public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
-
-        public int GetHashCode(byte[] key)
-        {
-            var hash = default(HashCode);
-            hash.AddBytes(key);
-            return hash.ToHashCode();
-        }
-    }
 }

@@ -1,6 +1,4 @@
-using AkkaKv.Protocol;
-
-namespace AkkaKv.Node;
+namespace AkkaKv.Protocol;
 
 /// <summary>A FIFO queue of waiters for each lease. A free lease is reserved for the first waiter.</summary>
 /// <remarks>
@@ -24,26 +22,45 @@ internal sealed class LeaseQueues
     /// <summary>This many recent one-off attempts are treated as polling.</summary>
     private const int AnonymousPolls = 3;
 
-    private readonly Dictionary<byte[], List<Place>> _queues = new(RowKeyComparer.Instance);
+    private readonly Dictionary<byte[], List<Place>> _queues = new(KeyComparer.Instance);
 
     /// <summary>All places, the least recently polled first.</summary>
     private readonly LinkedList<Place> _byLastPoll = [];
 
     /// <summary>The number of waiters that get the lease before this caller.</summary>
-    public int WaitersAhead(byte[] rowKey, Acquire request, long now)
+    public int WaitersAhead(byte[] key, Acquire request, long now)
     {
         Expire(now);
-        if (!_queues.TryGetValue(rowKey, out var queue)) return 0;
+        if (!_queues.TryGetValue(key, out var queue)) return 0;
         var isWaiter = request.IsWaiting || queue.Exists(place => place.Holder == request.Holder);
         return queue.TakeWhile(place => isWaiter ? place.Holder != request.Holder : place is not { Holder: null, IsWaiting: true })
             .Count(place => place.IsWaiting && (place.Holder is not null || request.IsWaiting));
     }
 
-    /// <summary>Records that a caller did not get the lease.</summary>
-    public void Refused(byte[] rowKey, Acquire request, long now)
+    /// <summary>Updates a key's queue with the outcome of a request. A caller that got the lease queues at the end next time.</summary>
+    public void Record(byte[] key, ClientRequest request, ClientReply reply, long now)
+    {
+        switch (request, reply)
+        {
+            case (Acquire acquire, LeaseHeld):
+                Refused(key, acquire, now);
+                break;
+            case (Acquire { FencingToken: 0 } acquire, Acquired):
+                Remove(Find(key, acquire.Holder) ?? (acquire.IsWaiting ? null : Find(key, null)));
+                break;
+            case (Release release, _):
+                Withdraw(key, release.Holder);
+                break;
+        }
+    }
+
+    /// <summary>Removes a caller that no longer waits.</summary>
+    public void Withdraw(byte[] key, Guid holder) => Remove(Find(key, holder));
+
+    private void Refused(byte[] key, Acquire request, long now)
     {
         Expire(now);
-        var place = Find(rowKey, request.Holder);
+        var place = Find(key, request.Holder);
         if (place is { IsDeclared: true } && !request.IsWaiting)
         {
             // This was the waiter's last attempt.
@@ -51,27 +68,20 @@ internal sealed class LeaseQueues
             return;
         }
 
-        if (place is null && !request.IsWaiting) Poll(Find(rowKey, null) ?? Append(rowKey, null, isDeclared: false), now);
-        Poll(place ?? Append(rowKey, request.Holder, request.IsWaiting), now);
+        if (place is null && !request.IsWaiting) Poll(Find(key, null) ?? Append(key, null, isDeclared: false), now);
+        Poll(place ?? Append(key, request.Holder, request.IsWaiting), now);
     }
 
-    /// <summary>Records that a caller got the lease. Its next request goes to the end of the queue.</summary>
-    public void Granted(byte[] rowKey, Acquire request) =>
-        Remove(Find(rowKey, request.Holder) ?? (request.IsWaiting ? null : Find(rowKey, null)));
+    private Place? Find(byte[] key, Guid? holder) => _queues.GetValueOrDefault(key)?.Find(place => place.Holder == holder);
 
-    /// <summary>Removes a caller that no longer waits.</summary>
-    public void Withdraw(byte[] rowKey, Guid holder) => Remove(Find(rowKey, holder));
-
-    private Place? Find(byte[] rowKey, Guid? holder) => _queues.GetValueOrDefault(rowKey)?.Find(place => place.Holder == holder);
-
-    private Place? Append(byte[] rowKey, Guid? holder, bool isDeclared)
+    private Place? Append(byte[] key, Guid? holder, bool isDeclared)
     {
         // A flood of one-off attempts must not keep waiters out.
-        if (_queues.GetValueOrDefault(rowKey) is { Count: PlacesPerKey } full) Remove(full.Find(place => !place.IsWaiting));
+        if (_queues.GetValueOrDefault(key) is { Count: PlacesPerKey } full) Remove(full.Find(place => !place.IsWaiting));
         if (_byLastPoll.Count == PlacesLimit) return null;
-        if (!_queues.TryGetValue(rowKey, out var queue)) _queues.Add(rowKey, queue = []);
+        if (!_queues.TryGetValue(key, out var queue)) _queues.Add(key, queue = []);
         if (queue.Count == PlacesPerKey) return null;
-        queue.Add(new Place(rowKey, holder, isDeclared));
+        queue.Add(new Place(key, holder, isDeclared));
         return queue[^1];
     }
 
@@ -92,14 +102,14 @@ internal sealed class LeaseQueues
     {
         if (place is null) return;
         _byLastPoll.Remove(place.Link!);
-        var queue = _queues[place.RowKey];
+        var queue = _queues[place.Key];
         queue.Remove(place);
-        if (queue.Count == 0) _queues.Remove(place.RowKey);
+        if (queue.Count == 0) _queues.Remove(place.Key);
     }
 
-    private sealed class Place(byte[] rowKey, Guid? holder, bool isDeclared)
+    private sealed class Place(byte[] key, Guid? holder, bool isDeclared)
     {
-        public byte[] RowKey { get; } = rowKey;
+        public byte[] Key { get; } = key;
 
         /// <summary>Null for the place that anonymous callers share.</summary>
         public Guid? Holder { get; } = holder;
