@@ -28,7 +28,7 @@ public class PlannerTests
     {
         int[] rackOf = [0, 0, 1, 1];
         ImmutableArray<ImmutableArray<int>> before = [[0, 2], [1, 3], [0, 3], [1, 2]];
-        // The same loads, dealt anew: nothing need have moved.
+        // The same loads, assigned again: nothing needs to move.
         Assert.Equal(0, LeastMoves.Between(before, [[1, 3], [0, 2], [1, 2], [0, 3]], rackOf, replicas: 2));
         // Node 3 gives its two to node 2, which has the other two.
         Assert.Equal(2, LeastMoves.Between(before, [[0, 2], [1, 2], [0, 2], [1, 2]], rackOf, replicas: 2));

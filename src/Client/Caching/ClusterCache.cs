@@ -23,9 +23,6 @@ internal sealed class ClusterCache : IDistributedCache
     /// </summary>
     private static readonly TimeSpan Grace = TimeSpan.FromMinutes(1);
 
-    /// <summary>The longest time to live that nodes accept; entries beyond it have none.</summary>
-    private static readonly TimeSpan LongestTimeToLive = TimeSpan.FromDays(36_500);
-
     /// <summary>How long a reader waits for the rewrite of its entry. A healthy cluster needs a few milliseconds.</summary>
     private static readonly TimeSpan RewriteWait = TimeSpan.FromMilliseconds(20);
 
@@ -141,7 +138,7 @@ internal sealed class ClusterCache : IDistributedCache
     /// <summary>The put of an entry, with the time to live that matches its expiration.</summary>
     internal static Put PutOf(ReadOnlyMemory<byte> key, CacheEntry entry, long now) => new(key, entry.Encode())
     {
-        TimeToLive = entry.Until - now < (long)(LongestTimeToLive - Grace).TotalMilliseconds
+        TimeToLive = entry.Until - now < (long)(RequestLimits.MaximumTimeToLive - Grace).TotalMilliseconds
             ? TimeSpan.FromMilliseconds(entry.Until - now) + Grace
             : null,
         OmitsMetadata = true,

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 internal sealed class RestoreChunk
 {
     /// <summary>The longest time to live that a write accepts. The exact expiry time is sent as well.</summary>
-    private static readonly long MaximumTimeToLiveMilliseconds = 36_500 * TimeSpan.MillisecondsPerDay;
+    private static readonly long MaximumTimeToLiveMilliseconds = (long)RequestLimits.MaximumTimeToLive.TotalMilliseconds;
 
     private RestoreChunk()
     {

@@ -10,9 +10,6 @@ namespace AkkaKv.Node;
 /// <param name="contextOf">Builds the causal context to return with a register; null to return none.</param>
 internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> reply, Func<Register, ReadOnlyMemory<byte>>? contextOf = null)
 {
-    /// <summary>A condition that no key meets.</summary>
-    private static readonly WriteCondition _never = new(WriteConditionKind.ETagIs, "-");
-
     public ClientRequest Request { get; } = request;
 
     /// <summary>
@@ -63,7 +60,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
         }
 
         if (Seen is not null && !(held.At(now).Before is { } before && before.Siblings.All(version => Seen.Covers(version.Dot))))
-            write = write with { Condition = _never };
+            write = write with { Condition = WriteCondition.Never };
         var (next, result) = held.Apply(write, IsRepeated, now, isLeaseOver: terms.RemainingMilliseconds == 0, terms);
         return (next, result switch
         {

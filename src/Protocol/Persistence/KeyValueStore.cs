@@ -17,7 +17,7 @@ internal interface IKeyValueStore
     /// <summary>Reads one page of a cluster-wide scan.</summary>
     Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken);
 
-    /// <summary>A watch that starts anew with each enumeration, and throws its failures. Null if the store has no watches.</summary>
+    /// <summary>A watch that restarts with each enumeration, and throws its failures. Null if the store has no watches.</summary>
     IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request, CancellationToken cancellationToken) => null;
 
     /// <summary>Completes when the cluster is ready for requests. A recovery's timeout starts only after that.</summary>

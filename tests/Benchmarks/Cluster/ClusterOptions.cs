@@ -23,7 +23,7 @@ internal sealed record ClusterOptions
           --release      Add the column "AkkaKv release": nodes of another build (akkakv.dll or akkakv) with the current client.
                          --systems can select "AkkaKv release HTTP" and "AkkaKv release strong" as well, or instead
           --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, in the other AkkaKv columns (default: this build)
-          --keep-running Start, load and warm up every system once, and let them take turns (default: one at a time, anew in each round)
+          --keep-running Start, load and warm up every system once, and let them take turns (default: one at a time, restarted in each round)
           --concurrency  Comma-separated numbers of requests in flight (default 64,1024)
           --clients      Number of AkkaKvClient instances, each starting at a different node (default 1; 4 with --overload or --hot-key)
           --rows         Number of rows to load before measuring (default 200,000)

@@ -101,10 +101,10 @@ public class RepairJobTests
     public void Round_should_restart_when_the_owners_change()
     {
         var job = new RepairJob(7).Begun(Owners, 10).Compared(new(A, B), Report(0), 11);
-        var anew = job.Begun([A, C, new ReplicaId(4)], 12);
-        Assert.Equal((2, RepairRoundKind.Full), (anew.Current!.Number, anew.Current.Kind));
-        Assert.Equal([new(A, C), new(C, new ReplicaId(4))], anew.Left.ToArray());
-        Assert.Equal(0, anew.LastFullRoundAt);
+        var restarted = job.Begun([A, C, new ReplicaId(4)], 12);
+        Assert.Equal((2, RepairRoundKind.Full), (restarted.Current!.Number, restarted.Current.Kind));
+        Assert.Equal([new(A, C), new(C, new ReplicaId(4))], restarted.Left.ToArray());
+        Assert.Equal(0, restarted.LastFullRoundAt);
     }
 
     [Fact]

@@ -42,6 +42,9 @@ public abstract record ClientRequest : IClientRequest
 /// <param name="Text">The expected <c>ETag</c> (without quotes) or version; empty for other conditions.</param>
 public readonly record struct WriteCondition(WriteConditionKind Kind, string Text = "")
 {
+    /// <summary>A condition that no key meets.</summary>
+    internal static WriteCondition Never { get; } = new(WriteConditionKind.ETagIs, "-");
+
     /// <summary>The expected <c>ETag</c> (without quotes) or version; empty for other conditions.</summary>
     public string Text { get => field ?? ""; init => field = UnicodeText.Checked(value); } = UnicodeText.Checked(Text);
 }

@@ -1,11 +1,12 @@
 using System.Globalization;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>Parses the <c>ttl</c> parameter: seconds, with up to three decimal places.</summary>
 internal static class TtlParameter
 {
-    private const long MaximumSeconds = 36_500L * 24 * 60 * 60;
+    private static readonly long MaximumSeconds = (long)RequestLimits.MaximumTimeToLive.TotalSeconds;
 
     /// <summary>Returns null if the parameter is absent. Throws <see cref="BadHttpInput"/> if it is invalid.</summary>
     public static TimeSpan? Parse(string? text) => text is null ? null

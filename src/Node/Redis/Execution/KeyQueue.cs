@@ -32,8 +32,6 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
     /// <summary>A batch takes no further operations after this time, so that it can commit within its reservation.</summary>
     private static readonly TimeSpan ApplyTimeLimit = TimeSpan.FromMilliseconds(ShortestReservationMilliseconds / 4);
 
-    private static readonly WriteCondition _never = new(WriteConditionKind.ETagIs, "-");
-
     private KeyOperation? _first;
     private KeyOperation? _last;
 
@@ -129,7 +127,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
     private async ValueTask<RequestFailure?> FenceAsync()
     {
         // A register records a rejected retry, and then ignores the earlier writes of the same writer.
-        var fence = new Delete(key) { Condition = _never, WriteId = queues.NextWriteId().AsRetry() };
+        var fence = new Delete(key) { Condition = WriteCondition.Never, WriteId = queues.NextWriteId().AsRetry() };
         var failure = (RequestFailure)await Cluster.SendAsync(fence).ConfigureAwait(false);
         if (!failure.CoversAllAttempts) return failure;
         queues.MarkSettled(key);

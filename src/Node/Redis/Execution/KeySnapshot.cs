@@ -19,7 +19,7 @@ internal readonly record struct KeyVersion(string? ETag, ulong? Revision)
 /// <summary>A key's value between two operations. The default is a missing key.</summary>
 internal readonly record struct KeySnapshot(bool Exists, ReadOnlyMemory<byte> Value, string ContentType, long? ExpiresAt)
 {
-    private const long LongestTimeToLiveMilliseconds = 36_500 * TimeSpan.MillisecondsPerDay;
+    private static readonly long LongestTimeToLiveMilliseconds = (long)RequestLimits.MaximumTimeToLive.TotalMilliseconds;
 
     /// <summary>Stands for a key that was not read. It exists, so that a write with an expiry time in the past deletes it.</summary>
     public static KeySnapshot Unread => new(Exists: true, default, "", null);
