@@ -5,7 +5,7 @@ internal sealed class KeyComparer : IEqualityComparer<byte[]>, IEqualityComparer
 {
     public static KeyComparer Instance { get; } = new();
 
-    public int Compare(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => KeyBounds.Compare(x, y);
+    public int Compare(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceCompareTo(y.Span);
 
     public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);
 
