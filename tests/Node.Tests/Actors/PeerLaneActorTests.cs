@@ -9,6 +9,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class PeerLaneActorTests : TestKit
 {
     private const ulong PeerSession = 77;
+    private const int PeerLanePort = 24001;
 
     private readonly LoneNode _node = new();
     private readonly TestProbe _router;
@@ -331,6 +332,51 @@ public sealed class PeerLaneActorTests : TestKit
         ExpectHelloBeside(session);
     }
 
+    [Fact]
+    public void Switch_to_a_connection_should_hold_requests_until_the_peer_acknowledges_the_earlier_frames()
+    {
+        var (session, heartbeat, connection) = BeginSwitch();
+        Work(1);
+        _lane.Tell(new LaneAck(session, heartbeat - 1));
+        _lane.Tell(new LaneAck(session + 1, heartbeat));
+        Tick();
+        Assert.Empty(_node.Parts.Peers.Sessions.Outbound);
+
+        _lane.Tell(new LaneAck(session, heartbeat));
+
+        Assert.Single(connection.Sent.ExpectMsg<LaneFrame>(Eventually.Limit).Items);
+        Assert.Equal(PeerLanePort, _node.Parts.Peers.Sessions.Outbound[LoneNode.Second].Port);
+        Assert.Equal(1, connection.Listeners);
+    }
+
+    [Fact]
+    public void Connection_that_ends_during_the_switch_should_release_requests_as_Akka_messages()
+    {
+        var (_, _, connection) = BeginSwitch();
+        Work(1);
+        Tick();
+
+        _lane.Tell(new ConnectionEnded(connection, "reset"));
+
+        Assert.Single(ExpectItems());
+        Assert.True(Peer.IsOpen);
+    }
+
+    [Fact]
+    public void Lane_that_is_lost_during_the_switch_should_close_the_connection_and_send_requests_after_it_reopens()
+    {
+        var (session, _, connection) = BeginSwitch();
+        Work(1);
+        Tick();
+
+        _lane.Tell(new LaneRefused(session, "a new handshake is required"));
+        _lane.Tell(new LaneWelcome(ExpectHelloBeside(session).Session, Hello()));
+        Work(2);
+
+        Assert.Equal(SenderMark.Of(0, 0) | 2, Assert.Single(ExpectItems()).Number);
+        Assert.True(connection.IsDisposed);
+    }
+
     private LaneHello Hello() => new(_node.Document.ClusterId, LoneNode.Second, "n2", PeerSession, 1, 1);
 
     private LaneFrame FrameOf(params LaneItem[] items) => new(PeerSession, ++_sent, [.. items], 1, HybridTimestamp.Of(1));
@@ -352,6 +398,21 @@ public sealed class PeerLaneActorTests : TestKit
         _lane.Tell(new LaneWelcome(hello.Session, Hello()));
         AwaitAssert(() => Assert.True(Peer.IsOpen));
         return hello.Session;
+    }
+
+    /// <summary>Opens the lane without a connection, then gives it one. Its own attempt fails because it runs on no event loop.</summary>
+    private (ulong Session, ulong Heartbeat, FakeConnection Connection) BeginSwitch()
+    {
+        _lane.Tell(Hello());
+        var welcome = new LaneWelcome(Expect<LaneHello>().Session, Hello() with { LanePort = PeerLanePort });
+        _lane.Tell(welcome);
+        AwaitAssert(() => Assert.True(Peer.IsOpen), Eventually.Limit);
+        // Skip the first heartbeat. The clock stands still, so the next one belongs to the switch.
+        Tick();
+
+        var connection = new FakeConnection(CreateTestProbe());
+        _lane.Tell(new ConnectionMade(connection, welcome));
+        return (welcome.Session, Expect<LaneFrame>().Sequence, connection);
     }
 
     private LaneHello GossipHello() => Hello() with { Features = NodeFeatures.Own, Process = 1 };
@@ -403,5 +464,24 @@ public sealed class PeerLaneActorTests : TestKit
     {
         base.AfterAll();
         _node.Dispose();
+    }
+
+    private sealed class FakeConnection(TestProbe sent) : LaneConnection
+    {
+        public TestProbe Sent => sent;
+
+        public int Listeners { get; private set; }
+
+        public bool IsDisposed { get; private set; }
+
+        public override void Listen(Action<IProtocolMessage> received, Action<string> ended) => Listeners++;
+
+        public override bool Send(IProtocolMessage message)
+        {
+            sent.Ref.Tell(message is LaneFrame frame ? frame.ToOwned() : message);
+            return true;
+        }
+
+        public override void Dispose() => IsDisposed = true;
     }
 }
