@@ -5,33 +5,22 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// The two TCP connections of a peer lane. Each end connects after its hello is accepted, sends its frames on that connection, and receives
-/// the acknowledgments on it. An end that cannot connect sends its frames as Akka messages instead, and keeps trying to connect.
+/// the acknowledgments on it. Without a connection, the lane uses its <see cref="LaneFallback"/>.
 /// </summary>
-/// <remarks>
-/// The peer drops a frame that a later one has overtaken. A connection that is made while the lane is open therefore stands by until the
-/// peer has acknowledged all messages that went through Akka. Only heartbeats, which may be lost, are sent meanwhile.
-/// </remarks>
 /// <param name="lane">The lane actor. It receives the connections' messages and events, and is the only caller of this class.</param>
-/// <param name="address">The peer's address.</param>
 /// <param name="tls">The TLS settings; null for plaintext.</param>
-internal sealed class PeerConnections(IActorRef lane, PeerAddress address, PeerTls? tls)
+internal sealed class PeerConnections(IActorRef lane, PeerTls? tls)
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     private LaneConnection? _outgoing;
     private LaneConnection? _incoming;
 
-    /// <summary>The connection that becomes the outgoing one when the peer acknowledges the frame with this sequence number.</summary>
-    private (LaneConnection Connection, ulong Sequence)? _standby;
-
     /// <summary>The session of the connection attempt in progress; 0 if there is none.</summary>
     private ulong _connectingSession;
 
     /// <summary>False while frames are sent as Akka messages.</summary>
     public bool HasOutgoing => _outgoing is not null;
-
-    /// <summary>True while a connection stands by. The lane must then send only heartbeats.</summary>
-    public bool IsSwitching => _standby is not null;
 
     /// <summary>
     /// Connects to the peer's lane port, unless an attempt for this session is in progress. The lane actor receives
@@ -52,22 +41,8 @@ internal sealed class PeerConnections(IActorRef lane, PeerAddress address, PeerT
         ConnectionEnded.Listen(connection, lane);
     }
 
-    /// <summary>Starts the switch from Akka messages to a connection.</summary>
-    /// <param name="connection">The new connection.</param>
-    /// <param name="heartbeat">The sequence number of a heartbeat that follows all earlier frames through Akka.</param>
-    public void BeginSwitch(LaneConnection connection, ulong heartbeat)
-    {
-        _standby = (connection, heartbeat);
-        ConnectionEnded.Listen(connection, lane);
-    }
-
-    /// <summary>Returns true if this acknowledgment completes the switch.</summary>
-    public bool TryEndSwitch(ulong acknowledged)
-    {
-        if (_standby is not { } standby || acknowledged < standby.Sequence) return false;
-        (_outgoing, _standby) = (standby.Connection, null);
-        return true;
-    }
+    /// <summary>Takes over the connection that ended a <see cref="LaneFallback"/>. The lane actor already receives its messages.</summary>
+    public void AdoptOutgoing(LaneConnection connection) => _outgoing = connection;
 
     public void UseIncoming(LaneConnection connection)
     {
@@ -76,25 +51,16 @@ internal sealed class PeerConnections(IActorRef lane, PeerAddress address, PeerT
         ConnectionEnded.Listen(connection, lane);
     }
 
-    /// <summary>Sends a frame. Returns false if the outgoing connection has closed.</summary>
-    public bool TrySend(LaneFrame frame)
-    {
-        if (_outgoing is not null) return _outgoing.Send(frame);
-        address.Lane.Tell(frame.ToOwned(), lane);
-        return true;
-    }
+    /// <summary>Sends a frame. Requires <see cref="HasOutgoing"/>, and returns false if that connection has closed.</summary>
+    public bool TrySend(LaneFrame frame) => _outgoing!.Send(frame);
 
-    /// <summary>Sends an acknowledgment on the incoming connection, or through Akka if that fails.</summary>
-    public void Send(LaneAck ack)
-    {
-        if (_incoming?.Send(ack) != true) address.Lane.Tell(ack, lane);
-    }
+    /// <summary>Sends an acknowledgment on the incoming connection. Returns false if there is none, or if it has closed.</summary>
+    public bool TrySend(LaneAck ack) => _incoming?.Send(ack) == true;
 
     /// <summary>Handles a closed connection. Returns true if it was the outgoing one.</summary>
     public bool OnEnded(LaneConnection connection)
     {
         if (connection == _incoming) _incoming = null;
-        if (connection == _standby?.Connection) _standby = null;
         return connection == _outgoing;
     }
 
@@ -107,8 +73,7 @@ internal sealed class PeerConnections(IActorRef lane, PeerAddress address, PeerT
     public void CloseOutgoing()
     {
         _outgoing?.Dispose();
-        _standby?.Connection.Dispose();
-        (_outgoing, _standby) = (null, null);
+        _outgoing = null;
     }
 
     private async Task<object> ConnectAsync(string host, LaneWelcome welcome, LaneHello hello)

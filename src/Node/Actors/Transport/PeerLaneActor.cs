@@ -18,8 +18,9 @@ namespace AkkaKv.Node;
 /// the other's disk (<see cref="PeerDiskCheck"/>, <see cref="LocalDiskCheck"/>).</para>
 /// <para>If nothing is in flight and the failure detector does not monitor the peer, the lane becomes idle (<see cref="LaneActivity"/>). It
 /// then sends only a rare keep-alive, and repeats the hello only if the progress has changed.</para>
-/// <para><see cref="PeerAddress"/> selects the peer's address, <see cref="PeerConnections"/> owns the TCP connections, and
-/// <see cref="LaneDelivery"/> passes received messages to the local actors.</para>
+/// <para><see cref="PeerAddress"/> selects the peer's address, <see cref="PeerConnections"/> owns the TCP connections,
+/// <see cref="LaneFallback"/> carries the lane over Akka remoting when there is no connection, and <see cref="LaneDelivery"/> passes
+/// received messages to the local actors.</para>
 /// <code>
 /// LaneHello           from the peer              -> LaneWelcome or LaneRefused
 /// ConnectionAccepted  the incoming connection
@@ -47,15 +48,13 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     /// <summary>How often a lane that may not become idle repeats a hello that has nothing new.</summary>
     private const long UnchangedHelloMilliseconds = 10_000;
 
-    /// <summary>How long a lane that sends its frames as Akka messages waits before it tries to connect again.</summary>
-    private const long ReconnectMilliseconds = 2_000;
-
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
     private readonly LanePeer _peer;
     private readonly PeerAddress _address;
     private readonly PeerConnections _connections;
+    private readonly LaneFallback _fallback;
     private readonly LaneDelivery _delivery;
     private readonly LaneProtocol _lane;
     private readonly PeerDiskCheck _peerDisk;
@@ -66,9 +65,6 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private ulong _outboundSession;
     private long _helloSentAt;
     private long _frameSentAt;
-
-    // Set while the open lane has no connection although the peer has a lane port: its welcome, and the time of the last failure.
-    private (LaneWelcome Welcome, long FailedAt)? _fallback;
 
     // The progress in the latest hello, and whether the peer has responded to it.
     private ImmutableArray<StoreProgress> _reported = [];
@@ -89,7 +85,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peers = peers;
         _peer = new LanePeer(peer);
         _address = new PeerAddress(Context.System, node, peers.Addresses, _peer);
-        _connections = new PeerConnections(Self, _address, node.Settings.Security.Remote);
+        _connections = new PeerConnections(Self, node.Settings.Security.Remote);
+        _fallback = new LaneFallback(Self, _peer, _address, _log);
         _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, _address, _log);
         _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring) { PeerName = peer.Name };
         _peerDisk = new PeerDiskCheck(node, peers, _peer, _address, _lane.Outbox);
@@ -106,8 +103,6 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
 
     private bool IsOutboundOpen => _lane.Outbox.IsOpen;
-
-    private bool NeedsConnection => _fallback is not null && !_connections.IsSwitching;
 
     /// <summary>
     /// True if unchanged hellos may pause. An unverified disk needs the peers' welcomes, and so does a clock that appears skewed: the
@@ -206,6 +201,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         Context.System.EventStream.Unsubscribe(Self);
         _connections.CloseIncoming();
         _connections.CloseOutgoing();
+        _fallback.Reset();
         _peers.Sessions.Inbound.TryRemove(_peer.ReplicaId, out _);
         _peers.Sessions.Outbound.TryRemove(_peer.ReplicaId, out _);
         _peers.States[_peer.ReplicaId] = new PeerState(false, "this node is stopping");
@@ -305,14 +301,13 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void OnConnected(ConnectionMade connected)
     {
         _connections.EndConnect();
-        if (connected.Welcome.Session != _outboundSession || (IsOutboundOpen && !NeedsConnection))
+        if (connected.Welcome.Session != _outboundSession || (IsOutboundOpen && !_fallback.NeedsConnection))
         {
             connected.Connection.Dispose();
         }
         else if (IsOutboundOpen)
         {
-            _fallback = (connected.Welcome, Now);
-            _connections.BeginSwitch(connected.Connection, SendHeartbeat());
+            _fallback.BeginSwitch(connected, Now, SendHeartbeat());
         }
         else
         {
@@ -325,21 +320,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void OnConnectFailed(ConnectionNotMade failed)
     {
         _connections.EndConnect();
-        if (failed.Welcome.Session != _outboundSession || (IsOutboundOpen && !NeedsConnection)) return;
-        // The cause is often temporary. For example, DNS may still return the previous address of a restarted container.
-        _fallback = (failed.Welcome, Now);
-        if (IsOutboundOpen) return;
-        _log.Warning(
-            "Cannot connect to the lane port of {0}, so frames are sent as Akka messages: {1}. Check that akkakv.lanes.port is reachable",
-            _peer.Name, failed.Reason.TrimEnd('.'));
-        OpenOutbound(failed.Welcome);
-    }
-
-    private void OnSwitched()
-    {
-        PublishRoute(_fallback!.Value.Welcome);
-        _fallback = null;
-        _log.Info("Connected to the lane port of {0}; frames are no longer sent as Akka messages", _peer.Name);
+        if (failed.Welcome.Session != _outboundSession || (IsOutboundOpen && !_fallback.NeedsConnection)) return;
+        _fallback.OnConnectFailed(failed, Now);
+        if (!IsOutboundOpen) OpenOutbound(failed.Welcome);
     }
 
     /// <summary>Lets streams connect to the peer's lane port.</summary>
@@ -379,7 +362,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnPump()
     {
-        if (_connections.IsSwitching) return;
+        if (_fallback.IsSwitching) return;
         while (_lane.NextFrame(_node.Clock.Next(), _node.Clocks.PhysicalMilliseconds) is { } frame) Send(frame);
     }
 
@@ -389,8 +372,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peers.Liveness.Responded(_peer.ReplicaId, _peer.ReceivedAt);
         if (ack.Session == _outboundSession) _peer.Activity.Acknowledged(ack.Through);
         _lane.Received(ack);
-        if (ack.Session != _outboundSession || !_connections.TryEndSwitch(ack.Through)) return;
-        OnSwitched();
+        if (ack.Session != _outboundSession || _fallback.TryEndSwitch(ack.Through) is not { } connected) return;
+        _connections.AdoptOutgoing(connected.Connection);
+        PublishRoute(connected.Welcome);
         OnPump();
     }
 
@@ -409,7 +393,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peer.SentAt = frame.PhysicalMilliseconds;
         _node.Clocks.Observe(_peer.ReplicaId, frame.PhysicalMilliseconds);
         if (!_node.Clock.Observe(frame.Clock)) _node.Meters.StampsNotFollowed.Add(1);
-        if (_lane.Received(frame) is { } ack) _connections.Send(ack);
+        if (_lane.Received(frame) is { } ack && !_connections.TrySend(ack)) _fallback.Send(ack);
         _delivery.Flush();
     }
 
@@ -447,7 +431,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         }
 
         var (now, maySkipHellos, activity) = (Now, MaySkipHellos, _peer.Activity);
-        if (NeedsConnection && _fallback is var (welcome, failedAt) && now - failedAt >= ReconnectMilliseconds) Connect(welcome);
+        if (_fallback.DueRetry(now) is { } welcome) Connect(welcome);
         var mayIdle = maySkipHellos && !_peers.Liveness.IsMonitored(_peer.ReplicaId, now);
         var hasNews = !maySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(_disk.Progress);
         if ((hasNews || !mayIdle) && now - _helloSentAt >= (hasNews ? ProgressMilliseconds : UnchangedHelloMilliseconds)) SendHello();
@@ -471,7 +455,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnConnectionEnded(ConnectionEnded ended)
     {
-        var wasSwitching = _connections.IsSwitching;
+        var wasSwitching = _fallback.IsSwitching;
+        _fallback.OnEnded(ended.Connection);
         if (_connections.OnEnded(ended.Connection) && IsOutboundOpen) CloseOutbound($"the connection was lost ({ended.Reason})");
         else if (wasSwitching) OnPump();
     }
@@ -487,12 +472,13 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         _log.Warning("Lost the lane to {0}: {1}", _peer.Name, reason);
         _peerDisk.OnLaneLost(isDeliberate: DisabledReason is not null);
-        var wasSwitching = _connections.IsSwitching;
+        var wasSwitching = _fallback.IsSwitching;
         _connections.CloseOutgoing();
+        _fallback.Reset();
         _lane.Outbox.Close();
         // The protocol requests no further pump until the one that was skipped has run.
         if (wasSwitching) OnPump();
-        (_outboundSession, _fallback) = (0, null);
+        _outboundSession = 0;
         SetAsleep(false);
         PublishOutbound(false, reason);
         _peers.Sessions.Outbound.TryRemove(_peer.ReplicaId, out _);
@@ -547,7 +533,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
             _peers.Liveness.AckRequested(_peer.ReplicaId, _frameSentAt);
         }
 
-        if (!_connections.TrySend(frame) && IsOutboundOpen) CloseOutbound("the connection was lost");
+        if (!_connections.HasOutgoing) _fallback.Send(frame);
+        else if (!_connections.TrySend(frame) && IsOutboundOpen) CloseOutbound("the connection was lost");
     }
 
     private void PublishOutbound(bool isOpen, string detail) => _peers.States[_peer.ReplicaId] =
