@@ -6,7 +6,14 @@ public sealed class RedisCluster : IAsyncLifetime
     public const string Name = "a cluster with Redis listeners";
 
     /// <summary>The settings, for tests that start their own nodes.</summary>
-    public const string Hocon = "akkakv.redis { port = 0, publish-wait = 5s }\nakkakv.cluster.consistency.strong = [\"redis/\"]\n";
+    public const string Hocon = """
+        akkakv.redis { port = 0, publish-wait = 5s, scripts.time-limit = 1m }
+        akkakv.cluster.consistency.strong = ["redis/"]
+
+        """;
+
+    /// <summary>Keeps a pause of the test process from failing a request or closing a lane.</summary>
+    public const string LongTimeouts = "akkakv { request.timeout = 30s, lanes.silence-limit = 60s, liveness.suspect-after = 60s }\n";
 
     private TestCluster? _cluster;
 
@@ -14,7 +21,7 @@ public sealed class RedisCluster : IAsyncLifetime
 
     internal Task<RespClient> ConnectAsync(int node = 0) => Cluster[node].ConnectRedisAsync();
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(3, Hocon);
+    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(3, Hocon + LongTimeouts);
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }

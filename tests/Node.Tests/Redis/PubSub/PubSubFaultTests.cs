@@ -11,6 +11,7 @@ public sealed class PubSubFaultTests
         await using var silent = new TestNode("n3", cluster[2].DataDirectory, cluster[2].Port, seeds, RedisCluster.Hocon + "akkakv.redis.port = off");
         await Task.WhenAll(cluster[0].StartAndServeAsync(), cluster[1].StartAndServeAsync(), silent.StartAndServeAsync());
         await Eventually.HoldsAsync(async () => await TestCluster.UpAsync(cluster[0]) == 3, "n1 reaches all nodes");
+        await Eventually.HoldsAsync(() => cluster[1].Running.Parts.Channels.IsReachedByAll, "n2 can respond to n1");
         using var publisher = await cluster[0].ConnectRedisAsync();
         using var local = await SubscribeAsync(cluster[0]);
         using var remote = await SubscribeAsync(cluster[1]);
@@ -33,7 +34,7 @@ public sealed class PubSubFaultTests
     public async Task Hung_node_should_not_block_a_publisher_and_should_catch_up()
     {
         await using var cluster = await TestCluster.StartAsync(
-            3, RedisCluster.Hocon + "akkakv.redis.publish-wait = 100ms\nakkakv.lanes.silence-limit = 60s");
+            3, RedisCluster.Hocon + RedisCluster.LongTimeouts + "akkakv.redis.publish-wait = 100ms");
         using var publisher = await cluster[0].ConnectRedisAsync();
         using var local = await SubscribeAsync(cluster[0]);
         using var remote = await SubscribeAsync(cluster[1]);

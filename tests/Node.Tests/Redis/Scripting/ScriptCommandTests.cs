@@ -147,7 +147,7 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
     [Fact]
     public async Task Node_should_serve_others_until_an_endless_script_is_killed()
     {
-        await using var own = await OneNode.StartAsync(RedisCluster.Hocon + "akkakv.redis.scripts.time-limit = 1m");
+        await using var own = await OneNode.StartAsync(RedisCluster.Hocon);
         using var stuck = await own[0].ConnectRedisAsync();
         using var client = await own[0].ConnectRedisAsync();
 
