@@ -38,10 +38,10 @@ internal static class ExpiryCommands
         if (ifLater && ifEarlier) return RespValue.Error("ERR GT and LT options at the same time are not compatible");
         if (Expiry.Parse(arguments[2].Span, unit, key.Now, name, out var expiresAt) is { } error) return error;
 
-        var isRefused = key.ExpiresAt is { } current
+        var failsCondition = key.ExpiresAt is { } current
             ? ifNone || (ifLater && expiresAt <= current) || (ifEarlier && expiresAt >= current)
             : ifAny || ifLater;
-        if (!key.Exists || isRefused) return RespValue.Integer(0);
+        if (!key.Exists || failsCondition) return RespValue.Integer(0);
         key.Set(key.Value, key.ContentType, expiresAt);
         return RespValue.Integer(1);
     }

@@ -31,8 +31,11 @@ internal static class HashCommands
     {
         var values = new RespValue[end - first];
         for (var index = 0; index < values.Length; index++) values[index] = ValueOf(hash, arguments[first + index]);
-        return RespValue.Array(values);
+        return WithinReplyLimit(RespValue.Array(values));
     }
+
+    /// <summary>Rejects a reply that repeats a field so often that encoding it could exhaust the node's memory.</summary>
+    public static RespValue WithinReplyLimit(RespValue reply) => default(ReplyBudget).TryAdd(reply) ? reply : ReplyBudget.Exceeded;
 
     public static RespValue[] Names(IEnumerable<HashField> fields) => [.. fields.Select(field => RespValue.Bulk(field.Name))];
 

@@ -2,7 +2,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// The hash commands that take a <c>FIELDS</c> list. A hash is one value with one expiry time, so the options that make a single
-/// field expire are refused.
+/// field expire are rejected.
 /// </summary>
 internal static class HashFieldListCommands
 {

@@ -10,7 +10,10 @@ internal static class HashSelectionCommands
     private const int MaximumRepeatedFields = 100_000;
 
     /// <summary>Bounds the time for which a pattern with many wildcards can occupy the event loop.</summary>
-    private const long MatchSteps = 16_000_000;
+    private const long LargeHashMatchSteps = 16_000_000;
+
+    /// <summary>Commands on a small hash do not wait for a <see cref="TimeSlice"/>, so many of them can run in a row.</summary>
+    private const long SmallHashMatchSteps = 32 * TimeSlice.LargeValueBytes;
 
     public static IReadOnlyList<KeyCommand> All { get; } =
     [
@@ -39,7 +42,8 @@ internal static class HashSelectionCommands
             else if (count < 1) return RedisErrors.Syntax;
         }
 
-        var (matches, steps) = (new List<HashField>(), MatchSteps);
+        var matches = new List<HashField>();
+        var steps = key.Value.Length < TimeSlice.LargeValueBytes ? SmallHashMatchSteps : LargeHashMatchSteps;
         foreach (var field in hash.Fields)
         {
             if (pattern is null || Glob.IsMatch(pattern.Value.Span, field.Name.Span, ref steps)) matches.Add(field);
@@ -71,6 +75,7 @@ internal static class HashSelectionCommands
         var picked = count < 0 ? Random.Shared.GetItems(fields, (int)-count)
             : count < fields.Length ? fields.Shuffle().Take((int)count)
             : fields;
-        return withValues ? RespValue.Pairs(HashCommands.NamesAndValues(picked)) : RespValue.Array(HashCommands.Names(picked));
+        return HashCommands.WithinReplyLimit(
+            withValues ? RespValue.Pairs(HashCommands.NamesAndValues(picked)) : RespValue.Array(HashCommands.Names(picked)));
     }
 }

@@ -86,6 +86,39 @@ public sealed class HashCommandsTests
         _keys.Check("HRANDFIELD h -100001 => -ERR value is out of range, the count must be at least -100000");
     }
 
+    [Theory]
+    [InlineData("HMGET h")]
+    [InlineData("HGETEX h FIELDS 100")]
+    public void Reply_that_repeats_a_named_field_should_be_bounded(string command)
+    {
+        _keys.Run(CommandArguments.Of("HSET", "h", "a", new string('x', 1_000_000)));
+        string Fields(int large) => string.Concat(Enumerable.Range(0, 100).Select(index => index < large ? " a" : " b"));
+
+        Assert.Equal(RespKind.Array, _keys.Run(command + Fields(large: 67)).Kind);
+        Assert.Equal(RespKind.Error, _keys.Run(command + Fields(large: 68)).Kind);
+    }
+
+    [Fact]
+    public void Reply_that_repeats_a_random_field_should_be_bounded()
+    {
+        _keys.Run(CommandArguments.Of("HSET", "h", new string('n', 1_000), new string('x', 1_000_000)));
+
+        Assert.Equal(RespKind.Pairs, _keys.Run("HRANDFIELD h -60 WITHVALUES").Kind);
+        Assert.Equal(RespKind.Error, _keys.Run("HRANDFIELD h -100000 WITHVALUES").Kind);
+        Assert.Equal(RespKind.Error, _keys.Run("HRANDFIELD h -100000").Kind);
+    }
+
+    [Fact]
+    public void Expensive_pattern_should_be_matched_only_on_a_hash_that_runs_in_time_slices()
+    {
+        var scan = $"HSCAN h 0 MATCH *{new string('a', 500)}b";
+        _keys.Run(CommandArguments.Of("HSET", "h", new string('a', 4_000), ""));
+        _keys.Check($"{scan} => -ERR the pattern takes too long...");
+
+        _keys.Run(CommandArguments.Of("HSET", "h", "padding", new string('x', TimeSlice.LargeValueBytes)));
+        _keys.Check($"{scan} => [\"0\", []]");
+    }
+
     [Fact]
     public void Repeated_field_should_not_be_copied()
     {
