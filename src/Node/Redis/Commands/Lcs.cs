@@ -34,25 +34,14 @@ internal static class Lcs
     /// <summary>The contiguous parts of the subsequence, last first. Ties are broken as in Redis.</summary>
     private static List<Match> FindMatches(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
-        // Cell [i, j] is the length of the result for the first i bytes of left and the first j bytes of right.
-        var lengths = new ushort[left.Length + 1, right.Length + 1];
-        for (var i = 1; i <= left.Length; i++)
-        {
-            for (var j = 1; j <= right.Length; j++)
-            {
-                lengths[i, j] = left[i - 1] == right[j - 1]
-                    ? (ushort)(lengths[i - 1, j - 1] + 1)
-                    : Math.Max(lengths[i - 1, j], lengths[i, j - 1]);
-            }
-        }
-
+        var table = new LcsTable(left, right);
         var matches = new List<Match>();
         for (int i = left.Length, j = right.Length; i > 0 && j > 0;)
         {
             var end = i;
             while (i > 0 && j > 0 && left[i - 1] == right[j - 1]) (i, j) = (i - 1, j - 1);
             if (i < end) matches.Add(new Match(i, j, end - i));
-            else if (lengths[i - 1, j] > lengths[i, j - 1]) i--;
+            else if (table.GrowsAt(i, j)) i--;
             else j--;
         }
 
