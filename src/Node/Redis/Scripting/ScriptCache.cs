@@ -31,7 +31,7 @@ internal sealed class ScriptCache(int entryLimit, long bytesLimit)
         while (Count > 1 && (Count > entryLimit || Bytes > bytesLimit)) Remove(_byUse.First!.Value.Script.Hash);
     }
 
-    /// <summary>Takes note of a script's size after compilation, or removes it if it is invalid.</summary>
+    /// <summary>Updates a script's size after compilation, or removes the script if it is invalid.</summary>
     public void Update(Script script)
     {
         if (script.IsInvalid) Remove(script.Hash);

@@ -6,15 +6,15 @@ namespace AkkaKv.Node;
 /// <summary><c>EVAL</c>, its variants, and <c>SCRIPT</c>.</summary>
 internal static class ScriptCommands
 {
-    /// <summary><c>SCRIPT KILL</c> spares younger scripts, so that it does not hit other clients' ordinary ones.</summary>
-    private static readonly TimeSpan _killableAge = TimeSpan.FromMilliseconds(100);
+    /// <summary><c>SCRIPT KILL</c> ignores scripts that have run for less time, so that it stops only slow ones.</summary>
+    private static readonly TimeSpan _slowScriptThreshold = TimeSpan.FromMilliseconds(100);
 
     private static readonly RespValue _noScript = RespValue.Error("NOSCRIPT No matching script. Please use EVAL.");
     private static readonly RespValue _notBusy = RespValue.Error("NOTBUSY No scripts in execution right now.");
 
     private static readonly Subcommands _subcommands = new(
         "SCRIPT",
-        new("exists", -3, "<sha1> [<sha1> ...]", "Tells whether this node has cached each script.", Exists),
+        new("exists", -3, "<sha1> [<sha1> ...]", "Reports whether this node has cached each script.", Exists),
         new("flush", -2, "[ASYNC|SYNC]", "Empties this node's script cache. Requires an admin.", Flush),
         new("kill", 2, "", "Stops this node's slow scripts, and discards their writes. Requires an admin.", Kill),
         new("load", 3, "<script>", "Caches a script on this node, and returns its SHA-1.", Load))
@@ -90,7 +90,7 @@ internal static class ScriptCommands
     }
 
     private static RespValue Kill(RedisSession session, CommandArguments arguments) => RequireAdmin(session, "kill")
-        ?? (session.Services.Scripts.Workers.Kill(_killableAge) ? RespValue.Ok : _notBusy);
+        ?? (session.Services.Scripts.Workers.Kill(_slowScriptThreshold) ? RespValue.Ok : _notBusy);
 
     /// <summary>All users share the cache and the workers.</summary>
     private static RespValue? RequireAdmin(RedisSession session, string subcommand) =>

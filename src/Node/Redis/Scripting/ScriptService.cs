@@ -12,7 +12,7 @@ internal sealed class ScriptService(ScriptSettings settings, EventLoop loop)
 {
     public ScriptCache Cache { get; } = new(settings.CacheEntries, settings.CacheBytes);
 
-    public ScriptWorkers Workers { get; } = new(settings);
+    public ScriptWorkers Workers { get; } = new(settings, TimeProvider.System);
 
     /// <summary>Caches a script before it has been compiled, so that a pipelined <c>EVALSHA</c> finds it.</summary>
     public bool TryAdd(ReadOnlySpan<byte> source, [NotNullWhen(true)] out Script? script, out RespValue error)

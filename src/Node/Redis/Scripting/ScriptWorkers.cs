@@ -1,12 +1,10 @@
-using System.Diagnostics;
-
 namespace AkkaKv.Node;
 
 /// <summary>
 /// The threads that run scripts, so that no script can delay the event loop or the thread pool. They start on demand and end when they
 /// are idle. A worker never waits for another thread while it runs a script. Thread-safe.
 /// </summary>
-internal sealed class ScriptWorkers(ScriptSettings settings)
+internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time)
 {
     private static readonly TimeSpan _idleTimeout = TimeSpan.FromSeconds(30);
 
@@ -24,7 +22,7 @@ internal sealed class ScriptWorkers(ScriptSettings settings)
     /// <summary>Runs work in a free sandbox. The task completes on the worker's thread, so its continuation must be brief.</summary>
     public Task<ScriptOutcome> RunAsync(Func<LuaSandbox, ScriptOutcome> work)
     {
-        var job = new Job(work, Stopwatch.GetTimestamp(), new TaskCompletionSource<ScriptOutcome>());
+        var job = new Job(work, time.GetTimestamp(), new TaskCompletionSource<ScriptOutcome>());
         lock (_queue)
         {
             if (_queue.Count >= settings.QueueLength) return Task.FromResult(_busy);
@@ -48,7 +46,7 @@ internal sealed class ScriptWorkers(ScriptSettings settings)
 
     private void StartThread()
     {
-        var sandbox = new LuaSandbox(settings);
+        var sandbox = new LuaSandbox(settings, time);
         new Thread(() => Work(sandbox), LuaSandbox.StackBytes) { Name = "akkakv-script", IsBackground = true }.UnsafeStart();
         _sandboxes.Add(sandbox);
     }
@@ -65,7 +63,7 @@ internal sealed class ScriptWorkers(ScriptSettings settings)
         if (Take(sandbox) is not { } job) return false;
         try
         {
-            job.Outcome.SetResult(Stopwatch.GetElapsedTime(job.QueuedAt) > _waitLimit ? _busy : job.Work(sandbox));
+            job.Outcome.SetResult(time.GetElapsedTime(job.QueuedAt) > _waitLimit ? _busy : job.Work(sandbox));
         }
         catch (Exception exception)
         {

@@ -4,7 +4,7 @@ public sealed class LuaSandboxTests
 {
     private static readonly TestSandbox Sandbox = new();
 
-    private static readonly TestSandbox Impatient =
+    private static readonly TestSandbox ShortTimeLimit =
         new(TestSandbox.Settings with { TimeLimit = TimeSpan.FromMilliseconds(30), MemoryLimitBytes = 1 << 30 });
 
     [Theory]
@@ -36,7 +36,7 @@ public sealed class LuaSandboxTests
     [InlineData("local t, s = {}, ('a'):rep(4e6) while true do t[s] = 1 end")]
     public async Task Endless_script_should_be_stopped(string script)
     {
-        var outcome = await Impatient.RunAsync(script);
+        var outcome = await ShortTimeLimit.RunAsync(script);
 
         Assert.StartsWith("Error ERR Script exceeded the time limit", outcome.Reply.ToString(), StringComparison.Ordinal);
         Assert.True(outcome.IsStopped);
@@ -48,13 +48,17 @@ public sealed class LuaSandboxTests
     [InlineData("return coroutine.wrap(function() local s = ('1'):rep(3e6) redis.call('ping') return s + s + s end)()")]
     public async Task Script_with_a_huge_string_should_be_stopped_at_its_next_instruction(string source)
     {
-        var command = CommandArguments.Of(["EVAL", source, "0"]);
+        var (command, clock) = (CommandArguments.Of("EVAL", source, "0"), new SteppingClock());
         Assert.True(Script.TryCreate(command[1].Span, out var script, out _));
 
-        var outcome = await Sandbox.Workers.RunAsync(
-            sandbox => sandbox.Run(script, command, _ => RespValue.Boolean(sandbox.Kill(TimeSpan.Zero))));
+        var outcome = await new TestSandbox(time: clock).Workers.RunAsync(sandbox => sandbox.Run(script, command, _ =>
+        {
+            // The check at the end of the command passes, and the one after it fails.
+            clock.Step = TestSandbox.Settings.TimeLimit * 0.75;
+            return RespValue.Ok;
+        }));
 
-        Assert.StartsWith("Error ERR Script killed", outcome.Reply.ToString(), StringComparison.Ordinal);
+        Assert.StartsWith("Error ERR Script exceeded the time limit", outcome.Reply.ToString(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -157,8 +161,8 @@ public sealed class LuaSandboxTests
         var source = $"local function f(n) if n == 0 then {innermost} end; ('a'):gsub('a', function() f(n - 1) end) end f(199)";
         var (command, reply) = (CommandArguments.Of("EVAL", source, "0"), "");
         Assert.True(Script.TryCreate(command[1].Span, out var script, out _));
-        var thread = new Thread(
-            () => reply = new LuaSandbox(TestSandbox.Settings).Run(script, command, _ => null).Reply.ToString(), LuaSandbox.StackBytes / 4);
+        var sandbox = new LuaSandbox(TestSandbox.Settings, TimeProvider.System);
+        var thread = new Thread(() => reply = sandbox.Run(script, command, _ => null).Reply.ToString(), LuaSandbox.StackBytes / 4);
 
         thread.Start();
         thread.Join();
@@ -240,5 +244,17 @@ public sealed class LuaSandboxTests
 
         Assert.Equal("Status OK", outcome.Reply.ToString());
         Assert.False(big.IsAlive);
+    }
+
+    /// <summary>Advances whenever it is read.</summary>
+    private sealed class SteppingClock : TimeProvider
+    {
+        private long _ticks;
+
+        public TimeSpan Step { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => _ticks += Step.Ticks;
     }
 }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
+
 namespace AkkaKv.Node.Tests;
 
 public sealed class ScriptWorkersTests
@@ -5,7 +7,7 @@ public sealed class ScriptWorkersTests
     [Fact]
     public async Task Scripts_beyond_the_threads_and_the_queue_should_be_rejected()
     {
-        var workers = new ScriptWorkers(TestSandbox.Settings with { Threads = 2, QueueLength = 2 });
+        var workers = new ScriptWorkers(TestSandbox.Settings with { Threads = 2, QueueLength = 2 }, new FakeTimeProvider());
         using var started = new CountdownEvent(2);
         using var release = new ManualResetEventSlim();
         var running = new[] { workers.RunAsync(Block), workers.RunAsync(Block) };
@@ -25,6 +27,23 @@ public sealed class ScriptWorkersTests
             release.Wait();
             return new(RespValue.Ok);
         }
+    }
+
+    [Fact]
+    public async Task Script_that_has_waited_too_long_should_not_run()
+    {
+        var time = new FakeTimeProvider();
+        var workers = new ScriptWorkers(TestSandbox.Settings, time);
+        Task<ScriptOutcome>? queued = null;
+
+        await workers.RunAsync(_ =>
+        {
+            queued = workers.RunAsync(_ => new(RespValue.Ok));
+            time.Advance(2 * TestSandbox.Settings.TimeLimit);
+            return new(RespValue.Ok);
+        });
+
+        Assert.StartsWith("Error BUSY", (await queued!).Reply.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Runs scripts on a real worker, with their keys in memory.</summary>
-internal sealed class TestSandbox(ScriptSettings? settings = null)
+internal sealed class TestSandbox(ScriptSettings? settings = null, TimeProvider? time = null)
 {
     /// <summary>The time limit is out of reach, so that a slow machine cannot change a result.</summary>
     public static ScriptSettings Settings { get; } = new()
@@ -15,7 +15,7 @@ internal sealed class TestSandbox(ScriptSettings? settings = null)
         CacheBytes = 1 << 20,
     };
 
-    public ScriptWorkers Workers { get; } = new(settings ?? Settings);
+    public ScriptWorkers Workers { get; } = new(settings ?? Settings, time ?? TimeProvider.System);
 
     public MemoryKeyspace Keys { get; } = new();
 

@@ -50,7 +50,7 @@ internal sealed class LuaCoroutine(LuaState thread) : IValueTaskSource<int>
     {
         if (!call[0].TryRead<LuaFunction>(out var body) || body is not LuaClosure) throw call.BadArgument(0, "Lua function expected");
         var created = call.State.CreateThread();
-        LuaSandbox.Watch(created, call.Budget.HasHugeString);
+        LuaSandbox.InstallHook(created, call.Budget.HasHugeString);
         created.Stack.Push(body);
         call.Run.Coroutines[created] = new LuaCoroutine(created);
         return created;

@@ -5,11 +5,6 @@ using Lua.Standard;
 
 namespace AkkaKv.Node;
 
-/// <summary>The result of a run.</summary>
-/// <param name="Reply">The script's result or error.</param>
-/// <param name="IsStopped">True if the script did not end by itself, so its writes must be discarded.</param>
-internal readonly record struct ScriptOutcome(RespValue Reply, bool IsStopped = false);
-
 /// <summary>
 /// Runs scripts, one at a time, on the thread that calls it. LuaCSharp provides the compiler and the VM. None of its libraries is
 /// available to scripts, because they follow Lua 5.2 and have no limits; scripts see only the read-only tables that are listed here.
@@ -18,7 +13,7 @@ internal readonly record struct ScriptOutcome(RespValue Reply, bool IsStopped = 
 /// Every recursion on the thread's stack has a fixed limit: the compiler, calls from library functions into Lua, patterns, JSON,
 /// MessagePack and replies. A thread with <see cref="StackBytes"/> holds the deepest combination several times over.
 /// </remarks>
-internal sealed class LuaSandbox(ScriptSettings settings)
+internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time)
 {
     public const int StackBytes = 8 << 20;
 
@@ -44,12 +39,14 @@ internal sealed class LuaSandbox(ScriptSettings settings)
     /// <summary>LuaCSharp pools 64 execution contexts, which keep the last function that they ran alive. This overwrites them.</summary>
     private static readonly Prototype _clearPools = LuaCompiler.Compile("local function f(n) if n > 0 then pcall(f, n - 1) end end f(64)");
 
-    private readonly LuaTable _globals = CreateGlobals();
     private LuaState? _state;
     private volatile ScriptBudget? _running;
 
+    /// <summary>Created on first use, because the constructor runs on the event loop and loading the interpreter is slow.</summary>
+    private LuaTable Globals => field ??= CreateGlobals();
+
     /// <summary>Makes a Lua thread check the budget of the current run.</summary>
-    public static void Watch(LuaState thread, bool hasHugeString) =>
+    public static void InstallHook(LuaState thread, bool hasHugeString) =>
         thread.SetHook(_checkBudget, "", hasHugeString ? 1 : InstructionsPerCheck);
 
     /// <summary>Stops the current script if it has run for at least this long. Thread-safe.</summary>
@@ -64,12 +61,12 @@ internal sealed class LuaSandbox(ScriptSettings settings)
     public ScriptOutcome Run(Script script, CommandArguments command, CommandRunner commands)
     {
         if (!script.TryCompile(out var function, out var compileError)) return new(compileError);
-        var (state, variables) = (_state ?? CreateState(), LuaTables.Contents(_globals));
-        var budget = new ScriptBudget(settings);
-        var run = new ScriptRun(budget, _globals, commands);
+        var (state, variables) = (_state ?? CreateState(), LuaTables.Contents(Globals));
+        var budget = new ScriptBudget(settings, time);
+        var run = new ScriptRun(budget, Globals, commands);
         budget.CreatingHugeString += () =>
         {
-            foreach (var thread in run.Coroutines.Keys.Append(state)) Watch(thread, hasHugeString: true);
+            foreach (var thread in run.Coroutines.Keys.Append(state)) InstallHook(thread, hasHugeString: true);
         };
         (ScriptRun.Current, _running, _state) = (run, budget, null);
         try
@@ -106,7 +103,7 @@ internal sealed class LuaSandbox(ScriptSettings settings)
     private void ClearPools()
     {
         var unlimited = settings with { TimeLimit = TimeSpan.MaxValue, MemoryLimitBytes = long.MaxValue };
-        ScriptRun.Current = new ScriptRun(new ScriptBudget(unlimited), _globals, ScriptRun.Current.Commands);
+        ScriptRun.Current = new ScriptRun(new ScriptBudget(unlimited, time), Globals, ScriptRun.Current.Commands);
         Call(ScriptRun.Current, _state = CreateState(), _clearPools);
     }
 
@@ -156,7 +153,7 @@ internal sealed class LuaSandbox(ScriptSettings settings)
         var context = new LuaFunctionExecutionContext { State = state, ArgumentCount = 2, ReturnFrameBase = 0 };
         DebugLibrary.Instance.SetMetatable(context, CancellationToken.None).AsTask().GetAwaiter().GetResult();
         state.Stack.PopUntil(0);
-        Watch(state, hasHugeString: false);
+        InstallHook(state, hasHugeString: false);
         return state;
     }
 }

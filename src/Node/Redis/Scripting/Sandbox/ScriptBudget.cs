@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace AkkaKv.Node;
 
 /// <summary>
@@ -10,12 +8,12 @@ namespace AkkaKv.Node;
 /// The VM calls <see cref="Check"/> every few instructions. A library function must call <see cref="Reserve"/> before an allocation whose
 /// size the script chooses, and <see cref="Step"/> in every loop whose length the script chooses.
 /// </remarks>
-internal sealed class ScriptBudget(ScriptSettings settings)
+internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time)
 {
     private const int StepsPerCheck = 4096;
     private const int HugeStringLength = 2 << 20;
 
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly long _startedAt = time.GetTimestamp();
     private long _allocationBase = GC.GetAllocatedBytesForCurrentThread();
     private long _steps;
     private volatile bool _isKilled;
@@ -31,7 +29,7 @@ internal sealed class ScriptBudget(ScriptSettings settings)
     /// <summary>The error for the client; null unless the script has been stopped.</summary>
     public string? StopReason { get; private set; }
 
-    public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startedAt);
+    public TimeSpan Elapsed => time.GetElapsedTime(_startedAt);
 
     public long AllocatedBytes => GC.GetAllocatedBytesForCurrentThread() - _allocationBase;
 
