@@ -13,11 +13,11 @@ namespace AkkaKv.Node;
 /// </remarks>
 /// <param name="loop">The listener's event loop.</param>
 /// <param name="link">Reaches the brokers.</param>
-/// <param name="patience">How long a publisher waits for a peer that does not respond.</param>
+/// <param name="publishWait">How long a publisher waits for a peer that does not respond.</param>
 /// <param name="meters">Counts dropped messages.</param>
-internal sealed class Publisher(EventLoop loop, ChannelLink link, TimeSpan patience, RedisMeters meters)
+internal sealed class Publisher(EventLoop loop, ChannelLink link, TimeSpan publishWait, RedisMeters meters)
 {
-    /// <summary>The patience is counted in ticks, so that a pause of this process does not count against a peer.</summary>
+    /// <summary>The wait is counted in ticks, so that a pause of this process does not count against a peer.</summary>
     private const int TicksUntilOverdue = 10;
 
     private readonly ulong _stream = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
@@ -65,7 +65,7 @@ internal sealed class Publisher(EventLoop loop, ChannelLink link, TimeSpan patie
     {
         for (_isTicking = true; _queues.Count > 0;)
         {
-            await loop.DelayAsync((int)(patience.TotalMilliseconds / TicksUntilOverdue));
+            await loop.DelayAsync((int)(publishWait.TotalMilliseconds / TicksUntilOverdue));
             foreach (var (broker, queue) in _queues.ToList())
             {
                 if (broker != link.Self && ++queue.Ticks > TicksUntilOverdue) CountDropped(queue.MarkOverdue());

@@ -3,44 +3,6 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The subscriptions of one connection. Only the <see cref="SubscriptionTable"/> changes them.</summary>
-internal sealed class Subscriber(RedisSession session)
-{
-    private readonly HashSet<ReadOnlyMemory<byte>>[] _names =
-        [new(KeyComparer.Instance), new(KeyComparer.Instance), new(KeyComparer.Instance)];
-
-    public RedisSession Session => session;
-
-    public SubscriptionCost Cost { get; set; }
-
-    public bool IsEmpty => Cost == default;
-
-    public HashSet<ReadOnlyMemory<byte>> NamesOf(SubscriptionKind kind) => _names[(int)kind];
-}
-
-/// <summary>What subscriptions cost a node.</summary>
-/// <param name="Bytes">Their memory.</param>
-/// <param name="Steps">An upper bound for the steps that <see cref="Glob"/> needs to match one channel against them.</param>
-internal readonly record struct SubscriptionCost(long Bytes, long Steps)
-{
-    private const int OverheadBytes = 256;
-    private const int OverheadSteps = 16;
-
-    public static SubscriptionCost operator +(SubscriptionCost left, SubscriptionCost right) =>
-        new(left.Bytes + right.Bytes, left.Steps + right.Steps);
-
-    public static SubscriptionCost operator -(SubscriptionCost left, SubscriptionCost right) =>
-        new(left.Bytes - right.Bytes, left.Steps - right.Steps);
-
-    public static SubscriptionCost Of(SubscriptionKind kind, ReadOnlySpan<byte> name)
-    {
-        if (kind != SubscriptionKind.Pattern) return new(name.Length + OverheadBytes, 0);
-        // Only the part from the first star on is retried, at most once for each byte of the channel. A final star matches at once.
-        var retried = name.IndexOf((byte)'*') is >= 0 and var star && star < name.Length - 1 ? name.Length - star : 0;
-        return new(name.Length + OverheadBytes, OverheadSteps + name.Length + ((long)retried * SubscriptionTable.MaximumNameBytes));
-    }
-}
-
 /// <summary>A subscription that matches a message.</summary>
 /// <param name="Subscriber">The connection.</param>
 /// <param name="Pattern">The matching pattern; null if the connection subscribed to the channel itself.</param>
@@ -110,9 +72,9 @@ internal sealed class SubscriptionTable(long bytesLimit)
 
     public void Remove(Subscriber subscriber, SubscriptionKind kind, ReadOnlyMemory<byte> name)
     {
-        if (!subscriber.NamesOf(kind).Remove(name)) return;
+        if (!RemoveAndTrim(subscriber.NamesOf(kind), name)) return;
         var subscribers = _subscribers[(int)kind][name];
-        subscribers.Remove(subscriber);
+        RemoveAndTrim(subscribers, subscriber);
         if (subscribers.Count == 0) _subscribers[(int)kind].Remove(name);
         var cost = SubscriptionCost.Of(kind, name.Span);
         subscriber.Cost -= cost;
@@ -147,5 +109,13 @@ internal sealed class SubscriptionTable(long bytesLimit)
         }
 
         return long.MaxValue - steps;
+    }
+
+    /// <summary>Shrinks a set that is mostly empty, because the memory limit counts only the subscriptions that exist.</summary>
+    private static bool RemoveAndTrim<T>(HashSet<T> set, T item)
+    {
+        if (!set.Remove(item)) return false;
+        if (set.Count < set.Capacity / 4) set.TrimExcess();
+        return true;
     }
 }

@@ -21,6 +21,18 @@ public sealed class SubscriptionTableTests
     }
 
     [Fact]
+    public void Connection_should_not_keep_the_memory_of_its_former_subscriptions()
+    {
+        var (table, subscriber) = (new SubscriptionTable(bytesLimit: 1 << 30), new Subscriber(null!));
+        string[] names = [.. Enumerable.Range(0, 10_000).Select(number => $"{number}")];
+        Subscribe(table, subscriber, SubscriptionKind.Channel, names);
+
+        foreach (var name in Names(names[1..])) table.Remove(subscriber, SubscriptionKind.Channel, name);
+
+        Assert.InRange(subscriber.NamesOf(SubscriptionKind.Channel).Capacity, 1, 16);
+    }
+
+    [Fact]
     public void Worst_channel_should_cost_no_more_than_the_limit()
     {
         var table = new SubscriptionTable(bytesLimit: 1 << 30);
