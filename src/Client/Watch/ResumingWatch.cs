@@ -14,6 +14,7 @@ internal static class ResumingWatch
 {
     private const int FirstBackOffMilliseconds = 25;
     private const int LongestBackOffMilliseconds = 2000;
+    private const int LongestRetryAfterMilliseconds = 60_000;
 
     public static async IAsyncEnumerable<WatchBatch> ReadAsync(
         WatchAttempt attempt, WatchKeys request, AkkaKvOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -46,7 +47,7 @@ internal static class ResumingWatch
 
             if (failure.IsTransient)
             {
-                var pause = TimeSpan.FromMilliseconds(backOff * (0.5 + Random.Shared.NextDouble()));
+                var pause = PauseAfter(failure, backOff);
                 await Task.Delay(pause, options.TimeProvider, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 backOff = Math.Min(2 * backOff, LongestBackOffMilliseconds);
             }
@@ -58,6 +59,14 @@ internal static class ResumingWatch
 
     public static AkkaKvException ExceptionOf(RequestFailure failure, WatchKeys request) =>
         RequestBuilder.ExceptionOf(failure, request.Key.IsEmpty ? null : new Get(request.Key));
+
+    /// <summary>The jitter only lengthens the pause that a node has asked for.</summary>
+    private static TimeSpan PauseAfter(RequestFailure failure, int backOffMilliseconds)
+    {
+        var retryAfter = (failure as Overloaded)?.RetryAfter ?? (failure as TooManyLogins)?.RetryAfter ?? TimeSpan.Zero;
+        var shortest = Math.Clamp(retryAfter.TotalMilliseconds, backOffMilliseconds / 2.0, LongestRetryAfterMilliseconds);
+        return TimeSpan.FromMilliseconds(shortest + (Random.Shared.NextDouble() * Math.Max(backOffMilliseconds, shortest / 2)));
+    }
 
     private static async ValueTask<bool> TryMoveNextAsync(IAsyncEnumerator<ClientReply> replies, CancellationToken stop)
     {

@@ -56,6 +56,27 @@ public sealed class ResumingWatchTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => next);
     }
 
+    /// <summary>A node cannot delay a watch by more than a minute, and the jitter adds up to half of the pause.</summary>
+    [Theory]
+    [InlineData(false, 10, 10)]
+    [InlineData(true, 10, 10)]
+    [InlineData(false, int.MaxValue, 60)]
+    public async Task Watch_should_wait_as_long_as_the_node_asks(bool isLogin, int askedSeconds, int expectedSeconds)
+    {
+        var (time, asked) = (new RecordingTime(), TimeSpan.FromSeconds(askedSeconds));
+        _attempts.Enqueue([new WatchBatch([], "1"), isLogin ? new TooManyLogins(asked) : new Overloaded(asked)]);
+        _attempts.Enqueue([new WatchBatch([], "2")]);
+        await using var batches = Watch(new AkkaKvOptions { TimeProvider = time }).GetAsyncEnumerator();
+        Assert.True(await batches.MoveNextAsync());
+
+        var next = batches.MoveNextAsync();
+        var pause = await time.Pause;
+        time.Advance(pause);
+
+        Assert.True(await next);
+        Assert.InRange(pause.TotalSeconds, expectedSeconds, 1.5 * expectedSeconds);
+    }
+
     [Fact]
     public void Client_that_predates_watches_should_say_so()
     {
@@ -73,6 +94,22 @@ public sealed class ResumingWatchTests
         _tokens.Add(request.ResumeToken);
         foreach (var reply in _attempts.TryDequeue(out var script) ? script : []) yield return reply;
         await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+    }
+
+    private sealed class RecordingTime : FakeTimeProvider
+    {
+        private readonly TaskCompletionSource<TimeSpan> _pause = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int _timers;
+
+        /// <summary>The duration of the second timer. The first one is the timeout.</summary>
+        public Task<TimeSpan> Pause => _pause.Task;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, dueTime, period);
+            if (++_timers == 2) _pause.SetResult(dueTime);
+            return timer;
+        }
     }
 
     private sealed class OldClient : IAkkaKvClient
