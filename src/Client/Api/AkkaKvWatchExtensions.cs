@@ -45,7 +45,7 @@ public static class AkkaKvWatchExtensions
     private static async IAsyncEnumerable<AkkaKvEntry<T>> ReadEntriesAsync<T>(
         IAkkaKvClient client, WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        string? reportedETag = null;
+        (string ETag, int Values)? reported = null;
         Found? row = null;
         await foreach (var batch in client.WatchAsync(request, cancellationToken).ConfigureAwait(false))
         {
@@ -53,8 +53,10 @@ public static class AkkaKvWatchExtensions
             {
                 // A listing does not mention a missing key, so its absence is known only when the listing is complete.
                 if (item is not WatchCaughtUp) row = (item as KeyChanged)?.Row;
-                if (item is WatchReset || (row?.ETag ?? "") == reportedETag) continue;
-                reportedETag = row?.ETag ?? "";
+                // The ETag stays the same when a sibling expires.
+                var state = (row?.ETag ?? "", row?.Versions.Count(version => !version.IsDeleted) ?? 0);
+                if (item is WatchReset || state == reported) continue;
+                reported = state;
                 yield return row is null ? new(request.Key, default) : new(request.Key, row, client.Options.Serializer);
             }
         }
