@@ -12,7 +12,8 @@ namespace AkkaKv.Hosting;
 /// CancelWatch     ends a watch
 /// Terminated      ends all watches of a subscriber
 /// </code>
-/// <para>A watch has at most one unacknowledged update, so a slow subscriber's mailbox does not grow.</para>
+/// <para>A watch has at most one unacknowledged update, so a slow subscriber's mailbox does not grow. Updates pass through this
+/// actor, so that one from a replaced watch cannot follow one from its replacement.</para>
 /// </remarks>
 internal sealed class SubscriptionsActor : ReceiveActor
 {
@@ -25,7 +26,7 @@ internal sealed class SubscriptionsActor : ReceiveActor
         Receive<WatchKeys>(Start, _ => !Sender.IsNobody() && !Sender.Equals(Context.System.DeadLetters));
         Receive<ContinueWatch>(next => Find(Sender, next.Id)?.Continue());
         Receive<CancelWatch>(cancel => End(Sender, cancel.Id));
-        Receive<Failed>(OnFailed);
+        Receive<Next>(OnNext);
         Receive<Terminated>(terminated =>
         {
             if (!_subscribers.Remove(terminated.ActorRef, out var subscriptions)) return;
@@ -33,7 +34,7 @@ internal sealed class SubscriptionsActor : ReceiveActor
         });
     }
 
-    private sealed record Failed(IActorRef Subscriber, string Id, Subscription Subscription, RequestFailure Failure)
+    private sealed record Next(IActorRef Subscriber, Subscription Subscription, WatchUpdate Update)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     public static Props Props(IAkkaKvClient client) =>
@@ -68,8 +69,7 @@ internal sealed class SubscriptionsActor : ReceiveActor
             await foreach (var batch in _client.WatchAsync(request, subscription.Ended).ConfigureAwait(false))
             {
                 var acknowledged = subscription.WhenContinuedAsync();
-                subscription.Ended.ThrowIfCancellationRequested();
-                subscriber.Tell(new WatchUpdate(request.Id, batch), self);
+                Deliver(batch);
                 await acknowledged.ConfigureAwait(false);
             }
         }
@@ -78,14 +78,16 @@ internal sealed class SubscriptionsActor : ReceiveActor
             failure = (e as AkkaKvException)?.Failure ?? new BadRequest($"The client failed: {e.Message}");
         }
 
-        self.Tell(new Failed(subscriber, request.Id, subscription, failure));
+        Deliver(failure);
+
+        void Deliver(ClientReply reply) => self.Tell(new Next(subscriber, subscription, new WatchUpdate(request.Id, reply)));
     }
 
-    private void OnFailed(Failed failed)
+    private void OnNext(Next next)
     {
-        if (Find(failed.Subscriber, failed.Id) != failed.Subscription) return;
-        End(failed.Subscriber, failed.Id);
-        failed.Subscriber.Tell(new WatchUpdate(failed.Id, failed.Failure));
+        if (Find(next.Subscriber, next.Update.Id) != next.Subscription) return;
+        if (next.Update.Reply is RequestFailure) End(next.Subscriber, next.Update.Id);
+        next.Subscriber.Tell(next.Update, Self);
     }
 
     private Subscription? Find(IActorRef subscriber, string id) => _subscribers.GetValueOrDefault(subscriber)?.GetValueOrDefault(id);

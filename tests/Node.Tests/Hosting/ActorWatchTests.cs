@@ -34,11 +34,11 @@ public sealed class ActorWatchTests(SharedCluster shared) : TestKit("""
     {
         await using var kv = new InMemoryAkkaKv();
         var actor = Sys.ActorOf(ClientActor.Props(kv));
-        actor.Tell(new WatchKeys("a"));
+        actor.Tell(new WatchKeys("a"), TestActor);
         await ExpectMsgAsync<WatchUpdate>();
         for (var value = 1; value <= 1000; value++) await kv.PutAsync("a", $"{value}");
 
-        actor.Tell(new ContinueWatch());
+        actor.Tell(new ContinueWatch(), TestActor);
         Assert.Equal("1000", ValueOf(await NextAsync("", actor)));
     }
 
@@ -58,6 +58,35 @@ public sealed class ActorWatchTests(SharedCluster shared) : TestKit("""
         await Eventually.HoldsAsync(() => kv.Watches == 1, "the first watch is canceled");
         Sys.Stop(subscriber);
         await Eventually.HoldsAsync(() => kv.Watches == 0, "the last watch ends with its subscriber");
+    }
+
+    [Fact]
+    public async Task Update_that_races_with_the_replacement_of_its_watch_should_be_dropped()
+    {
+        var late = new TaskCompletionSource();
+        IActorRef actor = null!;
+        await using var kv = new CountingClient { Script = WatchAsync };
+        actor = Sys.ActorOf(SubscriptionsActor.Props(kv));
+
+        actor.Tell(new WatchKeys("old") { Id = "replaced" }, TestActor);
+        actor.Tell(new WatchKeys("other"), TestActor);
+
+        foreach (var key in new[] { "other", "new" })
+            Assert.Equal(key, Assert.IsType<WatchBatch>((await ExpectMsgAsync<WatchUpdate>()).Reply).ResumeToken);
+
+        // The old watch gets its batch while the actor is starting the other watch and has the replacement in its mailbox.
+        async IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request)
+        {
+            var key = Encoding.UTF8.GetString(request.Key.Span);
+            if (key == "old") await late.Task.ConfigureAwait(false);
+            if (key == "other")
+            {
+                actor.Tell(new WatchKeys("new") { Id = "replaced" }, TestActor);
+                late.SetResult();
+            }
+
+            yield return new WatchBatch([], key);
+        }
     }
 
     private static string ValueOf(IEnumerable<WatchEvent> events) =>
@@ -81,6 +110,9 @@ public sealed class ActorWatchTests(SharedCluster shared) : TestKit("""
 
         public int Watches => Volatile.Read(ref _watches);
 
+        /// <summary>Replaces the watches of the store.</summary>
+        public Func<WatchKeys, IAsyncEnumerable<WatchBatch>>? Script { get; init; }
+
         public AkkaKvOptions Options => _inner.Options;
 
         public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) =>
@@ -91,7 +123,7 @@ public sealed class ActorWatchTests(SharedCluster shared) : TestKit("""
             Interlocked.Increment(ref _watches);
             try
             {
-                await foreach (var batch in _inner.WatchAsync(request, cancellationToken)) yield return batch;
+                await foreach (var batch in Script?.Invoke(request) ?? _inner.WatchAsync(request, cancellationToken)) yield return batch;
             }
             finally
             {
