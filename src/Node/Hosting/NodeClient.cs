@@ -47,7 +47,7 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     {
         // This client has no other node at which to resume.
         if (node.Life.Phase == NodePhase.Stopping) throw ResumingWatch.ExceptionOf(new NotReady("it is stopping"), request);
-        using var subscription = node.Watches.Open(request);
+        using var subscription = node.Watches.Open(request, canMove: false);
         while (true) yield return await subscription.ReadAsync(cancellation).ConfigureAwait(false);
     }
 

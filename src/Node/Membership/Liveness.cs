@@ -211,6 +211,10 @@ internal sealed class Liveness
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.HeartbeatAt is not null && !evidence.SuspectsThisNode;
     }
 
+    /// <summary>True if an observer sends this node heartbeats, and the latest one does not suspect a member.</summary>
+    public bool IsReachableFrom(ReplicaId observer, ReplicaId member, long now) => ExchangesHeartbeats(observer, now)
+        && LatestOf(observer) is { IsPartial: false } heartbeat && !heartbeat.Suspicions.Any(suspicion => suspicion.Subject == member);
+
     /// <summary>True if a member's actor system is proven dead, because a newer system of the same replica has connected.</summary>
     public bool IsSuperseded(ReplicaId peer, int akkaUid)
     {

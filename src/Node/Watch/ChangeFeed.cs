@@ -62,10 +62,13 @@ internal sealed class ChangeFeed(ReplicaId member, WatchEnvironment environment,
     /// <summary>True while the feed waits for its open reports to be closed.</summary>
     public bool IsPaused => _open.Count >= OpenLimit;
 
-    /// <summary>True if a confirmation can be expected soon. The lane to a member that has just joined may still be opening.</summary>
-    public bool IsWorthWaitingFor =>
-        environment.Now - (_waitingSince ?? environment.Now) < PatienceMilliseconds
-        && (environment.CanReach(member) || environment.Now - _createdAt < PatienceMilliseconds);
+    /// <summary>
+    /// True if a confirmation can be expected soon. The lane to a member that has just joined may still be opening. The local log shares
+    /// the hub's thread, so it is late only if the hub is too.
+    /// </summary>
+    public bool IsWorthWaitingFor => member == environment.Self
+        || (environment.Now - (_waitingSince ?? environment.Now) < PatienceMilliseconds
+            && (environment.CanReach(member) || environment.Now - _createdAt < PatienceMilliseconds));
 
     /// <summary>Subscribes to a filter. The listener is notified even if the session has the filter already.</summary>
     public void Add(KeyFilter filter)

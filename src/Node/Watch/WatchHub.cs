@@ -18,12 +18,14 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     private const long SweepMilliseconds = 1_000;
 
     private static readonly NotReady Isolated = new("it cannot reach a majority of the nodes in its data center");
+    private static readonly NotReady Stalled = new("it cannot reach a majority of the owners of a watched key");
 
     private readonly WatchEnvironment _environment;
     private readonly WatchContext _context;
     private readonly FilterIndex<WatchTopic> _topics = new();
     private readonly EventBuffer _buffer;
     private readonly ExpiryBudget _expiryBudget;
+    private readonly StallDetector _stalls;
     private readonly List<WatchTopic> _matches = [];
 
     /// <summary>The topics whose watchers may have something to receive.</summary>
@@ -40,6 +42,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         _context = new WatchContext(environment, port, this, this);
         _buffer = new EventBuffer(environment.Settings.BufferBytes);
         _expiryBudget = new ExpiryBudget(environment.Settings.MaxExpiries);
+        _stalls = new StallDetector(environment);
     }
 
     /// <summary>The number of open watches.</summary>
@@ -85,14 +88,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     }
 
     /// <summary>Ends all watches.</summary>
-    public void FailAll(RequestFailure failure)
-    {
-        foreach (var watcher in _topics.Values.SelectMany(topic => topic.Watchers).ToList())
-        {
-            watcher.Fail(failure);
-            Close(watcher);
-        }
-    }
+    public void FailAll(RequestFailure failure) => Fail(_topics.Values.SelectMany(topic => topic.Watchers), failure);
 
     public void UseRing(Ring ring)
     {
@@ -200,6 +196,15 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         return topic;
     }
 
+    private void Fail(IEnumerable<Watcher> watchers, RequestFailure failure)
+    {
+        foreach (var watcher in watchers.ToList())
+        {
+            watcher.Fail(failure);
+            Close(watcher);
+        }
+    }
+
     private void ReadAgain(WatchTopic topic, ReplicaId owner) => _context.Resolver.Report(new ChangeReport(owner, topic.Filter.Key, 0));
 
     /// <summary>
@@ -221,6 +226,9 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         return 2 * local.Count(_environment.CanReach) > local.Count;
     }
 
+    private void EndStalledWatches() =>
+        Fail(_stalls.Sweep(_ring!, _topics.Values).SelectMany(topic => topic.Watchers).Where(watcher => watcher.CanMove), Stalled);
+
     private void Sweep()
     {
         var now = _environment.Now;
@@ -228,6 +236,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         _context.Scheduler.FailOverdue();
         if (Count > 0 && CheckCluster() is { } failure) FailAll(failure);
         EndWatchesIfIsolated(now);
+        if (Count > 0) EndStalledWatches();
         foreach (var feed in _context.Feeds.All) feed.Flush();
         _context.Expiries.Sweep();
         var idleSince = now - (long)_environment.Settings.ProgressInterval.TotalMilliseconds;

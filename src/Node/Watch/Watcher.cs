@@ -6,6 +6,9 @@ namespace AkkaKv.Node;
 /// <summary>Receives the batches of one watch, one for each <see cref="Watcher.Read"/>. Implementations never call the hub.</summary>
 internal interface IWatchConsumer
 {
+    /// <summary>False if the consumer can resume a failed watch only at this node.</summary>
+    bool CanMove { get; }
+
     void OnBatch(WatchBatch batch);
 
     /// <summary>Ends the watch. It can be called at any time, and the consumer then closes the watcher.</summary>
@@ -36,6 +39,9 @@ internal abstract class Watcher
 
     /// <summary>When the pending <see cref="Read"/> began, in monotonic milliseconds.</summary>
     public long WaitingSince { get; private set; }
+
+    /// <inheritdoc cref="IWatchConsumer.CanMove"/>
+    public bool CanMove => _consumer.CanMove;
 
     protected WatchContext Context { get; }
 

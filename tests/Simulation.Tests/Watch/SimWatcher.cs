@@ -36,6 +36,9 @@ internal sealed class SimWatcher(Simulation simulation, string name, WatchKeys r
     /// <summary>False once the watch has failed, or its node's process has ended.</summary>
     public bool IsConnected => _connection is { IsOpen: true } connection && connection.Node.Incarnation == connection.Incarnation;
 
+    /// <summary>False for a client inside a node.</summary>
+    public bool CanMove { get; set; } = true;
+
     /// <summary>Returns the time that the client takes for a batch, in microseconds.</summary>
     public Func<long> Delay { get; set; } = () => 100;
 
@@ -135,6 +138,8 @@ internal sealed class SimWatcher(Simulation simulation, string name, WatchKeys r
         public Watcher? Watcher { get; set; }
 
         public bool IsOpen { get; private set; } = true;
+
+        public bool CanMove => client.CanMove;
 
         public void Later(long microseconds, Action<WatchHub, Watcher> step)
         {

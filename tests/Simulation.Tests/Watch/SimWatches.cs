@@ -36,6 +36,7 @@ internal sealed class SimWatches : IWatchPort
                 TimeoutMilliseconds = 250,
                 PageKeys = shape.PageKeys,
                 SupportsWatch = member => !Released.Contains(member),
+                IsReachableFrom = (peer, member) => node.Simulation.NodeOf(peer) is { IsUp: true } observer && observer.IsReachable(member),
             },
             this);
         _hub.UseRing(node.Ring);

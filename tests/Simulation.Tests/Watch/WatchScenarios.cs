@@ -16,6 +16,10 @@ public sealed class WatchScenarios
 
     private SimNode C => _cluster.Nodes[2];
 
+    private SimNode D => _cluster.Nodes[3];
+
+    private SimNode E => _cluster.Nodes[4];
+
     [Theory]
     [InlineData("w/ordinary")]
     [InlineData("w/strong")]
@@ -129,12 +133,7 @@ public sealed class WatchScenarios
     {
         SimWatcher[] watchers = [Watch(A, Prefix), Watch(A, new WatchKeys("w/1"))];
         var other = Watch(B, Prefix);
-        _cluster.Network.Drops = (from, to, _) => (from == A) != (to == A);
-        foreach (var node in new[] { B, C })
-        {
-            A.Believe(node, isReachable: false);
-            node.Believe(A, isReachable: false);
-        }
+        Cut([A], [B, C]);
 
         Write(new Put("w/1", "1"));
         _cluster.Wait(10_000);
@@ -146,6 +145,80 @@ public sealed class WatchScenarios
         _cluster.Wait(60_000);
         Assert.All([.. watchers, other], watcher => Assert.Equal((null, "1"), (watcher.Failure, watcher.Values["w/1"])));
         Assert.All(watchers, watcher => Assert.Empty(watcher.Events.OfType<WatchReset>()));
+    }
+
+    [Theory]
+    [InlineData("w/ordinary")]
+    [InlineData("w/strong")]
+    public void Node_that_cannot_read_a_key_should_end_only_the_watches_that_need_it(string prefix)
+    {
+        _cluster = Start(WatchShape.Default.Settings, nodes: 5);
+        var (stalled, readable) = (KeyOwnedBy(prefix, D, E), KeyOwnedBy(prefix, A, B));
+        SimWatcher[] moving = [Watch(A, Prefix), Watch(A, new WatchKeys(stalled))];
+        SimWatcher[] staying = [Watch(A, new WatchKeys(readable)), Watch(B, Prefix), Watch(A, Prefix)];
+        staying[^1].CanMove = false;
+        Cut([A, C], [D, E]);
+
+        Write(new Put(stalled, "1"), at: D);
+        _cluster.Wait(10_000);
+        Assert.All(moving, watcher => Assert.Equal((null, 0), (watcher.Failure, watcher.Values.Count)));
+        _cluster.Wait(7_000);
+        Assert.All(moving, watcher => Assert.True(Assert.IsType<NotReady>(watcher.Failure).IsTransient));
+
+        foreach (var watcher in moving) watcher.Connect(B);
+        Write(new Put(readable, "2"));
+        _cluster.Wait(60_000);
+        Assert.All(moving, watcher => Assert.Equal((null, "1"), (watcher.Failure, watcher.Values[stalled])));
+        Assert.All(moving, watcher => Assert.Empty(watcher.Events.OfType<WatchReset>()));
+        Assert.All(staying, watcher => Assert.Equal((null, "2"), (watcher.Failure, watcher.Values[readable])));
+    }
+
+    [Fact]
+    public void Key_that_no_node_can_read_should_not_interrupt_the_watch_of_its_prefix()
+    {
+        _cluster = Start(WatchShape.Default.Settings, nodes: 5);
+        var (unreadable, readable) = (KeyOwnedBy("w/", A, D, E), KeyOwnedBy("w/", A, B));
+        var watcher = Watch(A, Prefix);
+        Cut([A, B, C], [D, E]);
+
+        Write(new Put(unreadable, "1") { W = Consistency.One }, at: A);
+        _cluster.Wait(40_000);
+        Write(new Put(readable, "2"));
+        _cluster.Wait(100);
+
+        Assert.Null(watcher.Failure);
+        Assert.Equal([readable], watcher.Values.Keys);
+    }
+
+    [Fact]
+    public void Short_outages_of_a_majority_should_not_end_watches()
+    {
+        _cluster = Start(WatchShape.Default.Settings, nodes: 5);
+        SimWatcher[] watchers = [Watch(A, Prefix), Watch(A, new WatchKeys(KeyOwnedBy("w/", D, E)))];
+
+        foreach (var isReachable in (bool[])[false, true, false, true, false])
+        {
+            A.Believe(D, isReachable);
+            A.Believe(E, isReachable);
+            _cluster.Wait(isReachable ? 2_000 : 10_000);
+        }
+
+        Assert.All(watchers, watcher => Assert.Null(watcher.Failure));
+    }
+
+    [Fact]
+    public void Watch_should_wait_for_the_log_of_its_own_node_even_after_a_pause()
+    {
+        Cut([A], [B, C]);
+        var watcher = Connect(A, Prefix with { IncludesExisting = false });
+        _cluster.RunUntil(() => A.Watches!.Requests > 0, "the subscription was sent");
+
+        A.Pause();
+        _cluster.Wait(2_000);
+        A.Resume();
+        _cluster.Wait(1_000);
+
+        Assert.IsType<WatchCaughtUp>(Assert.Single(watcher.Events));
     }
 
     [Fact]
@@ -287,9 +360,9 @@ public sealed class WatchScenarios
         Assert.All([running, Watch(A, Prefix)], watcher => Assert.Equal(new WatchUnsupported("C"), watcher.Failure));
     }
 
-    private static Simulation Start(WatchSettings settings)
+    private static Simulation Start(WatchSettings settings, int nodes = 3)
     {
-        var cluster = Simulation.With(Faults.None, seed: 1, nodes: 3, isModelled: false, watches: new WatchShape(settings));
+        var cluster = Simulation.With(Faults.None, seed: 1, nodes, isModelled: false, watches: new WatchShape(settings));
         WatchRun.MakeStrong(cluster, "w/strong");
         return cluster;
     }
@@ -308,7 +381,19 @@ public sealed class WatchScenarios
         return watcher;
     }
 
-    private void Write(WriteRequest request) => Assert.IsAssignableFrom<WriteDone>(_cluster.Answer(B, new Call { Request = request }));
+    private void Write(WriteRequest request, SimNode? at = null) =>
+        Assert.IsAssignableFrom<WriteDone>(_cluster.Answer(at ?? B, new Call { Request = request }));
+
+    private string KeyOwnedBy(string prefix, params SimNode[] owners) => Enumerable.Range(0, 1_000).Select(number => $"{prefix}{number}")
+        .First(key => owners.All(owner => _cluster.Ring.OwnerIdsOf(_cluster.Ring.PartitionOf(Simulation.TokenOf(key))).Contains(owner.Id)));
+
+    /// <summary>Cuts the links between two groups of nodes.</summary>
+    private void Cut(SimNode[] left, SimNode[] right)
+    {
+        var links = left.SelectMany(one => right.SelectMany(other => new[] { (one, other), (other, one) })).ToList();
+        _cluster.Network.Drops = (from, to, _) => links.Contains((from, to));
+        foreach (var (from, to) in links) from.Believe(to, isReachable: false);
+    }
 
     private void WriteKeys(int count, int first = 0)
     {

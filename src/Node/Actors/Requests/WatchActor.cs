@@ -54,6 +54,7 @@ internal sealed class WatchActor : ActorBase, IWatchPort
         _environment = new WatchEnvironment(node.Self, node.Settings.Watch, node.Time, Random.Shared, peers.IsReachable)
         {
             SupportsWatch = member => peers.Features.Knows(member, NodeFeature.Watch),
+            IsReachableFrom = (peer, member) => peers.Liveness.IsReachableFrom(peer, member, Monotonic.Milliseconds(node.Time)),
             CheckReadiness = () => life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
                 : node.Ring is null ? new NotReady($"it is waiting for {life.WaitingFor}")
                 : null,
@@ -211,6 +212,8 @@ internal sealed class WatchActor : ActorBase, IWatchPort
 
     private sealed class Consumer(WatchActor actor, WatchSubscription subscription) : IWatchConsumer
     {
+        public bool CanMove => subscription.CanMove;
+
         public void OnBatch(WatchBatch batch) => actor._responses.Add((subscription, batch));
 
         /// <summary>This may overtake a batch, which the consumer then never sees. Its last token stays valid.</summary>

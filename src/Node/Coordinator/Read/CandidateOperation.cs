@@ -10,9 +10,17 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
 
     protected override TokenRange Tokens => TokenRange.All;
 
+    /// <summary>Ordinary keys are agreed within a data center, and strong keys across all of them.</summary>
+    public static Consistency LevelOf(Ring ring, ReadOnlyMemory<byte> prefix)
+    {
+        var kinds = ring.Document.ConflictRules.Where(rule => rule.Prefix.AsSpan().StartsWith(prefix.Span))
+            .Select(rule => rule.Policy == ConflictPolicy.Strong).Append(ring.Conflicts.IsStrong(prefix.Span)).Distinct().ToList();
+        return kinds is not [var isStrong] ? Consistency.EachQuorum : isStrong ? Consistency.Quorum : Consistency.LocalQuorum;
+    }
+
     public override void Begin()
     {
-        _index = new IndexRead(Coordinator, this, Coordinator.IndexQuorumsOf(Ring, Level()));
+        _index = new IndexRead(Coordinator, this, Coordinator.IndexQuorumsOf(Ring, LevelOf(Ring, request.Prefix)));
         _index.Begin(KeyBounds.OfPrefix(request.Prefix).Intersect(new KeyBounds(request.From, default)), request.WantedKeys);
         TryComplete();
     }
@@ -29,14 +37,6 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
     {
         Coordinator.CancelRequests(this);
         Begin();
-    }
-
-    /// <summary>Ordinary keys are agreed within a data center, and strong keys across all of them.</summary>
-    private Consistency Level()
-    {
-        var kinds = Ring.Document.ConflictRules.Where(rule => rule.Prefix.AsSpan().StartsWith(request.Prefix.Span))
-            .Select(rule => rule.Policy == ConflictPolicy.Strong).Append(Ring.Conflicts.IsStrong(request.Prefix.Span)).Distinct().ToList();
-        return kinds is not [var isStrong] ? Consistency.EachQuorum : isStrong ? Consistency.Quorum : Consistency.LocalQuorum;
     }
 
     private void TryComplete()

@@ -30,7 +30,9 @@ internal sealed class WatchHandle
     }
 
     /// <summary>Creates a watch, which starts with its first read. The caller checks the user's rights.</summary>
-    public IWatchSubscription Open(WatchKeys request) => new WatchSubscription(this, request);
+    /// <param name="request">The key or prefix.</param>
+    /// <param name="canMove">False if the caller can resume the watch only at this node.</param>
+    public IWatchSubscription Open(WatchKeys request, bool canMove = true) => new WatchSubscription(this, request, canMove);
 
     /// <summary>Queues a command. Returns false if there is no actor.</summary>
     public bool TryPost(WatchSubscription subscription, WatchCommand command)

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The consumer's end of a watch that the node's watch actor serves. Thread-safe.</summary>
-internal sealed class WatchSubscription(WatchHandle handle, WatchKeys request) : IWatchSubscription
+internal sealed class WatchSubscription(WatchHandle handle, WatchKeys request, bool canMove) : IWatchSubscription
 {
     public static readonly NotReady NoActor = new("its actor system is starting or stopping");
 
@@ -13,6 +13,9 @@ internal sealed class WatchSubscription(WatchHandle handle, WatchKeys request) :
     private bool _isDisposed;
 
     public WatchKeys Request => request;
+
+    /// <inheritdoc cref="IWatchConsumer.CanMove"/>
+    public bool CanMove => canMove;
 
     /// <summary>True once the watch has failed or was disposed of.</summary>
     public bool IsEnded
