@@ -13,22 +13,37 @@ public sealed class WatchActorTests
     [Trait("Category", "Slow")]
     public async Task Watch_should_see_the_keys_of_all_loops_and_resume_after_its_node_died()
     {
-        await using var cluster = await TestCluster.StartAsync(hocon: """akkakv { loops = 2, cluster.consistency.strong = ["w/strong"] }""");
+        await using var cluster = await TestCluster.StartAsync(hocon: """
+            akkakv { loops = 2, cluster.consistency.strong = ["w/strong"] }
+            akka.coordinated-shutdown.run-by-actor-system-terminate = off
+            """);
         List<string> keys = [.. Enumerable.Range(0, 20).SelectMany(number => (string[])[$"w/{number}", $"w/strong{number}"])];
-        using var first = cluster[0].Running.Parts.Watches.Open(Prefix);
-        Assert.IsType<WatchCaughtUp>(Assert.Single((await NextAsync(first)).Events));
+        using var first = await ConfirmedWatch.OpenAsync(cluster[0], "w/");
         await WriteAsync(cluster[1], keys, "1");
         var token = await ReadUntilAsync(first, keys, "1");
 
         await cluster[0].DieAsync();
         await WriteAsync(cluster[1], keys, "2");
+        using var confirmed = await ConfirmedWatch.OpenAsync(cluster[2], "w/", members: 2);
         using var second = cluster[2].Running.Parts.Watches.Open(Prefix with { ResumeToken = token });
 
         await ReadUntilAsync(second, keys, "2");
-        ClientReply last;
-        do last = await first.ReadAsync(default);
-        while (last is WatchBatch);
-        Assert.IsType<NotReady>(last);
+        Assert.IsType<NotReady>(await ReadUntilFailureAsync(first));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
+    public async Task Watch_of_a_prefix_should_end_if_heartbeats_show_that_a_peer_reaches_the_missing_owners()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            5, "akkakv { cluster.expect = 5, trials.cut-links = on, watch.progress-interval = 1s }");
+        using var watch = await ConfirmedWatch.OpenAsync(cluster[0], "w/", members: 5);
+
+        foreach (var (node, others) in new[] { (0, "n4,n5"), (3, "n1"), (4, "n1") })
+            Assert.Equal(HttpStatusCode.OK, (await cluster[node].Http.PostAsync($"/cluster/links:cut?node={others}", "")).Status);
+
+        Assert.Contains("majority of the owners", (await ReadUntilFailureAsync(watch)).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -36,7 +51,8 @@ public sealed class WatchActorTests
     [InlineData(true)]
     public async Task Node_should_serve_10000_watchers(bool isOnePrefix)
     {
-        await using var cluster = await OneNode.StartAsync();
+        // A watch of a key fails if its first read waits for longer than either limit.
+        await using var cluster = await OneNode.StartAsync("akkakv { request.timeout = 60s, watch.progress-interval = 60s }");
         var watches = cluster[0].Running.Parts.Watches;
         var subscriptions = Enumerable.Range(0, 10_000).Select(number => watches.Open(isOnePrefix ? Prefix : new WatchKeys($"w/{number}"))).ToList();
         await Task.WhenAll(subscriptions.Select(NextAsync));
@@ -71,6 +87,15 @@ public sealed class WatchActorTests
 
     private static async Task<WatchBatch> NextAsync(IWatchSubscription watch) =>
         Assert.IsType<WatchBatch>(await Eventually.CompletesAsync(watch.ReadAsync(default).AsTask(), "a batch arrives"));
+
+    private static async Task<RequestFailure> ReadUntilFailureAsync(IWatchSubscription watch)
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        while (true)
+        {
+            if (await watch.ReadAsync(limit.Token) is RequestFailure failure) return failure;
+        }
+    }
 
     /// <summary>Reads until all keys have the value, and returns the last token.</summary>
     private static async Task<string> ReadUntilAsync(IWatchSubscription watch, IEnumerable<string> keys, string value)

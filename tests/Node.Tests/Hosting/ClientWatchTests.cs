@@ -37,7 +37,12 @@ public sealed class ClientWatchTests(SharedCluster shared)
     public async Task Watch_of_a_prefix_should_list_report_changes_and_resume_from_a_token(string kind)
     {
         await using var kv = Connect(kind, shared.Cluster);
-        await Task.WhenAll(Enumerable.Range(0, 300).Select(number => kv.PutAsync($"{_prefix}{number}", number)));
+        // A replica that commits late repeats its key, which can leave the next change with the token of the listing.
+        var everywhere = new AkkaKvWriteOptions { Consistency = Consistency.All };
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(number => kv.PutAsync($"{_prefix}{number}", number, everywhere)));
+        using var atFirst = await ConfirmedWatch.OpenAsync(shared.Cluster[0], _prefix);
+        using var atSecond = await ConfirmedWatch.OpenAsync(shared.Cluster[1], _prefix);
+        using var atThird = await ConfirmedWatch.OpenAsync(shared.Cluster[2], _prefix);
         string token;
         await using (var changes = kv.WatchPrefixAsync<int>(_prefix, new() { IncludesExisting = true }).GetAsyncEnumerator())
         {
@@ -114,7 +119,10 @@ public sealed class ClientWatchTests(SharedCluster shared)
     [Trait("Category", "Slow")]
     public async Task Watch_should_resume_at_another_node_when_its_node_stops()
     {
-        await using var cluster = await TestCluster.StartAsync(hocon: "akkakv.http.drain-time = 0s");
+        await using var cluster = new TestCluster(hocon: "akkakv.http.drain-time = 0s");
+        // Another socket could take an ephemeral port while its node is stopped.
+        foreach (var node in cluster.Nodes) node.Hocon += $"\nakkakv.http.port = {LoopbackPorts.Reserve()}";
+        await cluster.StartAllAsync();
         IAkkaKvClient[] clients = [Connect("lanes", cluster), Connect("HTTP", cluster), Connect("Akka", cluster)];
         var keys = clients.Select(kv => kv.WatchAsync<int>("a/0").GetAsyncEnumerator()).ToList();
         var prefixes = clients.Select(kv => kv.WatchPrefixAsync<int>("a/").GetAsyncEnumerator()).ToList();
@@ -122,7 +130,6 @@ public sealed class ClientWatchTests(SharedCluster shared)
         for (var round = 1; round <= 3; round++)
         {
             var node = cluster[round - 1];
-            node.Hocon += $"\nakkakv.http.port = {node.Http.Address.Port}";
             await node.StopAsync();
             await clients[0].PutAsync("a/0", round);
             await Task.WhenAll(keys.Select(watch => watch.UntilAsync(entry => entry.Value == round)));

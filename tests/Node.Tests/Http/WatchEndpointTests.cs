@@ -21,6 +21,7 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
         var first = await shared.Http.PutAsync($"/kv/{_prefix}cart?w=all", "a");
         await shared.Http.PutAsync($"/kv/{_prefix}cart?w=all", "b", ("X-AkkaKv-Context", first.Context));
         await shared.Http.PutAsync($"/kv/{_prefix}cart?w=all", [0xfe], ("X-AkkaKv-Context", first.Context));
+        using var confirmed = await ConfirmedWatch.OpenAsync(shared.Cluster[1], _prefix);
         await using var events = await OpenAsync(shared.Cluster[1], $"prefix={_prefix}&existing=true");
         var listing = await events.UntilAsync(item => item.EventType == "caught-up");
         var line = (await shared.Http.GetAsync($"/kv?prefix={_prefix}&order=key")).Text.TrimEnd();
@@ -46,10 +47,12 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
     public async Task Last_event_id_should_resume_at_another_node_without_a_new_listing()
     {
         string id;
+        using (await ConfirmedWatch.OpenAsync(shared.Cluster[0], _prefix))
         await using (var first = await OpenAsync(shared.Cluster[0], $"prefix={_prefix}"))
             id = (await first.UntilAsync(item => item.EventType == "caught-up"))[^1].EventId!;
-        await shared.Http.PutAsync($"/kv/{_prefix}missed", "1");
+        await shared.Http.PutAsync($"/kv/{_prefix}missed?w=all", "1");
 
+        using var confirmed = await ConfirmedWatch.OpenAsync(shared.Cluster[2], _prefix);
         await using var second = await OpenAsync(shared.Cluster[2], $"prefix={_prefix}&values=false&resume=outdated", ("Last-Event-ID", id));
         var events = await second.UntilAsync(item => item.EventType == "put");
         Assert.DoesNotContain(events, item => item.EventType == "reset");
@@ -119,13 +122,14 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
     public async Task Idle_watch_should_get_keep_alives_and_a_client_that_does_not_read_should_be_dropped()
     {
         await using var cluster = await OneNode.StartAsync("akkakv.watch.progress-interval = 1s");
-        var unread = cluster[0].Running.Parts.Traffic.Unread;
-        using var stalled = await StallAsync(cluster[0]);
-        using var lines = new StreamReader(await _http.GetStreamAsync(new Uri(cluster.Http.Address, "/kv:watch?key=idle")));
-        while (await Eventually.CompletesAsync(lines.ReadLineAsync(), "a keep-alive") is var line and not ": keep-alive") Assert.NotNull(line);
+        var parts = cluster[0].Running.Parts;
+        using var lines = new StreamReader(await _http.GetStreamAsync(new Uri(cluster.Http.Address, "/kv:watch?prefix=idle")));
+        await ReadUntilAsync(lines, ": keep-alive");
         Assert.StartsWith("id: ", await lines.ReadLineAsync(), StringComparison.Ordinal);
 
-        await Eventually.HoldsAsync(() => unread.Bytes == 0, "the batch of the stalled client is released");
+        using var stalled = await StallAsync(cluster[0]);
+        await Eventually.HoldsAsync(() => parts.Watches.Count == 1, "only the idle watch is left");
+        await Eventually.HoldsAsync(() => parts.Traffic.Unread.Bytes == 0, "the batch of the stalled client is released");
         await Assert.ThrowsAsync<IOException>(() => Eventually.CompletesAsync(stalled.GetStream().CopyToAsync(Stream.Null), "a reset"));
     }
 
@@ -135,6 +139,7 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
     {
         await using var cluster = await OneNode.StartAsync("akkakv.watch.progress-interval = 60s");
         using var stalled = await StallAsync(cluster[0]);
+        await Eventually.HoldsAsync(() => cluster[0].Running.Parts.Traffic.Unread.Bytes > 0, "the batch counts as unread");
         await using var events = await OpenAsync(cluster[0], "key=a");
         await events.UntilAsync(item => item.EventType == "caught-up");
 
@@ -149,15 +154,21 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
 
     private static (string, string) Login(string user) => ("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(user))}");
 
-    /// <summary>Opens a watch whose first batch is larger than the socket buffers, because JSON escapes each byte, and never reads it.</summary>
+    /// <summary>Opens a watch, and stops reading before a batch that is larger than the socket buffers, because JSON escapes each byte.</summary>
     private static async Task<TcpClient> StallAsync(TestNode node)
     {
-        await node.Http.PutAsync("/kv/large", new byte[1024 * 1024]);
         var client = new TcpClient { ReceiveBufferSize = 4096 };
         await client.ConnectAsync(IPAddress.Loopback, node.Http.Address.Port);
-        await client.GetStream().WriteAsync("GET /kv:watch?key=large&existing=true HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
-        await Eventually.HoldsAsync(() => node.Running.Parts.Traffic.Unread.Bytes > 0, "the batch counts as unread");
+        await client.GetStream().WriteAsync("GET /kv:watch?prefix=large HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
+        using var lines = new StreamReader(client.GetStream(), leaveOpen: true);
+        await ReadUntilAsync(lines, "event: caught-up");
+        await node.Http.PutAsync("/kv/large", new byte[1024 * 1024]);
         return client;
+    }
+
+    private static async Task ReadUntilAsync(StreamReader lines, string expected)
+    {
+        while (await Eventually.CompletesAsync(lines.ReadLineAsync(), expected) is var line && line != expected) Assert.NotNull(line);
     }
 
     private async Task<IAsyncEnumerator<SseItem<string>>> OpenAsync(TestNode node, string query, params (string Name, string Value)[] headers)
