@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time)
 {
-    public const int StackBytes = 8 << 20;
+    public const int StackBytes = 16 << 20;
 
     private const int InstructionsPerCheck = 32;
 
