@@ -81,7 +81,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             {
                 var (record, isDeleted, observed) = (row.Record!, row.Record!.IsDeletedAt(now), row.Observed);
                 var isSame = ReferenceEquals(observed.Record, record) || observed.Record?.VersionsHash() == record.VersionsHash();
-                if (!isSame || observed.IsDeleted != isDeleted) row.Observed = (record, isDeleted, ++_lastChange);
+                var values = record.Versions.Count(version => !version.IsDeletedAt(now));
+                if (!isSame || observed.Values != values) row.Observed = (record, values, ++_lastChange);
                 if (position is null ? isDeleted : row.Observed.Position <= position) continue;
                 events.Add(isDeleted ? new KeyDeleted(row.Key) : new KeyChanged(row.Key, Listed(row, watch.OmitsValues).Row));
             }

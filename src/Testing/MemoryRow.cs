@@ -19,8 +19,8 @@ internal sealed class MemoryRow(Token token, ReadOnlyMemory<byte> key) : ICompar
 
     public Record? Record { get; set; }
 
-    /// <summary>The state that watches last observed, and the position of that observation in the replica's sequence of changes.</summary>
-    public (Record? Record, bool IsDeleted, long Position) Observed { get; set; }
+    /// <summary>The record that watches last observed, its number of live values, and its position in the replica's changes.</summary>
+    public (Record? Record, int Values, long Position) Observed { get; set; }
 
     /// <summary>The key's latest lease; null for none. It has ended if the row's record has changed since.</summary>
     public MemoryLease? Lease { get; set; }

@@ -159,6 +159,23 @@ public sealed class ClientWatchTests(SharedCluster shared)
         Assert.Equal(2, (await next).Value);
     }
 
+    [Fact]
+    public async Task In_memory_watch_should_report_the_expiry_of_a_sibling()
+    {
+        var time = new FakeTimeProvider();
+        await using var kv = new InMemoryAkkaKv(new AkkaKvOptions { TimeProvider = time });
+        await using (var minority = kv.Partition())
+        {
+            await minority.PutAsync("a", 1);
+            await kv.PutAsync("a", 2, new AkkaKvWriteOptions { TimeToLive = TimeSpan.FromMinutes(1) });
+        }
+
+        await using var entries = kv.WatchAsync<int>("a").GetAsyncEnumerator();
+        Assert.Equal([1, 2], (await entries.NextAsync()).Siblings.Order());
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal([1], (await entries.NextAsync()).Siblings);
+    }
+
     private static IAkkaKvClient Connect(string kind, TestCluster cluster, string? user = null) => kind switch
     {
         "in-memory" => new InMemoryAkkaKv(),
