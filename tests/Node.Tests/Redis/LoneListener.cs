@@ -32,6 +32,9 @@ internal sealed class LoneListener : IAsyncDisposable
         return started;
     }
 
+    /// <summary>Switches to a ring in which all keys are strong.</summary>
+    public void UseStrongRing() => Parts.Life.Use(new Ring(_node.Document with { Epoch = 2, ConflictRules = [new([], ConflictPolicy.Strong)] }));
+
     public Task<RespClient> ConnectAsync() => RespClient.ConnectAsync(Listener.EndPoint);
 
     /// <summary>Reads the server's state on its loop, after the work that is already queued there.</summary>

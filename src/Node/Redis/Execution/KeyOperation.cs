@@ -26,6 +26,9 @@ internal abstract class KeyOperation(KeyAccess access) : IValueTaskSource<RespVa
     /// <summary>True if the operation looks at the key's version, and so cannot follow an uncommitted change.</summary>
     public virtual bool UsesVersion => false;
 
+    /// <summary>True if the key's value stays in memory while the operation waits for its commit or for a script.</summary>
+    public virtual bool HoldsValue => access != KeyAccess.Read;
+
     /// <summary>The reply of the last <see cref="ApplyAsync"/>.</summary>
     public RespValue Reply => _reply;
 
@@ -58,6 +61,9 @@ internal abstract class KeyOperation(KeyAccess access) : IValueTaskSource<RespVa
         if (_fault is null) _source.SetResult(_reply);
         else Throw(_fault);
     }
+
+    /// <summary>Frees the result of the last <see cref="ApplyAsync"/>, which will not be committed.</summary>
+    public virtual void DiscardResult() => _reply = default;
 
     public void Throw(Exception fault) => _source.SetException(fault);
 

@@ -32,6 +32,9 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
     /// <summary>A batch takes no further operations after this time, so that it can commit within its reservation.</summary>
     private static readonly TimeSpan ApplyTimeLimit = TimeSpan.FromMilliseconds(ShortestReservationMilliseconds / 4);
 
+    /// <summary>Ends an attempt whose value does not fit in the <see cref="LargeValueBudget"/>. It never reaches a client.</summary>
+    private static readonly Overloaded _overBudget = new(TimeSpan.Zero);
+
     private KeyOperation? _first;
     private KeyOperation? _last;
 
@@ -40,6 +43,9 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
 
     /// <summary>The timestamp at which the first of those attempts began.</summary>
     private long _failingSince;
+
+    /// <summary>The current attempt's share of the <see cref="LargeValueBudget"/>.</summary>
+    private int _shareBytes;
 
     private int _reservingBatches;
     private int _reservationMilliseconds = ShortestReservationMilliseconds;
@@ -70,8 +76,14 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
             while (_first is not null)
             {
                 if (_failures == 0) _failingSince = Cluster.Time.GetTimestamp();
-                if (await AttemptAsync().ConfigureAwait(false) is not { } failure)
+                var failure = await AttemptAsync().ConfigureAwait(false);
+                queues.LargeValues.Release(ref _shareBytes);
+                if (failure is not null) DiscardResults();
+
+                if (failure is null)
                     _failures = 0;
+                else if (ReferenceEquals(failure, _overBudget))
+                    _shareBytes = await queues.LargeValues.WaitForShareAsync(Cluster.Loop).ConfigureAwait(false);
                 else if (!failure.IsTransient && failure is not (PreconditionFailed or StaleWrite))
                     Fail(1, failure, isSent: false);
                 else if (Cluster.Time.GetElapsedTime(_failingSince) >= Cluster.RequestTimeout)
@@ -89,6 +101,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         }
         finally
         {
+            queues.LargeValues.Release(ref _shareBytes);
             queues.Remove(key);
         }
     }
@@ -102,17 +115,22 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
             return new NotReady(Cluster.Ring is null ? "it has no ring yet" : "the consistency of the keys with this prefix is changing");
 
         if (isStrong && queues.IsUncertain(key) && await FenceAsync().ConfigureAwait(false) is { } unsettled) return unsettled;
-        var (read, readers) = _first!.Access == KeyAccess.Overwrite ? (null, 1) : PlanRead(isStrong);
+        var (read, readers, holdsValue) = _first!.Access == KeyAccess.Overwrite ? (null, 1, false) : PlanRead(isStrong);
         var response = read is null ? null : await Cluster.SendAsync(read).ConfigureAwait(false);
         if (response is RequestFailure unread) return unread;
 
-        var batch = await ApplyAsync(response, readers, isStrong).ConfigureAwait(false);
+        var (value, version) = response is null ? (KeySnapshot.Unread, default) : (KeySnapshot.Of(response), KeyVersion.Of(response));
+        if (holdsValue && !queues.LargeValues.TryCover(ref _shareBytes, value.Value.Length)) return _overBudget;
+        var batch = await ApplyAsync(value, version, readers, isStrong).ConfigureAwait(false);
         if (batch.Count == 0)
         {
             _reservingBatches = 0;
             if (read is Reserve { Duration.Ticks: > 0 }) await Cluster.SendAsync(Reservation(0)).ConfigureAwait(false);
             return null;
         }
+
+        // A short command such as SETRANGE can create a large value.
+        if (!queues.LargeValues.TryCover(ref _shareBytes, batch.Result.Value.Length)) return _overBudget;
 
         // Expiry times come from this node's clock, which the coordinator does not check.
         if (batch.Result.ExpiresAt is not null && Cluster.ClockFault is { } off) return off;
@@ -135,28 +153,29 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
     }
 
     /// <summary>Chooses the cheapest read that serves the waiting operations, and counts them.</summary>
-    private (ClientRequest? Read, int Readers) PlanRead(bool isStrong)
+    private (ClientRequest? Read, int Readers, bool HoldsValue) PlanRead(bool isStrong)
     {
-        var (level, mayWrite, count) = (ReadLevel.Value, false, 0);
+        var (level, mayWrite, holdsValue, count) = (ReadLevel.Value, false, false, 0);
         for (var operation = _first; operation is not null && count < BatchLimit; operation = operation.Next, count++)
         {
             level = (ReadLevel)Math.Max((int)level, (int)operation.ReadLevel);
             mayWrite |= operation.Access is KeyAccess.Update or KeyAccess.Delete;
+            holdsValue |= operation.HoldsValue;
         }
 
         var wantsReservation = level == ReadLevel.Revision || (mayWrite && _reservingBatches > 0);
         return isStrong && wantsReservation && CanReserve
-            ? (Reservation(mayWrite ? _reservationMilliseconds : 0), count)
-            : (new Get(key) { OmitsMetadata = level == ReadLevel.Value || !isStrong }, count);
+            ? (Reservation(mayWrite ? _reservationMilliseconds : 0), count, holdsValue)
+            : (new Get(key) { OmitsMetadata = level == ReadLevel.Value || !isStrong }, count, holdsValue);
     }
 
     /// <summary>Applies operations from the front of the queue, and returns those that must wait for a commit.</summary>
-    /// <param name="response">The response to the read; null if the key was not read.</param>
+    /// <param name="value">The value that was read, or <see cref="KeySnapshot.Unread"/>.</param>
+    /// <param name="version">The version of that value.</param>
     /// <param name="readers">The number of operations that arrived before the read was sent. For later ones, it may be stale.</param>
     /// <param name="isStrong">Whether the key is strong.</param>
-    private async ValueTask<Batch> ApplyAsync(ClientReply? response, int readers, bool isStrong)
+    private async ValueTask<Batch> ApplyAsync(KeySnapshot value, KeyVersion version, int readers, bool isStrong)
     {
-        var (value, version) = response is null ? (KeySnapshot.Unread, default) : (KeySnapshot.Of(response), KeyVersion.Of(response));
         var (now, startedAt, valueBytesLimit) = (UnixMilliseconds, default(long?), Cluster.ValueBytesLimit);
         var (count, condition, operation) = (0, default(WriteCondition), _first!);
         var (replies, hash) = (default(ReplyBudget), default(HashValue));
@@ -220,6 +239,13 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
             var operation = Dequeue();
             operation.Fail(RedisFailures.ToError(failure, isWrite: isSent && operation.Access != KeyAccess.Read));
         }
+    }
+
+    /// <summary>Frees the results of a batch that was not committed, because they can refer to its value.</summary>
+    private void DiscardResults()
+    {
+        var operation = _first;
+        for (var count = 0; operation is not null && count < BatchLimit; operation = operation.Next, count++) operation.DiscardResult();
     }
 
     private static bool NeedsStrongKey(KeyOperation operation) => operation.Access == KeyAccess.Update || operation.UsesVersion;

@@ -28,6 +28,8 @@ internal sealed class KeyQueues(IRedisCluster cluster)
     /// <summary>The memory for the large replies of transactions and scripts that wait for their commit.</summary>
     public ByteBudget UncommittedReplies { get; } = new(2L * ReplyBudget.BytesLimit);
 
+    public LargeValueBudget LargeValues { get; } = new();
+
     public TimeSlice Slice { get; } = new();
 
     /// <summary>The number of operations in all queues.</summary>

@@ -38,6 +38,8 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
 
     public override bool UsesVersion => plan.Watched is not null;
 
+    public override bool HoldsValue => true;
+
     private KeyQueues Queues => plan.Session.Services.Keys;
 
     /// <summary>Runs a transaction in the queue of the first key that it touches, and then its deferred commands.</summary>
@@ -83,10 +85,16 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
         base.Fail(error);
     }
 
-    protected override async ValueTask<(RespValue Reply, bool IsKept)> EvaluateAsync(KeyState state, KeyVersion version)
+    public override void DiscardResult()
     {
         _run = null;
         ReleaseReply();
+        base.DiscardResult();
+    }
+
+    protected override async ValueTask<(RespValue Reply, bool IsKept)> EvaluateAsync(KeyState state, KeyVersion version)
+    {
+        DiscardResult();
         if (plan.Watched?.DiffersFrom(version) == true) return (RespValue.NullArray, false);
         var run = _run = new KeyTransaction(plan, key, state, writeError);
         var reply = await plan.Body(run).ConfigureAwait(false);
