@@ -5,6 +5,8 @@ namespace AkkaKv.Node.Tests;
 [Collection(RedisCluster.Name)]
 public sealed class ConnectionCommandTests(RedisCluster redis)
 {
+    private const string ExecAborted = "-EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command";
+
     [Theory]
     [InlineData("PING", "+PONG")]
     [InlineData("SET listener:a 1\r\nINCR listener:a\r\nGET listener:a", "+OK\r\n:2\r\n$1\r\n2")]
@@ -13,6 +15,9 @@ public sealed class ConnectionCommandTests(RedisCluster redis)
     [InlineData("ECHO", "-ERR wrong number of arguments for 'echo' command")]
     [InlineData("NOPE a \"b\\r\\n\"", "-ERR unknown command 'NOPE', with args beginning with: 'a' 'b  ' ")]
     [InlineData("LPUSH k v", "-ERR The command 'lpush' is not supported. AkkaKv has no lists. Only strings and hashes can be stored.")]
+    [InlineData("EXEC now", ExecAborted)]
+    [InlineData("MULTI\r\nSET listener:b 1\r\nEXEC now\r\nGET listener:b", $"+OK\r\n+QUEUED\r\n{ExecAborted}\r\n$-1")]
+    [InlineData("WATCH listener:c\r\nEXEC now\r\nSET listener:c 1\r\nMULTI\r\nEXEC", $"+OK\r\n{ExecAborted}\r\n+OK\r\n+OK\r\n*0")]
     [InlineData("SELECT 15", "+OK")]
     [InlineData("SELECT 16", "-ERR DB index is out of range")]
     [InlineData("SELECT one", "-ERR value is not an integer or out of range")]

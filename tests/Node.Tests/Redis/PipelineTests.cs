@@ -174,4 +174,22 @@ public sealed class PipelineTests
         Assert.StartsWith("Error LOADING ", await client.TextAsync("GET", "k"), StringComparison.Ordinal);
         Assert.StartsWith("Error LOADING ", await client.TextAsync("AUTH", "secret"), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("MULTI\r\nSET k 1\r\n", "SET k 2\r\nEXEC\r\n", "+OK -LOADING +QUEUED -EXECABORT")]
+    [InlineData("WATCH k\r\nMULTI\r\n", "SET k 2\r\nEXEC\r\n", "-LOADING +OK +QUEUED -EXECABORT")]
+    public async Task Transaction_should_fail_as_a_whole_if_the_node_gets_its_ring_in_the_middle(string before, string after, string expected)
+    {
+        await using var node = await LoneListener.StartAsync(hasRing: false);
+        using var client = await node.ConnectAsync();
+
+        await client.SendRawAsync(before);
+        var early = await client.ReadAsync(2);
+        node.UseStrongRing();
+        await client.SendRawAsync(after);
+
+        var replies = early.Concat(await client.ReadAsync(2));
+        Assert.Equal(expected, string.Join(' ', replies.Select(reply => (reply.IsError ? "-" : "+") + reply.ToString().Split(' ')[1])));
+        Assert.Equal(0, node.Router.Count);
+    }
 }

@@ -20,6 +20,7 @@ public sealed class RedisLoginTests
 
         Assert.Equal(NoAuth, await client.TextAsync("GET", "k"));
         Assert.Equal(NoAuth, await client.TextAsync("INFO"));
+        Assert.Equal("Error EXECABORT Transaction discarded because of: NOAUTH Authentication required.", await client.TextAsync("EXEC"));
         Assert.StartsWith("Error NOAUTH HELLO must be called", await client.TextAsync("HELLO", 3), StringComparison.Ordinal);
         Assert.Equal(WrongPass, await client.TextAsync("AUTH", "ann", "guess"));
         Assert.Equal(WrongPass, await client.TextAsync("HELLO", 3, "AUTH", "guess", "ann"));

@@ -144,8 +144,7 @@ internal sealed class SimRedisClient : IRedisConnection
             }
             else
             {
-                _session.Transaction.Fail();
-                next.Reply.SetResult("Error ERR invalid");
+                next.Reply.SetResult(TransactionCommands.Reject(_session.Transaction, next.Command, RespValue.Error("ERR invalid")).ToString());
             }
         }
     }

@@ -1,9 +1,12 @@
+using System.Text;
+
 namespace AkkaKv.Node;
 
 /// <summary><c>MULTI</c>, <c>EXEC</c>, <c>DISCARD</c>, <c>WATCH</c> and <c>UNWATCH</c>.</summary>
 internal static class TransactionCommands
 {
-    private const CommandTraits Control = CommandTraits.ControlsTransaction;
+    /// <summary>If <c>MULTI</c> failed just before the node joins its cluster, the commands that follow it would run one by one.</summary>
+    private const CommandTraits Control = CommandTraits.ControlsTransaction | CommandTraits.WhileLoading;
 
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
@@ -11,8 +14,27 @@ internal static class TransactionCommands
         new SessionCommand("exec", 1, Control, (session, _) => ExecAsync(session)),
         new SessionCommand("discard", 1, Control | CommandTraits.Concurrent, (session, _) => new(Discard(session.Transaction))),
         new SessionCommand("watch", -2, Control, WatchAsync) { Keys = new KeyPositions(1, -1) },
-        new SessionCommand("unwatch", 1, CommandTraits.Concurrent, (session, _) => new(Unwatch(session.Transaction))),
+        new SessionCommand(
+            "unwatch", 1, CommandTraits.Concurrent | CommandTraits.WhileLoading, (session, _) => new(Unwatch(session.Transaction))),
     ];
+
+    /// <summary>Records that a command was rejected before it could run or be queued, and returns its reply.</summary>
+    /// <param name="transaction">The connection's transaction.</param>
+    /// <param name="command">The command; null if it is unknown.</param>
+    /// <param name="error">The reason.</param>
+    public static RespValue Reject(PendingTransaction transaction, RedisCommand? command, RespValue error)
+    {
+        if (command?.Name != "exec")
+        {
+            transaction.Fail();
+            return error;
+        }
+
+        // Clients assume that any reply to EXEC ends the transaction.
+        transaction.Reset();
+        var reason = error.Bytes.Span.StartsWith("ERR "u8) ? error.Bytes[4..] : error.Bytes;
+        return RespValue.Error($"EXECABORT Transaction discarded because of: {Encoding.UTF8.GetString(reason.Span)}");
+    }
 
     private static RespValue Multi(PendingTransaction transaction)
     {
@@ -52,6 +74,7 @@ internal static class TransactionCommands
 
     private static async ValueTask<RespValue> WatchKeyAsync(RedisSession session, TransactionKey key)
     {
+        if (session.Services.Cluster.Ring is null) return LoginCommands.Loading;
         var error = KeyAccessRules.Check(session, key.Database, key.Stored, KeyAccess.Read)
             ?? KeyAccessRules.CheckStrong(session, key.Database, key.Stored);
         if (error is not null) return error.Value;

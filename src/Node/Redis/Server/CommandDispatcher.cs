@@ -8,12 +8,12 @@ internal static class CommandDispatcher
     /// <summary>The maximum length of the arguments that an error repeats.</summary>
     private const int ExcerptLength = 128;
 
-    /// <summary>Returns the command, or null and the reason for rejecting it.</summary>
+    /// <summary>Returns the command, or null if it is unknown. It may run only if <paramref name="error"/> is not an error.</summary>
     public static RedisCommand? Resolve(RedisSession session, CommandArguments arguments, out RespValue error)
     {
         var command = CommandTable.Find(arguments[0].Span);
         error = command is null ? Unknown(arguments) : Check(session, command, arguments);
-        return error.IsError ? null : command;
+        return command;
     }
 
     private static RespValue Check(RedisSession session, RedisCommand command, CommandArguments arguments)

@@ -197,11 +197,12 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         }
 
         var error = parsed.Error;
+        var command = result == ParseResult.Skipped ? null : CommandDispatcher.Resolve(Session, parsed.Arguments, out error);
         if (result == ParseResult.Skipped)
         {
             _server.Reject(Rejection.CommandSize, Session.Client);
         }
-        else if (CommandDispatcher.Resolve(Session, parsed.Arguments, out error) is { } command)
+        else if (command is not null && !error.IsError)
         {
             // The small commands of a transaction add up, so they may not overdraw the budget.
             if (_transactionBytes <= RespParser.SmallCommandBytes || _server.Input.HasRoomFor(0) || !IsQueued(command))
@@ -214,7 +215,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             error = RespParser.OutOfMemory;
         }
 
-        Session.Transaction.Fail();
+        error = TransactionCommands.Reject(Session.Transaction, command, error);
         ReleaseTransaction();
         _server.Input.Return(parsed.Bytes);
         _replies.Append(error);
