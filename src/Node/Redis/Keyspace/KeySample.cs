@@ -12,14 +12,12 @@ internal static class KeySample
     private const int RandomKeyPages = 16;
     private const int RandomKeyRows = 16;
 
-    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(2);
-
     /// <summary>Estimates the number of keys. Returns null if it found too few of them in time.</summary>
-    public static async ValueTask<long?> EstimateAsync(IRedisCluster cluster, ReadOnlyMemory<byte> prefix)
+    public static async ValueTask<long?> EstimateAsync(IRedisCluster cluster, ReadOnlyMemory<byte> prefix, TimeSpan timeLimit)
     {
         var startedAt = cluster.Time.GetTimestamp();
         var (count, cursor) = (0L, (ReadOnlyMemory<byte>)RowKey.First(default));
-        while (count < WantedKeys && cluster.Time.GetElapsedTime(startedAt) < TimeLimit
+        while (count < WantedKeys && cluster.Time.GetElapsedTime(startedAt) < timeLimit
             && await ReadAsync(cluster, prefix, cursor, ListKeys.MaximumLimit).ConfigureAwait(false) is { } page)
         {
             (count, cursor) = (count + page.Rows.Length, page.Cursor);

@@ -13,6 +13,7 @@ internal static class KeyspaceCommands
     private const int RandomKeyCandidates = 100;
 
     private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SampleTimeLimit = TimeSpan.FromSeconds(2);
 
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
@@ -56,7 +57,7 @@ internal static class KeyspaceCommands
         long? estimate = null;
         if (listing.CanContinue)
         {
-            estimate = await KeySample.EstimateAsync(session.Services.Cluster, session.Prefix).ConfigureAwait(false);
+            estimate = await KeySample.EstimateAsync(session.Services.Cluster, session.Prefix, SampleTimeLimit).ConfigureAwait(false);
             // The margin is at least seven standard errors, so a database within the limit is always counted.
             if (estimate > limit * 1.25) return RespValue.Integer(estimate.Value);
             await CountAsync(listing, limit, TimeLimit).ConfigureAwait(false);
@@ -64,6 +65,9 @@ internal static class KeyspaceCommands
 
         if (listing.Failure is { } failure) return Failed(failure);
         if (listing.IsComplete) return RespValue.Integer(listing.Count);
+        // A brief stall can cut the first sample short. Only an estimate can answer now, so the second sample gets more time.
+        if (listing.Count > limit)
+            estimate ??= await KeySample.EstimateAsync(session.Services.Cluster, session.Prefix, TimeLimit / 3).ConfigureAwait(false);
         return listing.Count > limit && estimate is not null
             ? RespValue.Integer(Math.Max(listing.Count, estimate.Value))
             : RespValue.Error($"ERR DBSIZE stopped after {listing.Count} keys, and cannot estimate the rest. Count the keys with SCAN.");
