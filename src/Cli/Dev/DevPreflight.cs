@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 
 namespace AkkaKv.Cli;
@@ -45,8 +44,7 @@ internal static class DevPreflight
     {
         try
         {
-            using var listener = new TcpListener(IPAddress.Loopback, port);
-            listener.Start();
+            PortProbe.Bind(port);
         }
         catch (SocketException exception)
         {

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Net;
 using System.Net.Sockets;
 
 namespace AkkaKv.Cli;
@@ -76,9 +75,7 @@ internal sealed class DevRedis
     {
         try
         {
-            using var listener = new TcpListener(IPAddress.Loopback, port);
-            listener.Start();
-            return ((IPEndPoint)listener.LocalEndpoint).Port;
+            return PortProbe.Bind(port);
         }
         catch (SocketException)
         {
