@@ -11,7 +11,7 @@ public sealed class ConsoleRedisTests(ConsoleInBrowser browser)
     [BrowserFact]
     public async Task Edited_keys_should_keep_their_redis_type_and_expiry()
     {
-        await using var cluster = await OneNode.StartAsync("akkakv.redis.port = 0");
+        await using var cluster = await OneNode.StartAsync("akkakv { redis.port = 0, request.timeout = 30s }");
         await using var connection = await ConnectionMultiplexer.ConnectAsync(
             $"{cluster[0].Running.RedisEndPoint},connectTimeout=60000,asyncTimeout=60000");
         var redis = connection.GetDatabase();

@@ -33,7 +33,8 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
     {
         var ports = ProcessCluster.FreePorts(3);
         await using var cluster = await ProcessCluster.StartAsync(
-            "akkakv.request.timeout = 30s", hoconOf: node => $"akkakv.redis.port = {ports[node]}");
+            "akkakv { request.timeout = 30s, redis.scripts.time-limit = 30s }", hoconOf: node => $"akkakv.redis.port = {ports[node]}");
+        await Task.WhenAll(ports.Select(WarmUpAsync));
         var connectionString = string.Join(',', ports.Select(port => $"127.0.0.1:{port}")) + ",connectTimeout=60000";
         // ioredis takes one address, so it needs a load balancer. Its first connection goes to the first node.
         using var balancer = new PortForward(ports);
@@ -50,6 +51,13 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
         _killed.SetResult();
 
         await Task.WhenAll(workloads);
+    }
+
+    /// <summary>A node compiles its code on first use, which can exceed the libraries' default timeouts on a busy machine.</summary>
+    private static async Task WarmUpAsync(int port)
+    {
+        await using var connection = await RedisNodes.ConnectAsync(port);
+        await connection.GetDatabase().ScriptEvaluateAsync("return redis.call('set', KEYS[1], 1, 'nx', 'ex', 60)", [$"warm-up:{port}"]);
     }
 
     /// <summary>A session counts its requests. It must never forget one that succeeded.</summary>

@@ -199,9 +199,10 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var import = Cluster.RunAsync("import", "--redis", $"redis://:hunter2@{listener.LocalEndpoint}");
-        (await listener.AcceptSocketAsync()).Dispose();
-        listener.Stop();
 
+        // The client reconnects, so the port stays open. Otherwise another test's server could take it.
+        for (var accept = listener.AcceptSocketAsync(); await Task.WhenAny(accept, import) == accept; accept = listener.AcceptSocketAsync())
+            (await accept).Dispose();
         var run = await import;
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
@@ -275,6 +276,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
 
         public async Task InitializeAsync() => Cluster = await InProcessCluster.StartAsync(1, """
             limits.value-bytes = 64KiB
+            request.timeout = 30s
             cluster.consistency.strong = ["redis/"]
             cluster.conflicts.last-write-wins = ["redis/15/"]
             """);

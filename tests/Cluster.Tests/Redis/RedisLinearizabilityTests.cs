@@ -21,6 +21,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
     private const int CallsPerClient = 5;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
+    private static readonly string[] Outcomes = ["Found", "Written", "Added", "PreconditionFailed", "connection lost"];
 
     private readonly int[] _ports = ProcessCluster.FreePorts(Nodes);
     private readonly ConcurrentDictionary<string, int> _sightings = new();
@@ -35,13 +36,19 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
     {
         output.WriteLine($"Seed {_seed}");
         await using var cluster = await ProcessCluster.StartAsync(
-            """akkakv { cluster.consistency.strong = ["redis/"], trials.cut-links = on, request.timeout = 1s }""",
+            """
+            akkakv { cluster.consistency.strong = ["redis/"], trials.cut-links = on, request.timeout = 1s }
+            akkakv.redis.scripts.time-limit = 1m
+            """,
             hoconOf: node => $"akkakv.redis.port = {_ports[node]}");
         using var stop = new CancellationTokenSource();
         var clients = Enumerable.Range(0, ConcurrentKeys).Select(_ => CheckKeysAsync(stop.Token)).ToList();
         try
         {
             await InjectFaultsAsync(cluster, Math.Max(2, HeavyFactAttribute.NumberOf("AKKAKV_REDIS_FAULTS")), clients);
+            // On a busy machine, most calls so far may have timed out.
+            await Wait.UntilAsync(
+                Limit, () => Outcomes.All(_sightings.ContainsKey) || clients.Exists(client => client.IsFaulted), "every outcome has occurred");
         }
         finally
         {
@@ -50,7 +57,6 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
         }
 
         foreach (var (what, times) in _sightings.OrderBy(sighting => sighting.Key)) output.WriteLine($"{times,9:N0} {what}");
-        Assert.All((string[])["Found", "Written", "Added", "PreconditionFailed", "connection lost"], what => Assert.Contains(what, _sightings.Keys));
         Assert.Contains(_sightings.Keys, what => what is "UNCERTAIN" or "NOREPLICAS" or "TRYAGAIN");
     }
 

@@ -11,8 +11,8 @@ public sealed class RedisNodes : IAsyncLifetime
 
     internal InProcessCluster Cluster { get; private set; } = null!;
 
-    /// <summary>The clusters of other tests share the CPU, so requests get more time.</summary>
-    internal static string Hocon => "redis.port = 0, request.timeout = 30s";
+    /// <summary>The clusters of other tests share the CPU, so requests and scripts get more time.</summary>
+    internal static string Hocon => "redis { port = 0, scripts.time-limit = 30s }, request.timeout = 30s";
 
     /// <summary>Connects to the last node, whereas the other interfaces use the first.</summary>
     internal IDatabase Database(int number = 0) => _connection.GetDatabase(number);

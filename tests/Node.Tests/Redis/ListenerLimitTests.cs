@@ -123,18 +123,30 @@ public sealed class ListenerLimitTests
     [Fact]
     public async Task Client_that_never_reads_should_be_paused_and_then_disconnected()
     {
-        await using var node = await LoneListener.StartAsync("output-bytes = 1MiB, client-timeout = 1s");
+        await using var node = await LoneListener.StartAsync("output-bytes = 1MiB, client-timeout = 1h");
         using var client = await node.ConnectAsync();
         using var other = await node.ConnectAsync();
         var command = RespClient.Encode("ECHO", new byte[60_000]);
 
-        await Assert.ThrowsAsync<IOException>(async () =>
+        var sending = Task.Run(async () =>
         {
             for (var count = 0; count < 10_000; count++) await client.SendRawAsync(command);
         });
+        await node.WaitAsync(ExpireIfPaused, "the connection pauses");
 
+        await Assert.ThrowsAsync<IOException>(() => sending);
         Assert.Equal("Status PONG", await other.TextAsync("PING"));
         Assert.Equal((1, 0), await node.ReadAsync(server => (server.Meters[Rejection.Output], server.Output.Used)));
+
+        // With a short real timeout, a stall of this client would end the connection for an unfinished command instead.
+        static bool ExpireIfPaused(RedisServer server)
+        {
+            if (server.Connections.FirstOrDefault(each => each.UnsentBytes >= server.OutputBytesPerClient) is not { } paused) return false;
+            var now = Environment.TickCount64;
+            paused.Sweep(now);
+            paused.Sweep(now + (long)server.Settings.ClientTimeout.TotalMilliseconds);
+            return true;
+        }
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class RedisHostingTests
     [Fact]
     public async Task Connection_should_outlive_an_actor_system_restart_of_a_node_with_several_loops()
     {
-        await using var cluster = await OneNode.StartAsync($"{RedisCluster.Hocon}akkakv.loops = 2");
+        await using var cluster = await OneNode.StartAsync($"{RedisCluster.Hocon}akkakv {{ loops = 2, request.timeout = 60s }}");
         var node = cluster[0].Running;
         using var client = await cluster[0].ConnectRedisAsync();
         var increments = string.Concat(Enumerable.Range(0, 50).Select(key => $"INCR k{key}\r\n"));
@@ -74,7 +74,11 @@ public sealed class RedisHostingTests
         builder.Services.AddAkkaKvNode(node =>
         {
             (node.Name, node.DataDirectory, node.Port) = ("alone", directory["data"], LoopbackPorts.Reserve());
-            node.Hocon = $"{OneNode.Hocon}akkakv.redis.port = {address.Port}\nakka.cluster.periodic-tasks-initial-delay = 10ms";
+            node.Hocon = $$"""
+                {{OneNode.Hocon}}
+                akkakv { redis.port = {{address.Port}}, request.timeout = 60s }
+                akka.cluster.periodic-tasks-initial-delay = 10ms
+                """;
         });
         using var host = builder.Build();
         await host.StartAsync();

@@ -6,10 +6,13 @@ namespace AkkaKv.Node.Tests;
 
 public sealed class KeyspaceLimitTests
 {
+    /// <summary>The clusters of other tests share the CPU, so requests get more time.</summary>
+    private const string Hocon = RedisCluster.Hocon + "akkakv.request.timeout = 60s\n";
+
     [Fact]
     public async Task Database_past_the_limit_should_be_scanned_sampled_and_flushed_but_not_listed_at_once()
     {
-        await using var cluster = await TestCluster.StartAsync(1, OneNode.Hocon + RedisCluster.Hocon + "akkakv.redis.keys-limit = 1000");
+        await using var cluster = await OneNode.StartAsync(Hocon + "akkakv.redis.keys-limit = 1000");
         using var client = await cluster[0].OpenAsync(0);
         await client.SetAllAsync(Names("a:", 1_000));
         Assert.Equal("Integer 1000", await client.TextAsync("DBSIZE"));
@@ -35,7 +38,7 @@ public sealed class KeyspaceLimitTests
     [Fact]
     public async Task Listings_and_flushes_should_need_the_right_to_their_whole_prefix()
     {
-        await using var cluster = await TestCluster.StartAsync(1, OneNode.Hocon + RedisCluster.Hocon);
+        await using var cluster = await OneNode.StartAsync(Hocon);
         await cluster[0].EnforceAsync(Enforced.Grant("app", AccessRight.Write, "redis/0/app:").User("db").Grant("db", AccessRight.Write, "redis/0/"));
         using var app = await cluster[0].LogInAsync("app");
         using var db = await cluster[0].LogInAsync("db");
@@ -54,8 +57,7 @@ public sealed class KeyspaceLimitTests
     [Trait("Category", "Slow")]
     public async Task Scan_should_survive_the_loss_of_its_node_and_fail_without_a_majority()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            3, RedisCluster.Hocon + "akkakv { cluster.read-quorum = 1, disks.confirm-within = 500ms, request.timeout = 3s }");
+        await using var cluster = await TestCluster.StartAsync(3, Hocon + "akkakv { cluster.read-quorum = 1, disks.confirm-within = 500ms }");
         using var first = await cluster[0].OpenAsync(0);
         using var second = await cluster[1].OpenAsync(0);
         await first.SetAllAsync("a", "b", "c", "d");
@@ -63,7 +65,7 @@ public sealed class KeyspaceLimitTests
 
         await cluster[0].StopAsync();
         Assert.Equal(["c", "d"], (await second.ScanAsync(cursor)).Keys);
-        await second.CallAsync("DEL", "a");
+        Assert.Equal("Integer 1", await second.TextAsync("DEL", "a"));
         await second.SetAllAsync("e");
 
         // n1 has missed both writes, and the cluster's default would let it answer alone.
@@ -73,9 +75,13 @@ public sealed class KeyspaceLimitTests
         await Eventually.HoldsAsync(async () => await TestCluster.UpAsync(cluster[0]) == 2, "n1 reaches n3");
         Assert.Equal(["b", "c", "d", "e"], await returned.ScanAllAsync("COUNT", 1));
 
-        await cluster[2].StopAsync();
+        // Commands retry until the timeout. Only those that must fail get a short one.
+        await cluster.StopAllAsync();
+        cluster[0].Hocon += "\nakkakv.request.timeout = 500ms";
+        await cluster[0].StartAndServeAsync();
+        using var scanner = await cluster[0].OpenAsync(0);
         using var flusher = await cluster[0].OpenAsync(0);
-        foreach (var reply in await Task.WhenAll(returned.TextAsync("SCAN", 0), flusher.TextAsync("FLUSHDB")))
+        foreach (var reply in await Task.WhenAll(scanner.TextAsync("SCAN", 0), flusher.TextAsync("FLUSHDB")))
             Assert.Matches("^Error (NOREPLICAS|TRYAGAIN|ERR Keys cannot be listed)", reply);
     }
 }
