@@ -24,6 +24,7 @@ internal sealed class Broker(EventLoop loop, SubscriptionTable table, ChannelRig
     /// <summary>About a millisecond of work, after which the loop serves its other clients.</summary>
     private const long StepsPerTurn = 256 * 1024;
     private const int StepsPerPush = 64;
+    private const int PayloadBytesPerStep = 16;
 
     private static readonly RespValue _message = RespValue.Bulk("message");
     private static readonly RespValue _shardMessage = RespValue.Bulk("smessage");
@@ -99,25 +100,31 @@ internal sealed class Broker(EventLoop loop, SubscriptionTable table, ChannelRig
         var counts = ImmutableArray.CreateBuilder<int>(publish.Messages.Length);
         foreach (var message in publish.Messages)
         {
-            counts.Add(Deliver(message));
+            counts.Add(await DeliverAsync(message).ConfigureAwait(false));
             await YieldIfDueAsync().ConfigureAwait(false);
         }
 
         return new ChannelCounts(counts.MoveToImmutable());
     }
 
-    private int Deliver(ChannelMessage message)
+    /// <summary>Yields between receivers, so that their sockets send the first copies before the others fill the output budget.</summary>
+    private async ValueTask<int> DeliverAsync(ChannelMessage message)
     {
         // Pushing can close a connection, which changes the table, so collect the receivers first.
-        _steps += table.Match(message, _receivers) + ((long)_receivers.Count * (StepsPerPush + (message.Payload.Length / 16)));
+        _steps += table.Match(message, _receivers);
         if (_receivers.Count == 0) return 0;
         var key = rights.KeyOf(message.Channel.Span);
         var (channel, payload) = (RespValue.Bulk(message.Channel), RespValue.Bulk(message.Payload));
         var push = RespValue.Push(message.IsSharded ? _shardMessage : _message, channel, payload);
-        var count = 0;
+        var (count, hasYielded) = (0, false);
         foreach (var (subscriber, pattern) in _receivers)
         {
-            if (subscriber.IsEmpty) continue;
+            hasYielded |= _steps >= StepsPerTurn;
+            await YieldIfDueAsync().ConfigureAwait(false);
+            _steps += StepsPerPush + (message.Payload.Length / PayloadBytesPerStep);
+
+            // A client may have unsubscribed while the loop served other work.
+            if (hasYielded ? !subscriber.IsSubscribed(message, pattern) : subscriber.IsEmpty) continue;
             var connection = subscriber.Session.Connection;
             if (!connection.MayRead(key))
             {

@@ -15,4 +15,9 @@ internal sealed class Subscriber(RedisSession session)
     public bool IsEmpty => Cost == default;
 
     public HashSet<ReadOnlyMemory<byte>> NamesOf(SubscriptionKind kind) => _names[(int)kind];
+
+    /// <summary>True if the connection is subscribed to a pattern or, if that is null, to the message's channel.</summary>
+    public bool IsSubscribed(ChannelMessage message, ReadOnlyMemory<byte>? pattern) => pattern is { } name
+        ? NamesOf(SubscriptionKind.Pattern).Contains(name)
+        : NamesOf(message.IsSharded ? SubscriptionKind.ShardChannel : SubscriptionKind.Channel).Contains(message.Channel);
 }

@@ -27,6 +27,28 @@ public sealed class SubscriberLimitTests
     }
 
     [Fact]
+    public async Task Message_should_reach_all_subscribers_even_if_its_copies_exceed_the_output_limit()
+    {
+        await using var cluster = await OneNode.StartAsync(RedisCluster.Hocon + "akkakv.redis.output-bytes = 8388608");
+        using var publisher = await cluster[0].ConnectRedisAsync();
+        List<RespClient> subscribers = [];
+        for (var i = 0; i < 200; i++)
+        {
+            subscribers.Add(await cluster[0].ConnectRedisAsync());
+            await subscribers[i].CallAsync("SUBSCRIBE", "wide");
+        }
+
+        // Each copy fits into the buffers of its socket.
+        Assert.Equal("Integer 200", await publisher.TextAsync("PUBLISH", "wide", new byte[50_000]));
+
+        foreach (var subscriber in subscribers)
+        {
+            Assert.Equal(50_000, (await subscriber.ReadAsync()).Items[2].Bytes.Length);
+            subscriber.Dispose();
+        }
+    }
+
+    [Fact]
     public async Task Channels_should_need_rights_under_the_channel_prefix_until_they_are_revoked()
     {
         await using var cluster = await TestCluster.StartAsync(1, OneNode.Hocon + RedisCluster.Hocon);
