@@ -6,7 +6,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// The runtime, the managed heap and the Merkle tree leaves come first. Memtables get up to two thirds of the rest, because smaller
 /// memtables increase write amplification, while the OS page cache makes up for a smaller cache. If that is not enough for three memtables
-/// per store, the budget gives up the third before it makes them smaller. The caches get what remains.
+/// per store, the budget gives up the third before it makes them smaller. Redis connections get up to half of what remains, and the caches get
+/// the rest.
 /// </remarks>
 internal sealed record MemoryBudget
 {
@@ -17,13 +18,14 @@ internal sealed record MemoryBudget
     private const long FullMemtableBytes = 64 * MiB;
     private const long MinimumCacheBytes = 8 * MiB;
     private const long RowCacheLimitBytes = 256 * MiB;
+    private const long RedisConnectionBytes = 8 * 1024;
     private const int OpenFileLimit = 16_384;
 
-    /// <param name="settings">The total and the overrides.</param>
-    /// <param name="repair">Determines the size of the Merkle trees.</param>
+    /// <param name="node">The total, the overrides, and the settings of the consumers.</param>
     /// <param name="stores">The number of stores.</param>
-    public MemoryBudget(MemorySettings settings, RepairSettings repair, int stores)
+    public MemoryBudget(NodeSettings node, int stores)
     {
+        var (settings, repair) = (node.Memory, node.Repair);
         Settings = settings;
         HeapBytes = Math.Min((32 * MiB) + (TotalBytes / 8), 2048 * MiB);
 
@@ -37,6 +39,8 @@ internal sealed record MemoryBudget
         AllMemtableBytes = (long)stores * MemtablesPerStore * (MemtableBytes + KeyIndexMemtableBytes);
 
         var rest = Math.Max(storage - AllMemtableBytes, MinimumCacheBytes);
+        RedisBytes = Math.Min((node.Redis?.Connections ?? 0) * RedisConnectionBytes, (rest - MinimumCacheBytes) / 2);
+        rest -= RedisBytes;
         RowCacheBytes = (int)((settings.RowCacheBytes ?? Math.Min(rest / 8, RowCacheLimitBytes)) / stores);
         AllRowCacheBytes = (long)stores * RowCacheBytes;
         rest = Math.Max(rest - AllRowCacheBytes, MinimumCacheBytes / 2);
@@ -64,6 +68,9 @@ internal sealed record MemoryBudget
     /// <summary>The size of all memtables when flushes are as far behind as they may be.</summary>
     public long AllMemtableBytes { get; }
 
+    /// <summary>The heap that Redis connections take with one small command in flight each. Not enforced.</summary>
+    public long RedisBytes { get; }
+
     /// <summary>The size of each store's row cache.</summary>
     public int RowCacheBytes { get; }
 
@@ -76,7 +83,7 @@ internal sealed record MemoryBudget
     public IReadOnlyList<(string Name, long Bytes)> Parts =>
     [
         ("runtime", RuntimeBytes), ("heap", HeapBytes), ("leaves", LeafBytes), ("memtables", AllMemtableBytes), ("rows", AllRowCacheBytes),
-        ("cache", CacheBytes),
+        ("cache", CacheBytes), ("redis", RedisBytes),
     ];
 
     /// <summary>A log-ready warning if overrides or the number of stores make the parts exceed the total; otherwise null.</summary>

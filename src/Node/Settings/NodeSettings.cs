@@ -197,7 +197,7 @@ public sealed record NodeSettings
     /// <summary>
     /// The size, in bytes, at which a memtable is flushed to an SSTable. Unless it is configured, a node with several stores may use less.
     /// </summary>
-    public int MemtableBytes => new MemoryBudget(Memory, Repair, stores: 1).MemtableBytes;
+    public int MemtableBytes => new MemoryBudget(this, stores: 1).MemtableBytes;
 
     /// <summary>The uncompressed size of an SSTable block, in bytes.</summary>
     public int BlockBytes { get; }
@@ -206,7 +206,7 @@ public sealed record NodeSettings
     /// The size, in bytes, of the decompressed block cache that all of the node's stores share. Unless it is configured, this is an upper
     /// bound, because indexes, filters and additional stores use part of it.
     /// </summary>
-    public long BlockCacheBytes => Memory.DataBlockBytes ?? new MemoryBudget(Memory, Repair, stores: 1).CacheBytes;
+    public long BlockCacheBytes => Memory.DataBlockBytes ?? new MemoryBudget(this, stores: 1).CacheBytes;
 
     /// <summary>The compression used for a store's last level.</summary>
     public BlockCompression LastLevelCompression { get; }

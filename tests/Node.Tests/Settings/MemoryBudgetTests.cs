@@ -18,6 +18,8 @@ public sealed class MemoryBudgetTests
     [InlineData("1GiB", 8)]
     [InlineData("4GiB", 16)]
     [InlineData("1TiB", 8)]
+    [InlineData("256MiB, redis.port = 6379", 1)]
+    [InlineData("512MiB, redis.port = 6379", 1)]
     public void Parts_should_add_up_to_the_budget(string total, int stores)
     {
         var budget = Budget($"memory = {total}", stores);
@@ -47,6 +49,18 @@ public sealed class MemoryBudgetTests
     {
         Assert.Equal(limit, Settings($"memory = {total}").Memory.StoreLimit);
         Assert.Equal(64 * MiB, Budget($"memory = {total}", limit).MemtableBytes);
+    }
+
+    [Theory]
+    [InlineData("4GiB", 1_024, 8)]
+    [InlineData("512MiB", 10_000, 56)]
+    public void Redis_connections_should_take_their_memory_from_the_caches(string total, int connections, long expected)
+    {
+        var off = Budget($"memory = {total}", stores: 1);
+        var on = Budget($"memory = {total}, redis {{ port = 6379, max-connections = {connections} }}", stores: 1);
+
+        Assert.Equal((0, expected * MiB), (off.RedisBytes, on.RedisBytes));
+        Assert.Equal(off.CacheBytes + off.AllRowCacheBytes - on.RedisBytes, on.CacheBytes + on.AllRowCacheBytes);
     }
 
     [Fact]
@@ -80,9 +94,5 @@ public sealed class MemoryBudgetTests
 
     private static NodeSettings Settings(string text) => NodeSettings.FromHocon($"akkakv.node.name = n1\nakkakv {{ {text} }}");
 
-    private static MemoryBudget Budget(string text, int stores)
-    {
-        var settings = Settings(text);
-        return new MemoryBudget(settings.Memory, settings.Repair, stores);
-    }
+    private static MemoryBudget Budget(string text, int stores) => new(Settings(text), stores);
 }

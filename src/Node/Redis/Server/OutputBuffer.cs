@@ -7,7 +7,9 @@ namespace AkkaKv.Node;
 /// <param name="budget">Is charged for the unsent bytes.</param>
 internal sealed class OutputBuffer(ByteBudget budget) : IBufferWriter<byte>
 {
-    private const int FirstChunkBytes = 4 * 1024;
+    /// <summary>Thousands of connections can reply in one iteration. The pool keeps far fewer chunks, so most are allocated.</summary>
+    private const int FirstChunkBytes = 256;
+    private const int GrowthFactor = 16;
     private const int ChunkBytes = 64 * 1024;
 
     /// <summary>The chunks before the last one, oldest first; null if there are none.</summary>
@@ -68,7 +70,7 @@ internal sealed class OutputBuffer(ByteBudget budget) : IBufferWriter<byte>
         Invariant.Assert(bytes <= FirstChunkBytes);
         if (_last.Length - _lastLength >= Math.Max(bytes, 1)) return;
         var previous = _last;
-        _last = ArrayPool<byte>.Shared.Rent(previous.Length == 0 ? FirstChunkBytes : ChunkBytes);
+        _last = ArrayPool<byte>.Shared.Rent(Math.Clamp(GrowthFactor * previous.Length, FirstChunkBytes, ChunkBytes));
         if (previous.Length == ChunkBytes)
         {
             (_full ??= new()).Enqueue(new ArraySegment<byte>(previous, 0, _lastLength));
@@ -76,7 +78,7 @@ internal sealed class OutputBuffer(ByteBudget budget) : IBufferWriter<byte>
         }
         else
         {
-            // Replacing the small chunk keeps up to 64 KiB contiguous, so that one system call sends it.
+            // Replacing a small chunk keeps up to 64 KiB contiguous, so that one system call sends it.
             previous.AsSpan(0, _lastLength).CopyTo(_last);
             ArrayPool<byte>.Shared.Return(previous);
         }

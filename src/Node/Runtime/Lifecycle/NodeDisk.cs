@@ -111,7 +111,7 @@ internal sealed class NodeDisk : IAsyncDisposable
         IFileSystem files, TimeProvider time)
     {
         var leaves = new LeafTable[settings.Repair.IsEnabled ? directory.Stores : 0];
-        var budget = new MemoryBudget(settings.Memory, settings.Repair, directory.Stores);
+        var budget = new MemoryBudget(settings, directory.Stores);
         var cache = budget.CreateCache(Descriptors.OfThisProcess().Limit);
         var options = new StorageOptions
         {
