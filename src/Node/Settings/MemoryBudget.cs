@@ -6,8 +6,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// The runtime, the managed heap and the Merkle tree leaves come first. Memtables get up to two thirds of the rest, because smaller
 /// memtables increase write amplification, while the OS page cache makes up for a smaller cache. If that is not enough for three memtables
-/// per store, the budget gives up the third before it makes them smaller. Redis connections get up to half of what remains, and the caches get
-/// the rest.
+/// per store, the budget gives up the third before it makes them smaller. Redis connections get up to half of what remains, and the caches
+/// get the rest.
 /// </remarks>
 internal sealed record MemoryBudget
 {
