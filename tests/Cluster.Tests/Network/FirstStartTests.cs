@@ -7,22 +7,24 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Bootstraps clusters whose processes start in random order, seconds apart, under 30% packet loss.</summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
+[Trait("Category", "Network")]
 public sealed class FirstStartTests(ITestOutputHelper output)
 {
-    private const string Starts = "AKKAKV_FIRST_STARTS";
     private const int LostPercent = 30;
     private const int ClustersAtOnce = 4;
 
     private static readonly int[] Sizes = [3, 5, 9];
+    private static readonly int Starts = TestSize.Number("AKKAKV_FIRST_STARTS", Sizes.Length);
     private static readonly TimeSpan ToHaveARing = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan ToBeWhole = TimeSpan.FromMinutes(2);
 
-    [NetworkFact(Starts)]
+    [NetworkFact("nft")]
     public async Task Nodes_should_form_one_cluster_despite_packet_loss()
     {
         // The clusters spend most of their time waiting for retransmissions.
         var options = new ParallelOptions { MaxDegreeOfParallelism = ClustersAtOnce };
-        await Parallel.ForAsync(1, HeavyFactAttribute.NumberOf(Starts) + 1, options, async (seed, _) =>
+        await Parallel.ForAsync(1, Starts + 1, options, async (seed, _) =>
         {
             var nodes = Sizes[seed % Sizes.Length];
             var took = await StartAsync(seed, nodes);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 
@@ -15,8 +14,6 @@ namespace AkkaKv.Cluster.Tests;
 internal sealed class NetworkNamespaces : IDisposable
 {
     private const string Nobody = "02:00:00:00:00:fe";
-
-    private static readonly Lazy<bool> IsPossible = new(Try);
 
     /// <summary>Subnets are unique within this process, and the random start makes collisions with other processes unlikely.</summary>
     private static readonly int FirstSubnet = Random.Shared.Next(250);
@@ -44,8 +41,8 @@ internal sealed class NetworkNamespaces : IDisposable
         }
     }
 
-    /// <summary>Whether this process can create namespaces.</summary>
-    public static bool CanBeMade => IsPossible.Value;
+    /// <summary>How long tests keep a network partitioned.</summary>
+    public static TimeSpan PartitionTime { get; } = TestSize.Seconds("AKKAKV_PARTITION_SECONDS", 10);
 
     private string Bridge => $"akv{_id}";
 
@@ -104,20 +101,6 @@ internal sealed class NetworkNamespaces : IDisposable
     private string Wire(int host) => $"akv{_id}v{Text(host)}";
 
     private string Address(int number) => $"10.213.{Text(_subnet)}.{Text(number)}";
-
-    private static bool Try()
-    {
-        if (!OperatingSystem.IsLinux()) return false;
-        try
-        {
-            using var one = new NetworkNamespaces(1);
-            return true;
-        }
-        catch (Exception e) when (e is InvalidOperationException or Win32Exception)
-        {
-            return false;
-        }
-    }
 
     private static void Run(params string[] arguments)
     {

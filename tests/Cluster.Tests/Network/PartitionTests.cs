@@ -9,14 +9,14 @@ namespace AkkaKv.Cluster.Tests;
 /// Network partitions between real processes: both sides keep serving, no node shuts itself down, and the cluster fully recovers.
 /// </summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
+[Trait("Category", "Network")]
 public sealed class PartitionTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
 
     /// <summary>The time allowed for all owners to converge after the network heals.</summary>
     private static readonly TimeSpan ToBeEqual = TimeSpan.FromSeconds(60);
-
-    private static readonly TimeSpan CutFor = HeavyFactAttribute.TimeOf(NetworkFactAttribute.Seconds);
 
     [NetworkFact]
     public async Task Both_sides_of_a_two_three_split_should_write_at_w_2_and_converge()
@@ -27,7 +27,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         cluster.Network.Separate([0, 1], [2, 3, 4]);
         var left = new SideWriter(cluster, http, "left", [0, 1], "&w=2");
         var right = new SideWriter(cluster, http, "right", [2, 3, 4], "&w=2");
-        using (var stop = new CancellationTokenSource(CutFor))
+        using (var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime))
             await Task.WhenAll(left.RunAsync(4, stop.Token), right.RunAsync(4, stop.Token));
 
         left.ShouldHaveNoFailures();
@@ -54,7 +54,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
 
         var alone = new SideWriter(cluster, http, "alone", [0], "&w=1");
         var others = new SideWriter(cluster, http, "others", [1, 2], "&w=2");
-        using (var stop = new CancellationTokenSource(CutFor))
+        using (var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime))
             await Task.WhenAll(alone.RunAsync(2, stop.Token), others.RunAsync(2, stop.Token));
         alone.ShouldHaveNoFailures();
         others.ShouldHaveNoFailures();
@@ -83,7 +83,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         var suspectedSince = (await cluster.MembersAsync(http, 0))["n1"].GetProperty("since").GetString();
 
         var writer = new SideWriter(cluster, http, "any", [0, 1, 2, 3, 4], "&w=3");
-        using (var stop = new CancellationTokenSource(CutFor)) await writer.RunAsync(4, stop.Token);
+        using (var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime)) await writer.RunAsync(4, stop.Token);
         writer.ShouldHaveNoFailures();
         Assert.Equal(suspectedSince, (await cluster.MembersAsync(http, 0))["n1"].GetProperty("since").GetString());
         for (var node = 2; node < cluster.Count; node++)
@@ -115,7 +115,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
             cluster[1].WaitForLineAsync("from the Akka cluster: ", Limit), cluster[2].WaitForLineAsync("from the Akka cluster: ", Limit));
         var alone = new SideWriter(cluster, http, "alone", [0], "&w=1");
         var others = new SideWriter(cluster, http, "others", [1, 2], "&w=2");
-        using (var stop = new CancellationTokenSource(CutFor))
+        using (var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime))
             await Task.WhenAll(alone.RunAsync(2, stop.Token), others.RunAsync(2, stop.Token));
         alone.ShouldHaveNoFailures();
         others.ShouldHaveNoFailures();

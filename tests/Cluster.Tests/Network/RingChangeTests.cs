@@ -7,6 +7,8 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>A large ring change across real processes, with crashes and a network partition while it runs.</summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
+[Trait("Category", "Network")]
 public sealed class RingChangeTests(ITestOutputHelper output)
 {
     private const int Racks = 3;
@@ -52,7 +54,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
         // Isolate a whole rack: a third of both the old and the new owners.
         cluster.Network.Separate([2, 5, 8], [0, 1, 3, 4, 6, 7, 9]);
         var cut = Stopwatch.StartNew();
-        await Wait.UntilAsync(Limit, () => cut.Elapsed > HeavyFactAttribute.TimeOf(NetworkFactAttribute.Seconds), "the time has passed");
+        await Wait.UntilAsync(Limit, () => cut.Elapsed > NetworkNamespaces.PartitionTime, "the time has passed");
         Say($"the network heals; {await MovesAsync(0)}");
         cluster.Network.Heal();
 

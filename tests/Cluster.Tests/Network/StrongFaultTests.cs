@@ -10,33 +10,36 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Strong keys on real processes that are killed, paused and cut off from each other: every history must be linearizable.</summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
+[Trait("Category", "Network")]
 public sealed class StrongFaultTests(ITestOutputHelper output)
 {
-    private const string Seconds = "AKKAKV_STRONG_SECONDS";
     private const int Nodes = 4;
 
     /// <summary>The number of keys written concurrently.</summary>
     private const int Keys = 4;
 
+    private static readonly TimeSpan Duration = TestSize.Seconds("AKKAKV_STRONG_SECONDS", 60);
+
     private readonly ConcurrentDictionary<string, int> _sightings = new();
     private int _lastKey;
 
-    [NetworkFact(Seconds)]
+    [NetworkFact]
     public async Task Histories_of_strong_keys_should_be_linearizable_through_kills_pauses_and_cut_networks()
     {
         await using var cluster = await NamespaceCluster.StartAsync(Nodes, """akkakv.cluster.consistency.strong = ["strong/"]""");
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(5));
         using (var patient = NamespaceCluster.NewClient(TimeSpan.FromMinutes(1))) await cluster.UntilAllAreUpAsync(patient, TimeSpan.FromMinutes(2));
-        using (var stop = new CancellationTokenSource(HeavyFactAttribute.TimeOf(Seconds)))
-            await Task.WhenAll([FailAsync(cluster, stop.Token), .. Enumerable.Range(0, Keys).Select(_ => CheckKeysAsync(cluster, http, stop.Token))]);
+        var faults = InjectFaultsAsync(cluster);
+        await Task.WhenAll([faults, .. Enumerable.Range(0, Keys).Select(_ => CheckKeysAsync(cluster, http, faults))]);
         foreach (var (what, times) in _sightings.OrderBy(sighting => sighting.Key)) output.WriteLine($"{times,9:N0} {what}");
         Assert.All((string[])["history", "Found", "Written", "killed", "paused", "cut off"], what => Assert.True(_sightings.ContainsKey(what), $"It never came to: {what}."));
     }
 
     /// <summary>Runs operations on one key after another, and checks each history.</summary>
-    private async Task CheckKeysAsync(NamespaceCluster cluster, HttpClient http, CancellationToken stop)
+    private async Task CheckKeysAsync(NamespaceCluster cluster, HttpClient http, Task faults)
     {
-        while (!stop.IsCancellationRequested)
+        while (!faults.IsCompleted)
         {
             var key = string.Create(CultureInfo.InvariantCulture, $"strong/{Interlocked.Increment(ref _lastKey)}");
             List<StrongHttpClient> clients = [.. Enumerable.Range(0, 5).Select(number => new StrongHttpClient(cluster, http, key, number))];
@@ -50,49 +53,50 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Fails and restores one node at a time.</summary>
-    private async Task FailAsync(NamespaceCluster cluster, CancellationToken stop)
+    /// <summary>Fails and restores one node at a time. Each round has every kind of fault, so a short run covers them all.</summary>
+    private async Task InjectFaultsAsync(NamespaceCluster cluster)
     {
-        while (!stop.IsCancellationRequested)
+        Func<int, Task>[] faults = [KillAsync, PauseAsync, CutOffAsync];
+        for (var running = Stopwatch.StartNew(); running.Elapsed < Duration;)
         {
-            var (node, time) = (Random.Shared.Next(Nodes), TimeSpan.FromMilliseconds(Random.Shared.Next(200, 6_000)));
-            switch (Random.Shared.Next(3))
+            Random.Shared.Shuffle(faults);
+            foreach (var fault in faults)
             {
-                case 0:
-                    Sight("killed");
-                    await cluster[node].KillAsync();
-                    await RestAsync(time, default);
-                    cluster.Begin(node);
-                    await cluster.IsServingAsync(node);
-                    break;
-                case 1:
-                    Sight("paused");
-                    cluster[node].Pause();
-                    await RestAsync(time, default);
-                    cluster[node].Continue();
-                    break;
-                default:
-                    Sight("cut off");
-                    cluster.Network.Separate([node], [.. Enumerable.Range(0, Nodes).Where(other => other != node)]);
-                    await RestAsync(time, default);
-                    cluster.Network.Heal();
-                    break;
+                await fault(Random.Shared.Next(Nodes));
+                await RestAsync(1, 4_000);
             }
+        }
 
-            await RestAsync(TimeSpan.FromMilliseconds(Random.Shared.Next(1, 4_000)), stop);
+        async Task KillAsync(int node)
+        {
+            Sight("killed");
+            await cluster[node].KillAsync();
+            await RestAsync(200, 6_000);
+            cluster.Begin(node);
+            await cluster.IsServingAsync(node);
+        }
+
+        async Task PauseAsync(int node)
+        {
+            Sight("paused");
+            cluster[node].Pause();
+            await RestAsync(200, 6_000);
+            cluster[node].Continue();
+        }
+
+        async Task CutOffAsync(int node)
+        {
+            Sight("cut off");
+            cluster.Network.Separate([node], [.. Enumerable.Range(0, Nodes).Where(other => other != node)]);
+            await RestAsync(200, 6_000);
+            cluster.Network.Heal();
         }
     }
 
-    private static async Task RestAsync(TimeSpan time, CancellationToken stop)
+    private static async Task RestAsync(int minimumMilliseconds, int maximumMilliseconds)
     {
-        using var end = new PeriodicTimer(time);
-        try
-        {
-            await end.WaitForNextTickAsync(stop);
-        }
-        catch (OperationCanceledException)
-        {
-        }
+        using var end = new PeriodicTimer(TimeSpan.FromMilliseconds(Random.Shared.Next(minimumMilliseconds, maximumMilliseconds)));
+        await end.WaitForNextTickAsync();
     }
 
     private void Sight(string what) => _sightings.AddOrUpdate(what, 1, (_, times) => times + 1);

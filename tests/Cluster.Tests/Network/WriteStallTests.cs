@@ -12,6 +12,8 @@ namespace AkkaKv.Cluster.Tests;
 /// printed rather than asserted, because it depends on the machine.
 /// </summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
+[Trait("Category", "Network")]
 public sealed class WriteStallTests(ITestOutputHelper output)
 {
     private const int WarmUpWrites = 5_000;
@@ -55,7 +57,7 @@ public sealed class WriteStallTests(ITestOutputHelper output)
             cluster.Network.CutFromTests(0);
         });
         using var timer = new PeriodicTimer(Tick);
-        for (var tick = 0; tick < HeavyFactAttribute.TimeOf(NetworkFactAttribute.Seconds) / Tick; tick++)
+        for (var tick = 0; tick < NetworkNamespaces.PartitionTime / Tick; tick++)
         {
             await timer.WaitForNextTickAsync();
             for (var i = 0; i < WritesPerTick; i++) writes.Add(TimeAsync(WarmUpWrites + writes.Count));

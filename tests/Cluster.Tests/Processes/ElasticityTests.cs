@@ -14,7 +14,6 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     private const int Partitions = 64;
     private const int Keys = 1_000;
     private const int ValueBytes = 1_000;
-    private const string TransferMegabytes = "AKKAKV_TRANSFER_MEGABYTES";
 
     /// <summary>The overhead of a row: key, version vector, dot, timestamp and write ID.</summary>
     private const int RowBytes = 120;
@@ -100,11 +99,12 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     }
 
     /// <summary>Compares a joining node's streaming speed with raw disk and loopback throughput.</summary>
-    [HeavyFact(TransferMegabytes)]
+    [Fact]
+    [Trait("Category", "Soak")]
     public async Task Transfer_should_be_measured_against_disk_and_network_speed()
     {
         const int RowLength = 10_000;
-        var rows = HeavyFactAttribute.NumberOf(TransferMegabytes) * 1_000_000 / RowLength;
+        var rows = TestSize.Number("AKKAKV_TRANSFER_MEGABYTES", 50) * 1_000_000 / RowLength;
         await using var cluster = await StartAsync(spares: 1, bytesPerSecond: int.MaxValue);
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         await MeetAsync(http, cluster);

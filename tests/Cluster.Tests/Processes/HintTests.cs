@@ -10,7 +10,6 @@ namespace AkkaKv.Cluster.Tests;
 public sealed class HintTests(ITestOutputHelper output)
 {
     private const int Keys = 300;
-    private const string AwaySeconds = "AKKAKV_AWAY_SECONDS";
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
@@ -38,7 +37,8 @@ public sealed class HintTests(ITestOutputHelper output)
     }
 
     /// <summary>Under a closed-loop workload, a node is killed, stays down for a while, and then catches up.</summary>
-    [HeavyFact(AwaySeconds)]
+    [Fact]
+    [Trait("Category", "Soak")]
     public async Task Clients_should_notice_neither_that_a_node_is_down_nor_that_it_catches_up()
     {
         await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d");
@@ -53,7 +53,7 @@ public sealed class HintTests(ITestOutputHelper output)
 
         var killed = Stopwatch.GetTimestamp();
         await cluster.KillAsync(2);
-        await PassAsync(HeavyFactAttribute.TimeOf(AwaySeconds), "the node was away long enough");
+        await PassAsync(TestSize.Seconds("AKKAKV_AWAY_SECONDS", 10), "the node was away long enough");
         var (started, hints) = (Stopwatch.GetTimestamp(), await HintsAsync(cluster, http, 0) + await HintsAsync(cluster, http, 1));
         await cluster.StartAsync(2);
         var serving = Stopwatch.GetTimestamp();
@@ -85,7 +85,7 @@ public sealed class HintTests(ITestOutputHelper output)
     private static Task PassAsync(TimeSpan time, string what)
     {
         var begun = Stopwatch.GetTimestamp();
-        return Wait.UntilAsync(Limit, () => Stopwatch.GetElapsedTime(begun) >= time, what);
+        return Wait.UntilAsync(time + Limit, () => Stopwatch.GetElapsedTime(begun) >= time, what);
     }
 
     private static Task AllAreHandedOverAsync(ProcessCluster cluster, HttpClient http) => Wait.UntilAsync(Limit, async () =>

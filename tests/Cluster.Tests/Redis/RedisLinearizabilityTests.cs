@@ -26,7 +26,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
     private readonly int[] _ports = ProcessCluster.FreePorts(Nodes);
     private readonly ConcurrentDictionary<string, int> _sightings = new();
     private readonly long _started = Stopwatch.GetTimestamp();
-    private readonly int _seed = HeavyFactAttribute.NumberOf("AKKAKV_SEED") is > 0 and var seed ? seed : Random.Shared.Next(1, 1_000_000);
+    private readonly int _seed = TestSize.Number("AKKAKV_SEED", Random.Shared.Next(1, 1_000_000));
     private int _lastKey;
 
     private long Now => (long)Stopwatch.GetElapsedTime(_started).TotalMicroseconds;
@@ -45,7 +45,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
         var clients = Enumerable.Range(0, ConcurrentKeys).Select(_ => CheckKeysAsync(stop.Token)).ToList();
         try
         {
-            await InjectFaultsAsync(cluster, Math.Max(2, HeavyFactAttribute.NumberOf("AKKAKV_REDIS_FAULTS")), clients);
+            await InjectFaultsAsync(cluster, Math.Max(2, TestSize.Number("AKKAKV_REDIS_FAULTS", 2)), clients);
             // On a busy machine, most calls so far may have timed out.
             await Wait.UntilAsync(
                 Limit, () => Outcomes.All(_sightings.ContainsKey) || clients.Exists(client => client.IsFaulted), "every outcome has occurred");
