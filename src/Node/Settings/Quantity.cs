@@ -8,6 +8,7 @@ namespace AkkaKv.Node;
 internal static partial class Quantity
 {
     private static readonly FrozenDictionary<string, decimal> Ticks = Table(
+        StringComparer.Ordinal,
         (0.01m, "ns nano nanos nanosecond nanoseconds"),
         (TimeSpan.TicksPerMicrosecond, "us micro micros microsecond microseconds"),
         // The leading space adds the empty unit: in HOCON, a bare number means milliseconds.
@@ -18,12 +19,13 @@ internal static partial class Quantity
         (TimeSpan.TicksPerDay, "d day days"));
 
     private static readonly FrozenDictionary<string, decimal> Bytes = Table(
-        (1, " B b byte bytes"),
-        (1L << 10, "K k Ki KiB kibibyte kibibytes"),
-        (1L << 20, "M m Mi MiB mebibyte mebibytes"),
-        (1L << 30, "G g Gi GiB gibibyte gibibytes"),
-        (1L << 40, "T t Ti TiB tebibyte tebibytes"),
-        (1_000, "kB KB kilobyte kilobytes"),
+        StringComparer.OrdinalIgnoreCase,
+        (1, " B byte bytes"),
+        (1L << 10, "K Ki KiB kibibyte kibibytes"),
+        (1L << 20, "M Mi MiB mebibyte mebibytes"),
+        (1L << 30, "G Gi GiB gibibyte gibibytes"),
+        (1L << 40, "T Ti TiB tebibyte tebibytes"),
+        (1_000, "kB kilobyte kilobytes"),
         (1_000_000, "MB megabyte megabytes"),
         (1_000_000_000, "GB gigabyte gigabytes"),
         (1_000_000_000_000, "TB terabyte terabytes"));
@@ -36,7 +38,7 @@ internal static partial class Quantity
         return isRead;
     }
 
-    /// <summary>Reads a number of bytes. <c>M</c> and <c>MiB</c> are 1024 × 1024, <c>MB</c> is 1000 × 1000.</summary>
+    /// <summary>Reads a number of bytes, ignoring case. <c>M</c> and <c>MiB</c> are 1024 × 1024, <c>MB</c> is 1000 × 1000.</summary>
     public static bool TryBytes(string text, out long bytes) => TryRead(text, Bytes, out bytes);
 
     private static bool TryRead(string text, FrozenDictionary<string, decimal> units, out long result)
@@ -50,9 +52,9 @@ internal static partial class Quantity
         return true;
     }
 
-    private static FrozenDictionary<string, decimal> Table(params (decimal Factor, string Names)[] units) =>
+    private static FrozenDictionary<string, decimal> Table(StringComparer comparer, params (decimal Factor, string Names)[] units) =>
         units.SelectMany(unit => unit.Names.Split(' ').Select(name => KeyValuePair.Create(name, unit.Factor)))
-            .ToFrozenDictionary(StringComparer.Ordinal);
+            .ToFrozenDictionary(comparer);
 
     [GeneratedRegex(@"^([0-9]{1,19}(?:\.[0-9]{1,9})?)\s*([A-Za-z]*)$")]
     private static partial Regex NumberAndUnit();

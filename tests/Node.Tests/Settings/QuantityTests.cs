@@ -21,6 +21,10 @@ public sealed class QuantityTests
     [InlineData("64k", 65536)]
     [InlineData("16 MiB", 16777216)]
     [InlineData("2MB", 2_000_000)]
+    [InlineData("512mb", 512_000_000)]
+    [InlineData("4gb", 4_000_000_000)]
+    [InlineData("4gib", 4L << 30)]
+    [InlineData("64 Kb", 64_000)]
     [InlineData("0.5GiB", 536870912)]
     public void Size_should_have_a_unit_or_be_in_bytes(string text, long expected)
     {
