@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Spectre.Console;
 
@@ -26,7 +27,7 @@ internal sealed class ClientOptions
 
     private readonly Option<string?> _authorities = new("--ca")
     {
-        Description = $"CA certificates for HTTPS, PEM [default: ${Access.AuthoritiesVariable}, or the system trust store]",
+        Description = $"CA certificates for HTTPS, PEM or DER [default: ${Access.AuthoritiesVariable}, or the system trust store]",
         HelpName = "FILE",
     };
 
@@ -100,13 +101,18 @@ internal sealed class ClientOptions
     {
         Token = Access.ReadToken(parsed.GetValue(_token) ?? terminal.Environment(Access.TokenVariable) ?? ""),
         Login = UserLogin.Read(terminal),
-        Authorities = (parsed.GetValue(_authorities) ?? terminal.Environment(Access.AuthoritiesVariable)) is { Length: > 0 } file
-            ? Access.ReadAuthorities(file)
-            : null,
+        Authorities = AuthoritiesOf(parsed, terminal),
         Certificate = Access.ReadCertificate(
             parsed.GetValue(_certificate) ?? terminal.Environment(Access.CertificateVariable) ?? "",
             parsed.GetValue(_certificateKey) ?? terminal.Environment(Access.KeyVariable) ?? ""),
     };
+
+    private X509Certificate2Collection? AuthoritiesOf(ParseResult parsed, Terminal terminal) =>
+        (parsed.GetValue(_authorities) ?? terminal.Environment(Access.AuthoritiesVariable)) is { Length: > 0 } file
+            ? Access.ReadAuthorities(
+                file, IsJson(parsed) ? null : text => terminal.Warn(text),
+                mayBeEmpty: Servers(parsed, terminal).All(server => server.Scheme == Uri.UriSchemeHttp))
+            : null;
 
     private IEnumerable<Uri> Servers(ParseResult parsed, Terminal terminal)
     {

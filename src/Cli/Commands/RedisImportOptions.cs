@@ -53,7 +53,7 @@ internal sealed class RedisImportOptions
         ParseResult parsed, Terminal terminal, KvClient cluster, ClientOptions client, CancellationToken cancellationToken)
     {
         var address = RedisAddress.Parse(parsed.GetValue(_url)!, terminal.Environment);
-        var certificates = CertificatesOf(parsed, address);
+        var certificates = CertificatesOf(parsed, address, text => terminal.Warn(text));
         var target = await RedisTarget.ReadAsync(cluster, client.TimeoutOf(parsed), cancellationToken);
         var server = await RedisServer.ConnectAsync(address, certificates, cancellationToken);
         int[] databases = address.Database is { } only ? [only] : [.. server.KeyCounts.Keys.DefaultIfEmpty(0)];
@@ -78,13 +78,13 @@ internal sealed class RedisImportOptions
         .FirstOrDefault(symbol => parsed.GetResult(symbol) is OptionResult { Implicit: false } or { Tokens.Count: > 0 })
         ?.Name;
 
-    private Access CertificatesOf(ParseResult parsed, RedisAddress address)
+    private Access CertificatesOf(ParseResult parsed, RedisAddress address, Action<string> warn)
     {
         if (!address.UsesTls && FirstGiven(parsed, TlsOptions) is { } option)
             throw CliException.Usage($"{option} requires a rediss:// URL.");
         return new Access
         {
-            Authorities = parsed.GetValue(_authorities) is { } file ? Access.ReadAuthorities(file) : null,
+            Authorities = parsed.GetValue(_authorities) is { } file ? Access.ReadAuthorities(file, warn) : null,
             Certificate = Access.ReadCertificate(
                 parsed.GetValue(_certificate) ?? "", parsed.GetValue(_certificateKey) ?? "", _certificate.Name, _certificateKey.Name),
         };

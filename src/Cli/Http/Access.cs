@@ -38,18 +38,24 @@ internal sealed record Access
             "The admin token is invalid: it contains a space, a control character or a non-ASCII character.",
             $"Check the value of --token or {TokenVariable}.");
 
-    /// <exception cref="CliException">The file cannot be read.</exception>
-    public static X509Certificate2Collection ReadAuthorities(string file)
+    /// <param name="file">A PEM or DER file.</param>
+    /// <param name="warn">Receives a warning if only a part of the file is readable.</param>
+    /// <param name="mayBeEmpty">True if the command may not need a CA.</param>
+    /// <exception cref="CliException">The file cannot be read or has no certificate.</exception>
+    public static X509Certificate2Collection ReadAuthorities(string file, Action<string>? warn = null, bool mayBeEmpty = false)
     {
+        const string NextStep = "Pass a PEM or DER file with the CA that signed the server's certificate.";
         try
         {
-            var authorities = new X509Certificate2Collection();
-            authorities.ImportFromPemFile(file);
-            return authorities;
+            var authorities = PeerTls.ReadAuthorities(file, out var skipped);
+            if (skipped is not null) warn?.Invoke($"The CA file {file} was read only in part: {skipped}.");
+            return authorities.Count > 0 || mayBeEmpty
+                ? authorities
+                : throw CliException.Usage($"The CA file {file} contains no certificate.", NextStep);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw CliException.Usage($"The CA certificates in {file} cannot be read: {error.Message}", "It must be a PEM file.");
+            throw CliException.Usage($"The CA certificates in {file} cannot be read: {error.Message.TrimEnd('.')}.", NextStep);
         }
     }
 
@@ -57,7 +63,7 @@ internal sealed record Access
     public static X509Certificate2? ReadCertificate(
         string file, string keyFile, string option = "--client-cert", string keyOption = "--client-key")
     {
-        var nextStep = $"Pass a PEM file with {option} and its key with {keyOption}, or a PKCS#12 file without a password.";
+        var nextStep = $"Pass a PEM file with {option} and its unencrypted key with {keyOption}, or PKCS#12 without a password.";
         if (file.Length == 0)
             return keyFile.Length == 0 ? null : throw CliException.Usage($"{keyOption} requires {option}.", nextStep);
         try
@@ -66,7 +72,7 @@ internal sealed record Access
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            throw CliException.Usage($"The client certificate {file} cannot be read: {error.Message}", nextStep);
+            throw CliException.Usage($"The client certificate {file} cannot be read: {error.Message.TrimEnd('.')}.", nextStep);
         }
     }
 
@@ -96,12 +102,9 @@ internal sealed record Access
     /// </summary>
     public SslClientAuthenticationOptions ToTls()
     {
-        var tls = new SslClientAuthenticationOptions();
+        var tls = Authorities is null ? new SslClientAuthenticationOptions() : TrustAnchors.ForClient(Authorities);
         if (Certificate is { } own)
             tls.ClientCertificateContext = SslStreamCertificateContext.Create(own, PeerTls.IntermediatesOf(own), offline: true);
-        if (Authorities is null) return tls;
-        tls.CertificateChainPolicy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        tls.CertificateChainPolicy.CustomTrustStore.AddRange(Authorities);
         return tls;
     }
 }

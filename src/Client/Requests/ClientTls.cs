@@ -26,6 +26,7 @@ internal static class ClientTls
         EnabledSslProtocols = tls.EnabledSslProtocols,
         EncryptionPolicy = tls.EncryptionPolicy,
         LocalCertificateSelectionCallback = tls.LocalCertificateSelectionCallback,
-        RemoteCertificateValidationCallback = tls.RemoteCertificateValidationCallback,
+        RemoteCertificateValidationCallback =
+            TrustAnchors.ServerValidation(tls.CertificateChainPolicy, tls.RemoteCertificateValidationCallback),
     };
 }

@@ -103,30 +103,41 @@ public sealed record SecuritySettings
     private static PeerTls? ReadPeerTls(SettingsReader read, TlsFiles files)
     {
         const string Section = "akkakv.remote.tls";
+        const string Key = $"{Section}.authorities-file";
         var certificate = ReadCertificate(read, Section, files);
-        var authorities = files.Authorities is { Length: > 0 } file
-            ? Open(read, $"{Section}.authorities-file", file, () => PeerTls.ReadAuthorities(file))
-            : [];
+        var file = files.Authorities;
+        string? skipped = null;
+        var authorities = file.Length > 0 ? Open(read, Key, file, () => PeerTls.ReadAuthorities(file, out skipped)) : [];
         var pinned = read.List($"{Section}.pinned");
         if (certificate is null || authorities is null) return null;
-        try
-        {
-            return new PeerTls(certificate, authorities, pinned);
-        }
-        catch (ArgumentException)
-        {
-            read.Fail($"{Section}.authorities-file", $"and {Section}.pinned are both empty, so no peer could connect; set at least one");
-            return null;
-        }
+        if (skipped is not null) read.Warn(Key, $"is '{file}', which was read only in part: {skipped}");
+        if (authorities.Count > 0 || pinned.Length > 0) return new PeerTls(certificate, authorities, pinned);
+        read.Fail(Key, file.Length > 0
+            ? $"is '{file}', which contains no certificate in PEM or DER format"
+            : $"and {Section}.pinned are both empty, so no peer could connect; set at least one");
+        return null;
     }
 
-    private static X509Certificate2? ReadCertificate(SettingsReader read, string section, TlsFiles files) =>
-        files.Certificate.Length == 0 ? null : Open(
-            read, $"{section}.certificate-file", files.Certificate,
-            () => PeerTls.ReadCertificate(files.Certificate, files.Key, files.Password));
+    private static X509Certificate2? ReadCertificate(SettingsReader read, string section, TlsFiles files)
+    {
+        if (files.Certificate.Length == 0) return null;
+        return Open(read, $"{section}.certificate-file", files.Certificate, () =>
+        {
+            try
+            {
+                var certificate = PeerTls.ReadCertificate(files.Certificate, files.Key, files.Password);
+                return certificate.HasPrivateKey ? certificate : throw new CryptographicException("it contains no private key");
+            }
+            catch (KeyFileException e) when (files.Key.Length > 0)
+            {
+                read.Fail($"{section}.key-file", $"cannot be used: {e.Message}");
+                return null;
+            }
+        });
+    }
 
     // Opens the file named by a setting. On failure, records an error and returns null.
-    private static T? Open<T>(SettingsReader read, string key, string file, Func<T> open)
+    private static T? Open<T>(SettingsReader read, string key, string file, Func<T?> open)
         where T : class
     {
         try

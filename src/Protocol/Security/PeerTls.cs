@@ -17,7 +17,7 @@ namespace AkkaKv.Protocol;
 /// <remarks>
 /// A peer is accepted if its certificate is signed by one of the configured CAs or is pinned. The system trust store is ignored, because
 /// anyone with a public certificate could otherwise connect. Host names are not verified, because all peers are equally trusted. The CA
-/// must therefore issue certificates for this cluster only.
+/// must therefore issue certificates for this cluster only. It may be an intermediate (<see cref="TrustAnchors"/>).
 /// <para>A certificate file may include intermediate CA certificates, which are sent with it. Akka cannot be given intermediates directly
 /// and sends only those in the platform's store (<see cref="ShareIntermediates"/>). Because adding them there can fail, the local
 /// intermediates are also used to verify peers, which usually share them.</para>
@@ -58,39 +58,33 @@ public sealed class PeerTls
     private SslStreamCertificateContext CertificateContext => _current.Context;
 
     /// <summary>Reads a certificate with its private key.</summary>
-    /// <param name="certificateFile">A PEM file, or PKCS#12 if its name ends in .pfx or .p12.</param>
+    /// <param name="certificateFile">A PEM, DER or PKCS#12 file.</param>
     /// <param name="keyFile">The PEM file with the private key; empty if the certificate's file contains it.</param>
     /// <param name="password">The password of the private key; empty for none.</param>
     /// <exception cref="CryptographicException">A file cannot be read.</exception>
     public static X509Certificate2 ReadCertificate(string certificateFile, string keyFile = "", string password = "")
     {
-        var all = new X509Certificate2Collection();
-        if (Path.GetExtension(certificateFile) is ".pfx" or ".p12")
-        {
-            all = X509CertificateLoader.LoadPkcs12CollectionFromFile(certificateFile, password);
-            return WithIntermediates(X509CertificateLoader.LoadPkcs12FromFile(certificateFile, password), all);
-        }
-
-        var key = keyFile.Length > 0 ? keyFile : certificateFile;
-        using var read = password.Length > 0
-            ? X509Certificate2.CreateFromEncryptedPemFile(certificateFile, password, key)
-            : X509Certificate2.CreateFromPemFile(certificateFile, key);
-        // Some platforms do not accept a private key for TLS that exists only in memory.
-        all.ImportFromPemFile(certificateFile);
-        return WithIntermediates(X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), password: null), all);
+        var (certificate, all) = new CertificateFile(certificateFile).ReadWithKey(keyFile, password);
+        Intermediates.Add(certificate, [.. all.Where(other => other.Thumbprint != certificate.Thumbprint)]);
+        return certificate;
     }
 
     /// <summary>Returns the intermediate CA certificates that <see cref="ReadCertificate"/> found in a certificate's file.</summary>
     public static X509Certificate2Collection IntermediatesOf(X509Certificate2 certificate) =>
         Intermediates.TryGetValue(certificate, out var beside) ? beside : [];
 
-    /// <summary>Reads CA certificates from a PEM file.</summary>
-    /// <exception cref="CryptographicException">The file cannot be read.</exception>
-    public static X509Certificate2Collection ReadAuthorities(string file)
+    /// <summary>Reads CA certificates from a PEM or DER file. If it has a readable certificate, unreadable parts are skipped.</summary>
+    /// <exception cref="CryptographicException">The file has only unreadable certificates.</exception>
+    public static X509Certificate2Collection ReadAuthorities(string file) => ReadAuthorities(file, out _);
+
+    /// <summary>Reads CA certificates from a PEM or DER file, and reports an unreadable part.</summary>
+    /// <param name="file">The file.</param>
+    /// <param name="skipped">The first part that could not be read and why, as a clause; null if there is none.</param>
+    /// <exception cref="CryptographicException">The file has only unreadable certificates.</exception>
+    public static X509Certificate2Collection ReadAuthorities(string file, out string? skipped)
     {
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPemFile(file);
-        return authorities;
+        var authorities = new CertificateFile(file).ReadCertificates(out skipped);
+        return authorities.Count == 0 && skipped is not null ? throw new CryptographicException(skipped) : authorities;
     }
 
     /// <summary>Returns the SHA-256 fingerprint used to pin a certificate.</summary>
@@ -139,7 +133,8 @@ public sealed class PeerTls
     internal IReadOnlyList<X509Certificate2> OwnChain()
     {
         var certificate = Certificate;
-        using var chain = NewChain();
+        using var chain = new X509Chain { ChainPolicy = NewPolicy() };
+        chain.ChainPolicy.DisableCertificateDownloads = true;
         chain.Build(certificate);
         return [certificate, .. chain.ChainElements.Skip(1).Select(element => element.Certificate)];
     }
@@ -185,12 +180,6 @@ public sealed class PeerTls
     /// <summary>The configuration that <see cref="ToSetup"/> needs.</summary>
     public const string Hocon = "akka.remote.dot-netty.tcp.enable-ssl = true";
 
-    private static X509Certificate2 WithIntermediates(X509Certificate2 certificate, X509Certificate2Collection all)
-    {
-        Intermediates.Add(certificate, [.. all.Where(other => other.Thumbprint != certificate.Thumbprint)]);
-        return certificate;
-    }
-
     /// <summary>
     /// Adds the intermediates to the current user's intermediate CA store, where the platform looks for them when Akka presents the
     /// certificate. This does not make them trusted. If the store is not writable, peers must already have the intermediates.
@@ -218,33 +207,23 @@ public sealed class PeerTls
         return false;
     }
 
-    private X509Chain NewChain()
+    private X509ChainPolicy NewPolicy()
     {
         var (certificate, _, authorities) = _current;
-        var chain = new X509Chain();
-        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        chain.ChainPolicy.CustomTrustStore.AddRange(authorities);
-        chain.ChainPolicy.ExtraStore.AddRange(authorities);
-        chain.ChainPolicy.ExtraStore.AddRange(IntermediatesOf(certificate));
-        // Private CAs publish no revocation list. Use pinned or short-lived certificates instead.
-        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        return chain;
+        var policy = TrustAnchors.PolicyOf(authorities);
+        policy.ExtraStore.AddRange(authorities);
+        policy.ExtraStore.AddRange(IntermediatesOf(certificate));
+        return policy;
     }
 
     private bool IsSigned(X509Certificate2 peer, X509Chain? sent, out string reason)
     {
-        using var chain = NewChain();
-        if (sent is not null) chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
-        if (chain.Build(peer))
-        {
-            reason = "";
-            return true;
-        }
-
-        reason = $"its certificate ({peer.Subject}) is not signed by a trusted CA: "
-            + string.Join("; ", chain.ChainStatus.Select(status => status.StatusInformation.Trim()))
-            + ". If it was signed by an intermediate CA that the peer cannot send, add that CA to authorities-file";
-        return false;
+        var defect = TrustAnchors.Validate(peer, NewPolicy(), sent?.ChainPolicy.ExtraStore ?? []);
+        reason = defect is null
+            ? ""
+            : $"its certificate ({peer.Subject}, issued by {peer.Issuer}) is not signed by a trusted CA: {defect}. "
+                + "If that issuer belongs to this cluster, add its certificate to authorities-file";
+        return defect is null;
     }
 
     private static string Digits(string fingerprint) => fingerprint.Replace(":", "", StringComparison.Ordinal).Trim().ToUpperInvariant();

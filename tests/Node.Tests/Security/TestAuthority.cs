@@ -36,7 +36,10 @@ internal sealed class TestAuthority : IDisposable
     }
 
     /// <summary>The root certificate that peers trust, in PEM format.</summary>
-    public string File => _root?.File ?? _directory["authority.pem"];
+    public string File => _root?.File ?? OwnFile;
+
+    /// <summary>This CA's own certificate, in PEM format.</summary>
+    public string OwnFile => _directory["authority.pem"];
 
     /// <summary>Issues a certificate for a name and writes it with its key.</summary>
     public (string Certificate, string Key) Write(string name, TimeSpan? since = null, TimeSpan? until = null, string? onlyFor = null)

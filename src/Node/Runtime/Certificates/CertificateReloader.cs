@@ -62,7 +62,9 @@ internal sealed class CertificateReloader
         var reading = _files.Authorities;
         try
         {
-            X509Certificate2Collection authorities = reading.Length > 0 ? PeerTls.ReadAuthorities(reading) : [];
+            string? skipped = null;
+            X509Certificate2Collection authorities = reading.Length > 0 ? PeerTls.ReadAuthorities(reading, out skipped) : [];
+            if (skipped is not null) return $"{reading} cannot be loaded: {skipped}";
             if (reading.Length > 0 && authorities.Count == 0) return $"{reading} contains no certificate";
             reading = _files.Key.Length > 0 ? $"{_files.Certificate} with the key in {_files.Key}" : _files.Certificate;
             var certificate = PeerTls.ReadCertificate(_files.Certificate, _files.Key, _files.Password);
