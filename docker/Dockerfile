@@ -7,7 +7,7 @@ ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
 FROM ${SDK_IMAGE} AS build
 WORKDIR /source
 # Copy the files that determine the package set first, so that the restore layer stays cached when only the source changes.
-COPY global.json Directory.Build.props Directory.Packages.props .editorconfig ./
+COPY global.json Directory.Build.props Directory.Build.targets Directory.Packages.props .editorconfig ./
 COPY src/Core/AkkaKv.Core.csproj src/Core/
 COPY src/Client/AkkaKv.Client.csproj src/Client/
 COPY src/Protocol/AkkaKv.Protocol.csproj src/Protocol/

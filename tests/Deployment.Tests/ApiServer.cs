@@ -32,6 +32,9 @@ public sealed class ApiServer : IAsyncLifetime
     /// <summary>The address on which the API server listens.</summary>
     public string Address { get; init; } = "127.0.0.1";
 
+    /// <summary>A kubeconfig file with full access.</summary>
+    public string ConfigFile => $"{_folder}/config";
+
     private string Server => $"https://{Address}:{Text(_port)}";
 
     public async Task InitializeAsync()
@@ -44,35 +47,31 @@ public sealed class ApiServer : IAsyncLifetime
         // The signing key for service account tokens.
         using var key = RSA.Create(2048);
         await File.WriteAllTextAsync($"{_folder}/key.pem", key.ExportRSAPrivateKeyPem());
-        await File.WriteAllTextAsync($"{_folder}/tokens.csv", $"{_token},tests,1,system:masters\n");
+        await File.WriteAllTextAsync($"{_folder}/tokens.csv",
+            $"{_token},tests,1,system:masters\n{_token}-controllers,system:kube-controller-manager,2,system:masters\n");
         Run("kube-apiserver", $"--etcd-servers={store}", $"--cert-dir={_folder}/certificates",
             $"--bind-address={Address}", $"--advertise-address={Address}", "--endpoint-reconciler-type=none", $"--secure-port={Text(_port)}",
             "--authorization-mode=RBAC", $"--token-auth-file={_folder}/tokens.csv",
             "--service-account-issuer=https://kubernetes.default.svc", $"--service-account-key-file={_folder}/key.pem",
             $"--service-account-signing-key-file={_folder}/key.pem", "--service-cluster-ip-range=10.0.0.0/24");
 
-        await File.WriteAllTextAsync($"{_folder}/config", $$"""
-            apiVersion: v1
-            kind: Config
-            clusters: [{ name: local, cluster: { server: "{{Server}}", insecure-skip-tls-verify: true } }]
-            users: [{ name: tests, user: { token: {{_token}} } }]
-            contexts: [{ name: local, context: { cluster: local, user: tests } }]
-            current-context: local
-            """);
+        await WriteConfigAsync(ConfigFile, _token);
+        await WriteConfigAsync($"{_folder}/controllers", $"{_token}-controllers");
         await UntilAsync("the API server is ready", async () => (await TryAsync("get", "--raw=/readyz")).ExitCode == 0);
     }
 
     /// <summary>Starts the controller manager and the scheduler, neither of which listens on a port.</summary>
     public void StartControllers()
     {
-        string[] common = [$"--kubeconfig={_folder}/config", "--leader-elect=false", "--secure-port=0"];
-        Run("kube-scheduler", common);
-        Run("kube-controller-manager",
-        [
-            .. common, $"--controllers={string.Join(',', Controllers)}", $"--root-ca-file={_folder}/certificates/apiserver.crt",
-            $"--flex-volume-plugin-dir={_folder}/plugins",
-        ]);
+        Run("kube-scheduler", $"--kubeconfig={ConfigFile}", "--leader-elect=false", "--secure-port=0");
+        StartControllerManager();
     }
+
+    /// <summary>Starts only the controller manager, under the user name that it has in a real cluster.</summary>
+    public void StartControllerManager() => Run(
+        "kube-controller-manager", $"--kubeconfig={_folder}/controllers", "--leader-elect=false", "--secure-port=0",
+        $"--controllers={string.Join(',', Controllers)}", $"--root-ca-file={_folder}/certificates/apiserver.crt",
+        $"--flex-volume-plugin-dir={_folder}/plugins");
 
     /// <summary>Creates a client with full access.</summary>
     public IKubernetes Connect() =>
@@ -107,7 +106,7 @@ public sealed class ApiServer : IAsyncLifetime
     {
         var start = Programs.Start("kubectl", arguments);
         // kubectl keeps its cache in the home directory.
-        (start.Environment["KUBECONFIG"], start.Environment["HOME"]) = ($"{_folder}/config", _folder);
+        (start.Environment["KUBECONFIG"], start.Environment["HOME"]) = (ConfigFile, _folder);
         return Programs.RunAsync(start, input);
     }
 
@@ -124,6 +123,15 @@ public sealed class ApiServer : IAsyncLifetime
             await polls.WaitForNextTickAsync();
         }
     }
+
+    private Task WriteConfigAsync(string path, string token) => File.WriteAllTextAsync(path, $$"""
+        apiVersion: v1
+        kind: Config
+        clusters: [{ name: local, cluster: { server: "{{Server}}", insecure-skip-tls-verify: true } }]
+        users: [{ name: tests, user: { token: {{token}} } }]
+        contexts: [{ name: local, context: { cluster: local, user: tests } }]
+        current-context: local
+        """);
 
     private void Run(string program, params string[] arguments)
     {

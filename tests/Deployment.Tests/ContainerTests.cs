@@ -85,6 +85,9 @@ public sealed class ContainerTests
         Assert.Contains($"AKKAKV_SERVERS=http://127.0.0.1:{settings.HttpPort}", dockerfile, StringComparison.Ordinal);
         Assert.Contains("COPY hocon/docker.conf /etc/akkakv/node.conf", dockerfile, StringComparison.Ordinal);
         Assert.Matches("(?m)^USER 1654:1654$", dockerfile);
+        // MSBuild imports these files implicitly, so a missing one would change the build without an error.
+        foreach (var file in Directory.EnumerateFiles(Files.Root, "Directory.*"))
+            Assert.Matches($"(?m)^COPY .*{Regex.Escape(Path.GetFileName(file))} ", dockerfile);
         // Every project that the CLI depends on is copied before the restore.
         foreach (var project in ProjectsOf(Path.Combine(Files.Root, "src", "Cli", "AkkaKv.Cli.csproj")).Distinct())
             Assert.Contains($"COPY {Path.GetRelativePath(Files.Root, project)} ", dockerfile, StringComparison.Ordinal);

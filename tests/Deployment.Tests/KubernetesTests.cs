@@ -99,6 +99,16 @@ public sealed class KubernetesTests
     }
 
     [Fact]
+    public void Node_should_accept_every_dns_name_of_its_services_from_a_sidecar()
+    {
+        var settings = Settings(pod: 1);
+        var names = Manifests.Base.All.OfType<V1Service>().Select(service => service.Metadata.Name).Append($"akkakv-1.{Set.Spec.ServiceName}");
+        string[] suffixes = ["", ".akkakv", ".akkakv.svc", ".akkakv.svc.cluster.local"];
+        Assert.Equal(
+            names.SelectMany(name => suffixes.Select(suffix => name + suffix)).Order(), settings.HttpHosts.Add(settings.PublicHost).Order());
+    }
+
+    [Fact]
     public void Selectors_should_match_the_pods_and_all_objects_should_share_one_namespace()
     {
         var labels = Set.Spec.Template.Metadata.Labels;

@@ -7,7 +7,8 @@ spec:
   # Do not set "replicas" here or in an overlay: every apply would reset it and remove nodes that an operator or the autoscaler added. A new
   # StatefulSet has one node; add more with `kubectl scale` (docs/operate/kubernetes.md).
   #
-  # Pods start in parallel, because the first ring waits for akkakv.cluster.expect nodes.
+  # Pods start in parallel, because the first ring waits for akkakv.cluster.expect nodes. With this policy, only guard.yaml keeps
+  # a rollout from restarting a pod while another is down.
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
@@ -86,6 +87,13 @@ spec:
               value: akkakv-nodes.$(POD_NAMESPACE).svc.cluster.local
             - name: AKKAKV__REMOTE__PUBLIC_HOST
               value: $(AKKAKV__NODE__NAME).$(POD_DOMAIN)
+            # A service mesh's sidecar connects from loopback, where the node accepts only the host names that it knows.
+            - name: AKKAKV__HTTP__HOSTS
+              value: >-
+                akkakv, akkakv.$(POD_NAMESPACE), akkakv.$(POD_NAMESPACE).svc, akkakv.$(POD_NAMESPACE).svc.cluster.local,
+                akkakv-nodes, akkakv-nodes.$(POD_NAMESPACE), akkakv-nodes.$(POD_NAMESPACE).svc, $(POD_DOMAIN),
+                $(AKKAKV__NODE__NAME).akkakv-nodes, $(AKKAKV__NODE__NAME).akkakv-nodes.$(POD_NAMESPACE),
+                $(AKKAKV__NODE__NAME).akkakv-nodes.$(POD_NAMESPACE).svc
             # Must be identical on every node, in the same order. Only the first seed can bootstrap the Akka cluster.
             - name: AKKAKV__CLUSTER__SEED_NODES
               value: akkakv-0.$(POD_DOMAIN):4053,akkakv-1.$(POD_DOMAIN):4053,akkakv-2.$(POD_DOMAIN):4053

@@ -1,0 +1,200 @@
+using System.Text.RegularExpressions;
+using AkkaKv.Testing;
+using k8s;
+using k8s.Autorest;
+using k8s.Models;
+
+namespace AkkaKv.Deployment.Tests;
+
+/// <summary>
+/// Runs rollouts with the real StatefulSet controller and <c>guard.yaml</c>. No pod runs; each test reports their readiness, as a kubelet
+/// would, in a namespace of its own.
+/// </summary>
+public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IClassFixture<RolloutGuardTests.ControlPlane>, IDisposable
+{
+    private const string Old = "akkakv:latest";
+    private const string New = "akkakv:new";
+
+    private readonly ManifestFolder _folder = new();
+    private readonly ApiServer _server = plane.Server;
+    private readonly IKubernetes _api = plane.Server.Connect();
+    private readonly string _space = $"test-{Guid.NewGuid():N}";
+
+    public void Dispose()
+    {
+        _api.Dispose();
+        _folder.Dispose();
+    }
+
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl")]
+    public async Task Template_change_should_be_rejected_while_a_pod_is_not_ready()
+    {
+        await InstallAsync("base", "akkakv", pods: 3);
+        await RollOutAsync("akkakv-2", "akkakv-1", "akkakv-0");
+        await ReportAsync("akkakv-0", isReady: false);
+        await UntilReadyAsync("akkakv", 2);
+
+        string[][] changes = [SetImage("akkakv", "akkakv:other"), ["rollout", "restart", "sts/akkakv"], ["rollout", "undo", "sts/akkakv"]];
+        foreach (var change in changes) Assert.Contains("only 2 of 3 pods of akkakv", await RejectedAsync(change), StringComparison.Ordinal);
+
+        // Changes that restart nothing are allowed, and so is removing a ready pod by scaling down.
+        await KubectlAsync("label", "sts/akkakv", "team=storage");
+        await KubectlAsync("scale", "sts/akkakv", "--replicas=2");
+        await _server.UntilAsync("akkakv-2 is removed", async () => await PodAsync("akkakv-2") is null);
+    }
+
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl")]
+    public async Task Rollout_should_pause_while_a_pod_that_it_has_not_reached_is_down()
+    {
+        await InstallAsync("base", "akkakv", pods: 3);
+        await KubectlAsync(SetImage("akkakv", New));
+        await UntilImageAsync("akkakv-2", New);
+        await UntilReadyAsync("akkakv", 2);
+        await ReportAsync("akkakv-0", isReady: false);
+        await UntilReadyAsync("akkakv", 1);
+        await ReportAsync("akkakv-2", isReady: true);
+
+        await UntilPausedAsync("akkakv-1", "only 2 of 3 pods of akkakv");
+        Assert.Equal(Old, await ImageAsync("akkakv-1"));
+
+        await ReportAsync("akkakv-0", isReady: true);
+        await UntilImageAsync("akkakv-1", New);
+    }
+
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl")]
+    public async Task Rollback_of_a_stuck_rollout_should_repair_the_broken_pod_before_it_restarts_another()
+    {
+        await InstallAsync("base", "akkakv", pods: 3);
+        await RollOutAsync("akkakv-2");
+        await UntilImageAsync("akkakv-1", New);
+        await UntilReadyAsync("akkakv", 2);
+
+        var advice = Regex.Match(await RejectedAsync("rollout", "undo", "sts/akkakv"), "first run: kubectl (.+)").Groups[1].Value;
+        await _server.KubectlAsync(advice.Trim().Split(' '));
+        await KubectlAsync("rollout", "undo", "sts/akkakv");
+        await UntilPausedAsync("akkakv-2", "only 2 of 3 pods of akkakv");
+        // The annotation has allowed only one change.
+        await RejectedAsync("rollout", "restart", "sts/akkakv");
+
+        await KubectlAsync("delete", "pod", "akkakv-1", "--wait=false");
+        await UntilImageAsync("akkakv-1", Old);
+        Assert.Equal(New, await ImageAsync("akkakv-2"));
+        await ReportAsync("akkakv-1", isReady: true);
+        await UntilImageAsync("akkakv-2", Old);
+    }
+
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl")]
+    public async Task Zone_should_not_be_updated_while_another_zone_is_down_or_updating()
+    {
+        await InstallAsync("overlays/racks", "akkakv-zone-a", pods: 2);
+        await InstallAsync(_folder.Copy("overlays/racks", "zone-b", "zone-a", "zone-b"), "akkakv-zone-b", pods: 1);
+        await KubectlAsync(SetImage("akkakv-zone-a", New));
+        await UntilImageAsync("akkakv-zone-a-1", New);
+        await UntilReadyAsync("akkakv-zone-a", 1);
+        Assert.Contains("akkakv-zone-a", await RejectedAsync(SetImage("akkakv-zone-b", New)), StringComparison.Ordinal);
+
+        await ReportAsync("akkakv-zone-b-0", isReady: false);
+        await UntilReadyAsync("akkakv-zone-b", 0);
+        await ReportAsync("akkakv-zone-a-1", isReady: true);
+        await UntilPausedAsync("akkakv-zone-a-0", "only 0 of 1 pods of akkakv-zone-b");
+
+        // A zone without a ready pod can be repaired without an annotation.
+        await KubectlAsync(SetImage("akkakv-zone-b", New));
+        await UntilImageAsync("akkakv-zone-b-0", New);
+        Assert.Equal(Old, await ImageAsync("akkakv-zone-a-0"));
+    }
+
+    private static string[] SetImage(string set, string image) => ["set", "image", $"sts/{set}", $"akkakv={image}"];
+
+    private async Task InstallAsync(string overlay, string set, int pods)
+    {
+        await _server.KubectlAsync("apply", "-k", _folder[_folder.Overlay(set, $"namespace: {_space}\nresources: [../../{overlay}]\n")]);
+        await KubectlAsync("scale", $"sts/{set}", $"--replicas={pods}");
+        foreach (var pod in Enumerable.Range(0, pods).Select(ordinal => $"{set}-{ordinal}"))
+        {
+            await UntilImageAsync(pod, Old);
+            await ReportAsync(pod, isReady: true);
+        }
+
+        await UntilReadyAsync(set, pods);
+    }
+
+    /// <summary>Changes the image, and lets the given pods become ready with it.</summary>
+    private async Task RollOutAsync(params string[] pods)
+    {
+        await KubectlAsync(SetImage("akkakv", New));
+        foreach (var pod in pods)
+        {
+            await UntilImageAsync(pod, New);
+            await ReportAsync(pod, isReady: true);
+        }
+    }
+
+    private Task<string> KubectlAsync(params string[] arguments) => _server.KubectlAsync(["-n", _space, .. arguments]);
+
+    private async Task<string> RejectedAsync(params string[] arguments)
+    {
+        var (exitCode, _, error) = await _server.TryAsync(["-n", _space, .. arguments]);
+        Assert.NotEqual(0, exitCode);
+        Assert.Contains("akkakv/repair-generation=", error, StringComparison.Ordinal);
+        return error;
+    }
+
+    /// <summary>The transition is backdated, so that the controller does not wait for <c>minReadySeconds</c>.</summary>
+    private async Task ReportAsync(string pod, bool isReady)
+    {
+        var ready = new V1PodCondition { Type = "Ready", Status = isReady ? "True" : "False", LastTransitionTime = DateTime.UtcNow.AddHours(-1) };
+        var patch = KubernetesJson.Serialize(new V1Pod { Status = new() { Phase = "Running", Conditions = [ready] } });
+        await _api.CoreV1.PatchNamespacedPodStatusAsync(new V1Patch(patch, V1Patch.PatchType.StrategicMergePatch), pod, _space);
+    }
+
+    private async Task<V1Pod?> PodAsync(string name)
+    {
+        try
+        {
+            return await _api.CoreV1.ReadNamespacedPodAsync(name, _space);
+        }
+        catch (HttpOperationException e) when (e.Response.StatusCode == System.Net.HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+    }
+
+    private async Task<string?> ImageAsync(string pod) => (await PodAsync(pod))?.Spec.Containers.Single().Image;
+
+    private Task UntilImageAsync(string pod, string image) => _server.UntilAsync($"{pod} has {image}", async () => await ImageAsync(pod) == image);
+
+    private Task UntilReadyAsync(string set, int pods) => _server.UntilAsync(
+        $"{set} has {pods} ready pods",
+        async () => ((await _api.AppsV1.ReadNamespacedStatefulSetAsync(set, _space)).Status.ReadyReplicas ?? 0) == pods);
+
+    private Task UntilPausedAsync(string pod, string reason) => _server.UntilAsync(
+        $"the deletion of {pod} is rejected",
+        async () => (await _api.CoreV1.ListNamespacedEventAsync(_space, fieldSelector: "reason=FailedDelete")).Items.Any(happened =>
+            happened.Message.Contains($"\"{pod}\"", StringComparison.Ordinal) && happened.Message.Contains(reason, StringComparison.Ordinal)));
+
+    /// <summary>An API server with its controllers and the guard.</summary>
+    public sealed class ControlPlane : IAsyncLifetime
+    {
+        public ApiServer Server { get; } = new();
+
+        public async Task InitializeAsync()
+        {
+            if (ExternalPrograms.SkipReason(["kube-apiserver", "kube-controller-manager", "etcd", "kubectl"]) is not null) return;
+            await Server.InitializeAsync();
+            await Server.KubectlAsync("apply", "-f", Files.Kubernetes("guard.yaml"));
+
+            // Policies take effect after a delay. This StatefulSet has one of two pods ready until the controllers start.
+            await Server.KubectlAsync("apply", "-k", Files.Kubernetes("base"));
+            await Server.KubectlAsync("-n", "akkakv", "scale", "sts/akkakv", "--replicas=2");
+            await Server.KubectlAsync(
+                "-n", "akkakv", "patch", "sts/akkakv", "--subresource=status", "-p", """{"status":{"replicas":2,"readyReplicas":1}}""");
+            await Server.UntilAsync("the guard is on", async () =>
+                (await Server.TryAsync(["-n", "akkakv", .. SetImage("akkakv", New), "--dry-run=server"]))
+                .Error.Contains("only 1 of 2", StringComparison.Ordinal));
+            Server.StartControllerManager();
+        }
+
+        public Task DisposeAsync() => Server.DisposeAsync();
+    }
+}
