@@ -61,11 +61,20 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <summary>Stops a node gracefully and starts this build on its data.</summary>
     public async Task UpgradeAsync(int node)
     {
-        _nodes[node]!.Terminate();
-        await _nodes[node]!.WaitForExitAsync(StartLimit);
-        _programs[node] = null;
+        await StopAsync(node);
+        UseCurrentBuild(node);
         await StartAsync(node);
     }
+
+    /// <summary>Stops a node gracefully.</summary>
+    public async Task StopAsync(int node)
+    {
+        _nodes[node]!.Terminate();
+        await _nodes[node]!.WaitForExitAsync(StartLimit);
+    }
+
+    /// <summary>Makes a node run a release from its next start.</summary>
+    public async Task UseReleaseAsync(int node, string release) => _programs[node] = await ReleasedBuild.ProgramAsync(release);
 
     /// <summary>Makes a node run this build from its next start.</summary>
     public void UseCurrentBuild(int node) => _programs[node] = null;

@@ -34,6 +34,7 @@ public sealed partial class PublicSurfaceTests
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
+    [InlineData(ReleasedBuild.Third)]
     [Trait("Category", "Slow")]
     public async Task Released_public_api_should_still_exist(string release)
     {

@@ -14,6 +14,9 @@ internal static class ReleasedBuild
     /// <summary>The release that added strong keys, prefix rules and the client without Akka.</summary>
     public const string Second = "3e6d0d7fdb112215d60cba5b40b5bb468ae4354f";
 
+    /// <summary>The release that added users, watches, ordered listings, backups and the Redis protocol.</summary>
+    public const string Third = "4e8907b746fbfcdea2cbc732ecf1c5eb1d6c63b7";
+
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Folders = new();
 
     /// <summary>Why the releases cannot be built in this checkout, or null if they can.</summary>
@@ -44,7 +47,7 @@ internal static class ReleasedBuild
             foreach (var project in projects)
             {
                 await Command.RunAsync(
-                    source, "dotnet", "build", Path.Combine("src", project), "-c", "Release", "-o", output, "-nologo", "-v", "quiet",
+                    source, "dotnet", "build", Path.Combine("src", project), "-c", "Release", "-f", "net10.0", "-o", output, "-nologo", "-v", "quiet",
                     "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:CopyLocalLockFileAssemblies=true", "-nodeReuse:false");
             }
 

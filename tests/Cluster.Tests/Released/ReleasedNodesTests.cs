@@ -18,6 +18,7 @@ public sealed class ReleasedNodesTests
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
+    [InlineData(ReleasedBuild.Third)]
     public async Task Released_nodes_data_and_clients_should_work_with_new_ones(string release)
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
@@ -33,8 +34,16 @@ public sealed class ReleasedNodesTests
         await cluster.UpgradeAsync(0);
         await cluster.UntilReadyAsync(0, 1, 2);
         await WriteEverywhereAsync("one-is-new");
-        await OrderedListingShouldFailClearlyAsync();
-        await WatchShouldFailClearlyAsync();
+        if (release == ReleasedBuild.Third)
+        {
+            await OrderedListingAndWatchShouldWorkAsync();
+        }
+        else
+        {
+            await OrderedListingShouldFailClearlyAsync();
+            await WatchShouldFailClearlyAsync();
+        }
+
         await cluster.KillAsync(2);
         await WriteEverywhereAsync("released-one-away", 0, 1);
         await cluster.StartAsync(2);
@@ -77,7 +86,7 @@ public sealed class ReleasedNodesTests
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
         await EnforcedAccessShouldFailClearlyAsync();
 
-        // The released client cannot log in. Its open lanes get an error that it can decode, and that it does not retry.
+        // The released client has not logged in. Its open lanes get an error that it can decode, and that it does not retry.
         async Task EnforcedAccessShouldFailClearlyAsync()
         {
             foreach (var route in new[] { "users:add?name=root", "users:grant?name=root&right=admin&prefix=", "access:mode?mode=enforced" })
@@ -90,7 +99,22 @@ public sealed class ReleasedNodesTests
             Exception? denial = null;
             await Wait.UntilAsync(
                 Limit, async () => (denial = await Record.ExceptionAsync(() => client.GetAsync("released-0"))) is not null, "the read is denied");
-            Assert.StartsWith("BadRequest: This cluster requires a login.", denial!.Message, StringComparison.Ordinal);
+            var error = release == ReleasedBuild.Third ? "Unauthorized" : "BadRequest";
+            Assert.StartsWith($"{error}: This cluster requires a login.", denial!.Message, StringComparison.Ordinal);
+        }
+
+        async Task OrderedListingAndWatchShouldWorkAsync()
+        {
+            await using var current = AkkaKvCluster.Connect(
+                new AkkaKvOptions { Endpoints = [cluster.HttpOf(0, "/").ToString()], Timeout = Limit });
+            foreach (var (key, value) in written) Assert.Equal(value, (await current.WatchAsync<string>(key).FirstAsync()).Value);
+            for (var node = 0; node < Nodes; node++)
+            {
+                var listed = await Cli.Tests.CliRun.Of("list", "one-is-new", "--r", "all", "--server", cluster.AddressOf(node).ToString());
+                Assert.Equal(
+                    written.Keys.Where(key => key.StartsWith("one-is-new", StringComparison.Ordinal)).Order(StringComparer.Ordinal),
+                    listed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+            }
         }
 
         // The keys have different owners, so both released and new nodes receive watches.

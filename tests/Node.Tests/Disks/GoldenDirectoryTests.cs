@@ -2,6 +2,8 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Net;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence.Query;
@@ -16,7 +18,7 @@ namespace AkkaKv.Node.Tests;
 /// <remarks>Each one comes from a single node that was restarted once and then killed, so it has rows in a table and in the log.</remarks>
 public sealed class GoldenDirectoryTests
 {
-    private const string SingleNode = "akkakv.cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1, partitions = 8 }";
+    private const string Settings = OneNode.Hocon + "akkakv { cluster.partitions = 8, redis.port = 0, request.timeout = 60s }";
 
     [Theory]
     [InlineData("72dfee1")]
@@ -24,21 +26,23 @@ public sealed class GoldenDirectoryTests
     [InlineData("4834dae")]
     [InlineData("a532346")]
     [InlineData("a0ebcf6")]
+    [InlineData("4e8907b")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
         Extract(commit, directory.Path);
         var port = LoopbackPorts.Reserve();
-        await using var node = new TestNode("n1", directory.Path, port, [port], SingleNode);
+        await using var node = new TestNode("n1", directory.Path, port, [port], Settings);
         await node.StartAndServeAsync();
-        await using var kv = Connect(node, commit == "a0ebcf6" ? "root" : null);
+        await using var kv = Connect(node, commit is "a0ebcf6" or "4e8907b" ? "root" : null);
 
         await CheckOrdinaryKeysAsync(kv);
         switch (commit)
         {
             case "3e6d0d7":
                 await CheckPrefixRuleAsync(kv);
-                await CheckStrongKeysAsync(kv, node.Http);
+                await CheckStrongKeysAsync(kv);
+                Assert.Null(await kv.TryAcquireAsync("strong/held", Eventually.Limit));
                 await CheckTagIndexAsync(port);
                 break;
             case "4834dae":
@@ -50,6 +54,14 @@ public sealed class GoldenDirectoryTests
             case "a0ebcf6":
                 await CheckUsersAsync(node);
                 await CheckRestoredKeysAsync(kv);
+                break;
+            case "4e8907b":
+                await CheckUsersAsync(node);
+                await CheckShardedTablesAsync(kv);
+                await CheckSiblingsAsync(kv);
+                await CheckPrefixRuleAsync(kv);
+                await CheckStrongKeysAsync(kv);
+                await CheckHashAsync(node);
                 break;
         }
 
@@ -99,6 +111,34 @@ public sealed class GoldenDirectoryTests
         Assert.Null(await kv.GetAsync<string>("expired"));
     }
 
+    /// <summary>These values fill one table for each partition. They are all equal, which keeps the archive small.</summary>
+    private static async Task CheckShardedTablesAsync(IAkkaKvClient kv)
+    {
+        var half = Enumerable.Range(0, 256).SelectMany(seed => SHA256.HashData([(byte)seed])).ToList();
+        byte[] blob = [.. half, .. Enumerable.Reverse(half)];
+        for (var key = 0; key < 560; key++)
+            Assert.Equal(blob, Assert.IsType<Found>(await kv.SendAsync(new Get($"blob/{key}"))).Value.ToArray());
+        Assert.Equal("after", await kv.GetAsync<string>("changed"));
+    }
+
+    private static async Task CheckSiblingsAsync(IAkkaKvClient kv)
+    {
+        var found = Assert.IsType<Found>(await kv.SendAsync(new Get("siblings")));
+        Assert.Equal(["one", "two"], found.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span)).Order());
+        await kv.PutAsync("siblings", "merged", new AkkaKvWriteOptions { Context = (await kv.GetEntryAsync<string>("siblings")).Context });
+        Assert.Equal("merged", await kv.GetAsync<string>("siblings"));
+    }
+
+    private static async Task CheckHashAsync(TestNode node)
+    {
+        using var redis = await node.ConnectRedisAsync();
+        Assert.Equal("Status OK", await redis.TextAsync("AUTH", "root", "golden-root"));
+        Assert.Equal("Zoë", Encoding.UTF8.GetString((await redis.CallAsync("HGET", "profile", "name")).Bytes.Span));
+        Assert.Equal(new byte[] { 0, 1, 2 }, (await redis.CallAsync("HGET", "profile", "data")).Bytes.ToArray());
+        Assert.Equal("Bulk binary name", await redis.TextAsync("HGET", "profile", new byte[] { 255 }));
+        Assert.Equal("Integer 43", await redis.TextAsync("HINCRBY", "profile", "visits", 1));
+    }
+
     private static async Task CheckPrefixRuleAsync(IAkkaKvClient kv)
     {
         // The stored keep-concurrent rule still applies.
@@ -115,15 +155,14 @@ public sealed class GoldenDirectoryTests
         Assert.True(lease?.FencingToken > storedRevisionFloor, "The fencing token must exceed the ring's revision floor.");
     }
 
-    private static async Task CheckStrongKeysAsync(IAkkaKvClient kv, KvHttp http)
+    private static async Task CheckStrongKeysAsync(IAkkaKvClient kv)
     {
         Assert.Equal("second", await kv.GetAsync<string>("strong/document"));
         Assert.Null(await kv.GetAsync<string>("strong/deleted"));
         Assert.Equal(43, await kv.AddAsync("strong/counter"));
-        var replaced = await http.PutAsync("/kv/strong/document", "third", ("If-Match", "\"0000000000000002\""));
-        Assert.Equal((HttpStatusCode.NoContent, "3"), (replaced.Status, replaced.Version));
+        var replace = new Put("strong/document", "third") { Condition = new WriteCondition(WriteConditionKind.ETagIs, "0000000000000002") };
+        Assert.Equal("3", Assert.IsType<Written>(await kv.SendAsync(replace)).Version);
 
-        Assert.Null(await kv.TryAcquireAsync("strong/held", Eventually.Limit));
         await using var lease = await kv.TryAcquireAsync("strong/released", Eventually.Limit);
         Assert.True(lease?.FencingToken > 1, "The fencing token must exceed that of the stored lease.");
     }

@@ -1,0 +1,66 @@
+using System.Security.Cryptography;
+using System.Text;
+using AkkaKv.Cli;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Cluster.Tests;
+
+/// <summary>Restores a full and an incremental backup that release 4e8907b made of its golden data directory. These files never change.</summary>
+[Trait("Category", "Slow")]
+public sealed class ReleasedBackupTests
+{
+    private const string Text = "text/plain; charset=utf-8";
+
+    private static readonly string Backups = Path.Combine(Command.Repository, "tests", "Cluster.Tests", "testdata", "backup-4e8907b");
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Released_backup_should_restore_every_key_rule_and_user(bool isIncremental)
+    {
+        using var folder = new Cli.Tests.TemporaryFolder();
+        Node.Tests.TempDirectory.Copy(Backups, folder.Path);
+        var ids = Directory.GetFiles(folder["manifests"]).Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal).ToList();
+        await using var cluster = await InProcessCluster.StartAsync(1, RedisNodes.Hocon);
+
+        await cluster.JsonAsync("backup", "restore", folder.Path, "--id", ids[isIncremental ? 1 : 0]);
+
+        Assert.Equal(Expected(isIncremental), await cluster.RowsAsync());
+        Assert.Equal(isIncremental ? 43 : 41, await cluster.Client.AddAsync("strong/counter"));
+        await cluster.PutAsync(("cart/1", "plum"));
+        Assert.Equal(3, (await cluster.SendAsync<Found>(new Get("cart/1"))).Versions.Length);
+        await using (var redis = await RedisNodes.ConnectAsync(cluster.RedisPortOf(0)))
+            Assert.Equal("binary name", (string?)await redis.GetDatabase().HashGetAsync("profile", new byte[] { 255 }));
+
+        (cluster.Environment["AKKAKV_USER"], cluster.Environment["AKKAKV_PASSWORD"]) = ("root", "golden-root");
+        await cluster.JsonAsync("user", "mode", "permissive");
+        await cluster.JsonAsync("user", "mode", "enforced");
+        (cluster.Environment["AKKAKV_USER"], cluster.Environment["AKKAKV_PASSWORD"]) = ("reader", "golden-reader");
+        Assert.Equal("name-1", (await cluster.JsonAsync("get", "user/1")).GetProperty("value").GetString());
+        Assert.NotEqual(ExitCode.Success, (await cluster.RunAsync("get", "page")).ExitCode);
+    }
+
+    /// <summary>The rows in the notation of <see cref="InProcessCluster.RowsAsync"/>, which decodes values as Latin-1.</summary>
+    private static Dictionary<string, string> Expected(bool isIncremental)
+    {
+        var hash = $$"""{"name":"Zoë","visits":"{{(isIncremental ? 42 : 41)}}","data":{"base64":"AAEC"},"$base64:/w==":"binary name"}""";
+        var rows = new Dictionary<string, string>
+        {
+            ["cart/1"] = $"apple {Text} | pear {Text}",
+            ["changed"] = $"{(isIncremental ? "after" : "before")} {Text}",
+            ["page"] = "<p> text/html",
+            ["redis/0/profile"] = $"{Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(hash))} application/vnd.akkakv.hash+json",
+            ["siblings"] = $"one {Text} | two {Text}",
+            ["strong/counter"] = isIncremental ? "42" : "40",
+            ["strong/document"] = $"{(isIncremental ? "second" : "first")} {Text}",
+        };
+        if (isIncremental) rows["session"] = $"token {Text} 4951921234012";
+        else rows["deleted"] = rows["strong/deleted"] = $"x {Text}";
+        for (var user = 0; user < (isIncremental ? 100 : 50); user++) rows[$"user/{user}"] = $"name-{user} {Text}";
+
+        var half = Enumerable.Range(0, 256).SelectMany(seed => SHA256.HashData([(byte)seed])).ToList();
+        var blob = $"{Encoding.Latin1.GetString([.. half, .. Enumerable.Reverse(half)])} application/octet-stream";
+        for (var key = 0; key < 560; key++) rows[$"blob/{key}"] = blob;
+        return rows;
+    }
+}

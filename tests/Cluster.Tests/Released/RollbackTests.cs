@@ -1,0 +1,148 @@
+using System.Text;
+using AkkaKv.Cli;
+using AkkaKv.Cli.Tests;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Cluster.Tests;
+
+/// <summary>Upgrades a cluster from the latest release, uses only that release's features, and rolls it back node by node.</summary>
+[Trait("Category", "Slow")]
+public sealed class RollbackTests
+{
+    private const string Settings = """
+        akkakv.request.timeout = 30s
+        akkakv.cluster { partitions = 16, consistency.strong = ["strong/"] }
+        """;
+
+    private const int Nodes = 3;
+    private const int Keys = 8;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+
+    /// <summary>The values of each live key, sorted and joined by a bar.</summary>
+    private readonly Dictionary<string, string> _expected = [];
+    private int _round;
+    private long _fencingToken;
+
+    [ReleaseFact]
+    public async Task Released_nodes_should_serve_everything_that_new_nodes_wrote()
+    {
+        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Third, Settings);
+        Uri[] addresses = [.. Enumerable.Range(0, Nodes).Select(cluster.AddressOf)];
+        await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [.. addresses.Select(url => url.ToString())], Timeout = Limit });
+        await WriteAndCompareAsync();
+        await using var held = await kv.AcquireAsync("strong/held", TimeSpan.FromHours(1));
+        for (var node = 0; node < Nodes; node++)
+        {
+            await cluster.UpgradeAsync(node);
+            await WriteAndCompareAsync();
+        }
+
+        // Make the new nodes write rings, streamed partitions, compacted tables and the record of a backup.
+        await File.WriteAllTextAsync(cluster.PathOf("password"), "open sesame");
+        await RunAsync("user", "add", "alice", "--password-file", cluster.PathOf("password"));
+        await ChangeRingAsync("replicas?count=2");
+        await ChangeRingAsync("replicas?count=3");
+        await RunAsync("compact");
+        await RunAsync("backup", "create", cluster.PathOf("backups"));
+        await WriteAndCompareAsync();
+
+        for (var node = 0; node < Nodes; node++)
+        {
+            // The first node must also replay commit logs that were not closed.
+            await (node == 0 ? cluster.KillAsync(node) : cluster.StopAsync(node));
+            await cluster.UseReleaseAsync(node, ReleasedBuild.Third);
+            await cluster.StartAsync(node);
+            await WriteAndCompareAsync();
+
+            // A node that set its data aside would fetch it from its peers, and the comparison alone would not notice.
+            Assert.Empty(Directory.GetDirectories(cluster.PathOf($"n{node}"), "aside-*"));
+        }
+
+        Assert.Null(await kv.TryAcquireAsync("strong/held", Limit));
+        Assert.Contains("alice", await RunAsync("user", "list"), StringComparison.Ordinal);
+        var released = await ReleasedBuild.ProgramAsync(ReleasedBuild.Third);
+        await Command.RunAsync(Command.Repository, "dotnet", released, "backup", "verify", cluster.PathOf("backups"));
+
+        async Task WriteAndCompareAsync()
+        {
+            await cluster.UntilReadyAsync(0, 1, 2);
+            await WriteAsync(kv);
+            Assert.Equal(_expected, await ReadAsync(kv));
+        }
+
+        async Task<string> RunAsync(params string[] arguments)
+        {
+            var run = await CliRun.Of([.. arguments, "--timeout", "90s", .. cluster.ServerOptions]);
+            Assert.True(run.ExitCode == ExitCode.Success, $"akkakv {string.Join(' ', arguments)}: {run.Text}{run.Error}");
+            return run.Text;
+        }
+
+        async Task ChangeRingAsync(string edit)
+        {
+            using var http = new HttpClient { Timeout = Limit };
+            foreach (var route in new[] { $"plan:{edit}", "commit" })
+            {
+                using var response = await http.PostAsync(cluster.HttpOf(0, $"/cluster/{route}"), null);
+                Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
+            }
+
+            await Wait.UntilAsync(Limit, () => RingMoves.AreDoneAsync(http, addresses), "the partitions have moved");
+        }
+    }
+
+    /// <summary>Lists all keys except the held lock from all of their replicas.</summary>
+    private static async Task<Dictionary<string, string>> ReadAsync(IAkkaKvClient kv)
+    {
+        var (rows, list) = (new Dictionary<string, string>(), new ListKeys { R = Consistency.All });
+        do
+        {
+            KeyPage? page = null;
+            await Wait.UntilAsync(Limit, async () => (page = await kv.SendAsync(list) as KeyPage) is not null, "all replicas list their keys");
+            foreach (var (key, row) in page!.Rows)
+                rows.Add(Text(key), string.Join('|', row.Versions.Select(version => Text(version.Value)).Order(StringComparer.Ordinal)));
+            list = list with { From = page.Next };
+        }
+        while (!list.From.IsEmpty);
+        rows.Remove("strong/held");
+        return rows;
+
+        static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+    }
+
+    /// <summary>Writes new keys of each kind, and changes or deletes some that the previous round wrote.</summary>
+    private async Task WriteAsync(IAkkaKvClient kv)
+    {
+        var round = ++_round;
+        for (var key = 0; key < Keys; key++)
+        {
+            await PutAsync($"new/{round}/{key}");
+            await PutAsync($"overwritten/{key}");
+            await PutAsync($"strong/value/{key}");
+            Assert.Equal(round, await kv.AddAsync($"strong/counter/{key}"));
+            _expected[$"strong/counter/{key}"] = $"{round}";
+        }
+
+        await kv.DeleteAsync($"new/{round - 1}/0");
+        _expected.Remove($"new/{round - 1}/0");
+        await PutAsync($"expiring/{round}", new AkkaKvWriteOptions { TimeToLive = TimeSpan.FromDays(1) });
+
+        await PutAsync($"siblings/{round}");
+        var read = new AkkaKvWriteOptions { Context = (await kv.GetEntryAsync<string>($"siblings/{round}")).Context };
+        await kv.PutAsync($"siblings/{round}", "one", read);
+        await kv.PutAsync($"siblings/{round}", "two", read);
+        _expected[$"siblings/{round}"] = "one|two";
+        if (round % 2 == 0)
+        {
+            var siblings = await kv.GetEntryAsync<string>($"siblings/{round - 1}");
+            await PutAsync($"siblings/{round - 1}", new AkkaKvWriteOptions { Context = siblings.Context });
+        }
+
+        await using var lease = await kv.AcquireAsync("strong/lock", Limit);
+        Assert.True(lease.FencingToken > _fencingToken, $"Token {lease.FencingToken} followed {_fencingToken}.");
+        _fencingToken = lease.FencingToken;
+
+        async Task PutAsync(string key, AkkaKvWriteOptions? options = null) =>
+            await kv.PutAsync(key, _expected[key] = $"{key} in round {round}", options ?? new AkkaKvWriteOptions());
+    }
+}
