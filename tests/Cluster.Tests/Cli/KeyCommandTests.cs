@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -294,7 +295,8 @@ public sealed class KeyCommandTests
     {
         var nobody = await FakeServer.ClosedAsync();
 
-        var run = await CliRun.In(WithServers(nobody.ToString()), "get", "k", "--timeout", "1ms");
+        // The clock stands still, so the only attempt cannot time out before the connection is refused.
+        var run = await CliRun.In(WithServers(nobody.ToString()) with { Time = new FakeTimeProvider() }, "get", "k", "--timeout", "1ms");
 
         Assert.Equal(ExitCode.Unavailable, run.ExitCode);
         Assert.Contains(nobody.Authority + " (connection refused)", run.Error, StringComparison.Ordinal);

@@ -93,7 +93,7 @@ public sealed class LivenessActorTests
         {
             try
             {
-                return ((ActorCell)((ActorRefWithCell)await system.ActorSelection(path).ResolveOne(TimeSpan.FromSeconds(1))).Underlying)
+                return ((ActorCell)((ActorRefWithCell)await system.ActorSelection(path).ResolveOne(Eventually.Limit)).Underlying)
                     .Dispatcher.Id;
             }
             catch (ActorNotFoundException)

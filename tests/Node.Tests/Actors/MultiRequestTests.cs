@@ -13,7 +13,7 @@ public sealed class MultiRequestTests : TestKit
     private readonly IActorRef _router;
 
     public MultiRequestTests()
-        : base("akka.loglevel = OFF")
+        : base(ActorTests.Hocon)
     {
         (_own, _second) = (CreateTestProbe(), CreateTestProbe());
         _node.Path.Coordinators = [_own];

@@ -19,7 +19,7 @@ public sealed class PeerLaneActorTests : TestKit
     private ulong _sent;
 
     public PeerLaneActorTests()
-        : base("akka.loglevel = OFF")
+        : base(ActorTests.Hocon)
     {
         (_router, _coordinator, _store) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         _node.Path.Coordinators = [_coordinator];

@@ -14,7 +14,7 @@ public sealed class RegisterSettlerTests : TestKit
     private readonly RegisterSettler _settler;
 
     public RegisterSettlerTests()
-        : base("akka.loglevel = OFF")
+        : base(ActorTests.Hocon)
     {
         _coordinator = CreateTestProbe();
         var path = new RequestPath { Coordinators = [_coordinator], Stores = [_coordinator] };

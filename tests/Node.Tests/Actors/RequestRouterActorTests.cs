@@ -14,7 +14,7 @@ public sealed class RequestRouterActorTests : TestKit
     private readonly IActorRef _router;
 
     public RequestRouterActorTests()
-        : base("akka.loglevel = OFF")
+        : base(ActorTests.Hocon)
     {
         (_own, _second, _third) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         _node.Path.Coordinators = [_own];

@@ -21,7 +21,7 @@ public sealed class StorageActorTests : TestKit
     private uint _epoch = 1;
 
     public StorageActorTests()
-        : base("akka.loglevel = OFF") =>
+        : base(ActorTests.Hocon) =>
         _store = Sys.ActorOf(StorageActor.Props(
             [_engine], 0, new RecordMerge(Self, new WholeEpoch(_epoch, () => ++_epoch), new HybridLogicalClock(_time)), _time));
 

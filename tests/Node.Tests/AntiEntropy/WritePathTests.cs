@@ -9,7 +9,7 @@ using Record = AkkaKv.Protocol.Record;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>A node's storage actors update its Merkle tree on every write.</summary>
-public sealed class WritePathTests() : TestKit("akka.loglevel = OFF")
+public sealed class WritePathTests() : TestKit(ActorTests.Hocon)
 {
     private static readonly LeafShape Shape = new(10);
 

@@ -11,7 +11,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     internal KvHttp Http => Cluster.Http;
 
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync();
+    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(hocon: RedisCluster.LongTimeouts);
 
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 }

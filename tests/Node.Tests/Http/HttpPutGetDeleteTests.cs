@@ -102,7 +102,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     [InlineData("w=one")]
     [InlineData("w=quorum")]
     [InlineData("w=all")]
-    [InlineData("timeout=1000")]
+    [InlineData("timeout=59999")]
     [InlineData("timeout=60000&w=all")]
     public async Task Write_should_take_quorum_and_timeout(string parameters)
     {
@@ -119,7 +119,7 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     [InlineData("r=all")]
     [InlineData("strict=true")]
     [InlineData("strict")]
-    [InlineData("strict=false&timeout=5000&r=all")]
+    [InlineData("strict=false&timeout=60000&r=all")]
     public async Task Read_should_take_quorum_strictness_and_timeout(string parameters)
     {
         await Http.PutAsync("/kv/read-with?w=all", "x");

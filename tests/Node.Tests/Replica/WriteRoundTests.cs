@@ -22,7 +22,7 @@ public sealed class WriteRoundTests : TestKit
     private readonly TestProbe _asker;
 
     public WriteRoundTests()
-        : base("akka.loglevel = OFF")
+        : base(ActorTests.Hocon)
     {
         _store = Sys.ActorOf(StorageActor.Props([_engine], 0, MergeOf(0xA), _time));
         _rateLimiter = CreateTestProbe();

@@ -8,7 +8,7 @@ public sealed class RouterHandleTests : TestKit
     private readonly RouterHandle _handle = new(TimeSpan.Zero, new ReadLimiter(1 << 20));
 
     public RouterHandleTests()
-        : base("akka.loglevel = OFF")
+        : base(ActorTests.Hocon)
     {
     }
 

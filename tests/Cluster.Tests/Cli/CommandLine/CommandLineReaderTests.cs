@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -128,7 +129,8 @@ public sealed class CommandLineReaderTests
             return true;
         };
 
-        var run = await CliRun.Of("put", "k", "v", "--timeout", "1ms", "-s", door.Address.Authority);
+        // The clock stands still, so the only attempt cannot time out before the response arrives.
+        var run = await CliRun.In(new() { Time = new FakeTimeProvider() }, "put", "k", "v", "--timeout", "1ms", "-s", door.Address.Authority);
 
         Assert.Contains($"`akkakv status -s {door.Address.Authority}` to see which nodes are down", run.Error, StringComparison.Ordinal);
     }
