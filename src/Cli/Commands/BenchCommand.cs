@@ -41,7 +41,7 @@ internal static class BenchCommand
                 Rate = parsed.GetValue(rate),
                 Seconds = (parsed.GetValue(time) ?? TimeSpan.FromSeconds(10)).TotalSeconds,
             };
-            await using var connection = AkkaKvCluster.Connect(client.ForLanes(parsed, terminal));
+            await using var connection = AkkaKvCluster.Connect(await client.ForLanesAsync(parsed, terminal, cancellationToken));
             var result = await RunAsync(new BenchRun(connection, workload, terminal.Time), workload, terminal, cancellationToken);
             if (parsed.GetValue(save) is { } target) BenchReport.Save(target, result);
             if (client.IsJson(parsed)) terminal.WriteJsonLine(json => JsonSerializer.Serialize(json, result, JsonSerializerOptions.Web));

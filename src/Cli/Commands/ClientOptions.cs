@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
+using AkkaKv.Node;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -76,25 +78,44 @@ internal sealed class ClientOptions
         terminal.WriteJsonLine(json.WriteTo);
     }
 
-    public KvClient Connect(ParseResult parsed, Terminal terminal) =>
-        new(
-            new ServerSet(Servers(parsed, terminal), terminal.Time), RetryPolicy.Default, terminal.Time, AccessOf(parsed, terminal),
-            // With --json, standard error must contain only the error object.
-            notice: IsJson(parsed) ? null : text => terminal.Warn(text));
+    public KvClient Connect(ParseResult parsed, Terminal terminal) => Connect(parsed, terminal, AccessOf(parsed, terminal));
 
     /// <summary>The same connection settings for the .NET client.</summary>
-    public AkkaKvOptions ForLanes(ParseResult parsed, Terminal terminal)
+    public async Task<AkkaKvOptions> ForLanesAsync(ParseResult parsed, Terminal terminal, CancellationToken cancellationToken)
     {
         var access = AccessOf(parsed, terminal);
+        var login = access.Login ?? await LoginInUrlAsync(parsed, terminal, access, cancellationToken);
         return new()
         {
             Endpoints = [.. Servers(parsed, terminal).Select(server => server.OriginalString)],
             Timeout = TimeoutOf(parsed),
             Tls = access.ToTls(),
-            User = access.Login?.Name,
-            Password = access.Login?.Password,
+            User = login?.Name,
+            Password = login?.Password,
             TimeProvider = terminal.Time,
         };
+    }
+
+    private KvClient Connect(ParseResult parsed, Terminal terminal, Access access) =>
+        new(
+            new ServerSet(Servers(parsed, terminal), terminal.Time), RetryPolicy.Default, terminal.Time, access,
+            // With --json, standard error must contain only the error object.
+            notice: IsJson(parsed) ? null : text => terminal.Warn(text));
+
+    /// <summary>
+    /// Credentials in a URL are a login if they reach a node that checks logins, and otherwise belong to a proxy. The .NET client always
+    /// assumes the latter, so this asks a node which is the case.
+    /// </summary>
+    private async Task<UserLogin?> LoginInUrlAsync(ParseResult parsed, Terminal terminal, Access access, CancellationToken cancellation)
+    {
+        if (Servers(parsed, terminal).All(server => UserLogin.Of(server) is null)) return null;
+        using var client = Connect(parsed, terminal, access with { Token = "" });
+        var request = new KvRequest { Method = HttpMethod.Get, Target = Access.IdentityPath };
+        var response = await client.SendAsync(request, TimeoutOf(parsed), cancellation);
+        var isLogin = response.IsSuccess
+            ? AdminQuery.Read<IdentityResponse>(response).User is not null
+            : response is { Status: HttpStatusCode.Unauthorized, IsNodeError: true };
+        return isLogin ? UserLogin.Of(response.Server) : null;
     }
 
     private Access AccessOf(ParseResult parsed, Terminal terminal) => new()

@@ -31,7 +31,7 @@ internal static class LockCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var limit = parsed.GetValue(noWait) ? TimeSpan.Zero : parsed.GetValue(wait);
-            await using var connection = AkkaKvCluster.Connect(client.ForLanes(parsed, terminal));
+            await using var connection = AkkaKvCluster.Connect(await client.ForLanesAsync(parsed, terminal, cancellationToken));
             var leaseDuration = parsed.GetValue(duration) ?? _defaultDuration;
             var lease = await AcquireAsync(connection, parsed.GetRequiredValue(key), leaseDuration, limit, cancellationToken);
             await using (lease)

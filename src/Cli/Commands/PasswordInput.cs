@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Unicode;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -8,7 +7,7 @@ namespace AkkaKv.Cli;
 internal static class PasswordInput
 {
     /// <summary>Far more than a node accepts, so that the node reports the exact limit.</summary>
-    private const int LimitBytes = 512;
+    private const int LimitBytes = 1024;
 
     /// <summary>Reads a new password. Without a file, it prompts twice on a terminal, and otherwise reads standard input.</summary>
     public static async Task<string> ReadNewAsync(string? file, Terminal terminal, CancellationToken cancellationToken)
@@ -38,14 +37,34 @@ internal static class PasswordInput
         }
     }
 
+    /// <summary>Reads a credential from the environment, without the line break that a secret made with <c>echo</c> ends in.</summary>
+    /// <returns>Null if the variable is unset or empty.</returns>
+    public static string? FromVariable(Func<string, string?> environment, string name) =>
+        Trimmed(environment(name) ?? "") is { Length: > 0 } value ? value : null;
+
     /// <summary>Drops the byte order mark and the final line break that editors add. Spaces are part of the password.</summary>
+    private static string Trimmed(string text) => text.TrimStart('\uFEFF').TrimEnd('\r', '\n');
+
     private static string Read(Stream source, string name)
     {
         var buffer = new byte[LimitBytes + 1];
         var bytes = buffer.AsSpan(0, source.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false));
         if (bytes.Length > LimitBytes) throw CliException.Usage($"The password in {name} is too long.");
-        if (!Utf8.IsValid(bytes)) throw CliException.Usage($"The password in {name} is not valid UTF-8.");
-        return Encoding.UTF8.GetString(bytes).TrimStart('\uFEFF').TrimEnd('\r', '\n') is { Length: > 0 } password
+        // Windows PowerShell saves redirected output as UTF-16 with a byte order mark.
+        Encoding encoding = bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
+            ? new UnicodeEncoding(bigEndian: bytes[0] == 0xFE, byteOrderMark: false, throwOnInvalidBytes: true)
+            : new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+        string text;
+        try
+        {
+            text = encoding.GetString(bytes);
+        }
+        catch (DecoderFallbackException)
+        {
+            throw CliException.Usage($"The password in {name} is not valid {(encoding is UTF8Encoding ? "UTF-8" : "UTF-16")}.");
+        }
+
+        return Trimmed(text) is { Length: > 0 } password
             ? password
             : throw CliException.Usage($"There is no password in {name}.");
     }

@@ -34,7 +34,7 @@ internal static class WatchCommand
                 ResumeToken = parsed.GetValue(resume) ?? "",
             };
             var printer = new WatchPrinter(terminal, request, client.IsJson(parsed), parsed.GetValue(limit) ?? long.MaxValue);
-            await using var connection = AkkaKvCluster.Connect(client.ForLanes(parsed, terminal));
+            await using var connection = AkkaKvCluster.Connect(await client.ForLanesAsync(parsed, terminal, cancellationToken));
             var watch = WatchAsync(connection, request, printer, cancellationToken);
             // Exit as soon as the pipe closes. Otherwise the command would not notice until the next change.
             if (terminal.Pipe is not null && await Task.WhenAny(watch, PipedOutput.WhenClosedAsync()) != watch)

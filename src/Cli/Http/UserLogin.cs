@@ -16,10 +16,10 @@ internal sealed record UserLogin(string Name, string Password)
     /// <exception cref="CliException">The password is missing, ambiguous or unreadable.</exception>
     public static UserLogin? Read(Terminal terminal)
     {
-        if (terminal.Environment(UserVariable) is not { Length: > 0 } name) return null;
+        if (Variable(UserVariable) is not { Length: > 0 } name) return null;
         if (name.Contains(':', StringComparison.Ordinal))
             throw CliException.Usage($"{UserVariable} must not contain a colon.", $"Put the password in {PasswordVariable}.");
-        return new UserLogin(name, (terminal.Environment(PasswordVariable) ?? "", terminal.Environment(PasswordFileVariable) ?? "") switch
+        return new UserLogin(name, (Variable(PasswordVariable), Variable(PasswordFileVariable)) switch
         {
             ("", "") => throw CliException.Usage(
                 $"{UserVariable} is set, but its password is not.", $"Set {PasswordVariable} or {PasswordFileVariable}."),
@@ -27,7 +27,16 @@ internal sealed record UserLogin(string Name, string Password)
             ("", var file) => PasswordInput.FromFile(file),
             _ => throw CliException.Usage($"Both {PasswordVariable} and {PasswordFileVariable} are set.", "Unset one of them."),
         });
+
+        string Variable(string variable) => PasswordInput.FromVariable(terminal.Environment, variable) ?? "";
     }
+
+    /// <summary>Returns the credentials in a server's URL, or null if it has none.</summary>
+    public static UserLogin? Of(Uri server) => Uri.UnescapeDataString(server.UserInfo).Split(':', 2) switch
+    {
+        [var name, var password] => new UserLogin(name, password),
+        _ => null,
+    };
 
     public override string ToString() => Name;
 }

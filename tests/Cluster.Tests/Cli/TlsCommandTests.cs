@@ -11,7 +11,9 @@ public sealed class TlsCommandTests
     [Trait("Category", "Slow")]
     public async Task Lock_should_work_with_the_ca_and_suggest_it_when_it_is_missing()
     {
-        using var authority = new TestAuthority();
+        using var root = new TestAuthority();
+        using var authority = new TestAuthority(root);
+        using var sibling = new TestAuthority(root);
         using var folder = new TemporaryFolder();
         var akkaPort = LoopbackPorts.Reserve();
         await using var node = await AkkaKvNode.StartAsync(NodeSettings.FromHocon($$"""
@@ -35,6 +37,30 @@ public sealed class TlsCommandTests
         Assert.Equal((ExitCode.Success, ""), (withCertificate.ExitCode, withCertificate.Error));
         Assert.Equal(ExitCode.Unavailable, untrusted.ExitCode);
         Assert.Contains("--ca", untrusted.Error, StringComparison.Ordinal);
+
+        // The intermediate CA is enough, also as DER, for the commands that use HTTP and for those that use the .NET client.
+        var der = folder.Write("ca.der", Protocol.PeerTls.ReadAuthorities(authority.OwnFile)[0].RawData);
+        string[] put = ["put", "a", "1", "--server", node.HttpAddress.ToString()];
+        Assert.Equal(ExitCode.Success, (await CliRun.Of([.. put, "--ca", der, "--timeout", "60s"])).ExitCode);
+        Assert.Equal(ExitCode.Success, (await CliRun.Of([.. command, "--ca", authority.OwnFile, "--", "true"])).ExitCode);
+        var withSibling = await CliRun.Of([.. put, "--ca", sibling.OwnFile]);
+        Assert.Equal(ExitCode.Unavailable, withSibling.ExitCode);
+        Assert.Contains("--ca", withSibling.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "contains no certificate")]
+    [InlineData("-----BEGIN CERTIFICATE-----\nMIIB", "the certificate on line 1 is incomplete")]
+    public async Task Unusable_ca_file_should_be_named_before_connecting(string contents, string cause)
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.Write("ca.pem", contents);
+
+        var run = await CliRun.Of("get", "a", "--server", $"https://127.0.0.1:{LoopbackPorts.Reserve()}", "--ca", file);
+
+        Assert.Equal(ExitCode.Usage, run.ExitCode);
+        Assert.Contains(file, run.Error, StringComparison.Ordinal);
+        Assert.Contains(cause, run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -42,6 +42,20 @@ public sealed class UserCommandTests
         await PrintsAsync("Keys:           write on 'a&b+/'", app, "whoami");
         await PrintsAsync("│ root │ admin on all keys │", root, "user", "list");
 
+        // Secrets made with echo end in a line break, and Windows PowerShell saves UTF-16.
+        var echoed = new CliRun.Setting { Environment = { ["AKKAKV_USER"] = "app\n", ["AKKAKV_PASSWORD"] = "app password\n" } };
+        var utf16 = folder.Write("utf16", Encoding.Unicode.GetBytes("\uFEFFapp password\r\n"));
+        await PrintsAsync("Caller:         app", echoed, "whoami");
+        await PrintsAsync("Caller:         app", new() { Environment = { ["AKKAKV_USER"] = "app", ["AKKAKV_PASSWORD_FILE"] = utf16 } }, "whoami");
+
+        // Commands that use the .NET client also log in with the credentials in the URL.
+        foreach (var (password, error) in new[] { ("app%20password", "user 'app' may not read"), ("wrong", "password is incorrect") })
+        {
+            var watch = await CliRun.Of(
+                "watch", "--prefix", "other/", "--server", $"http://app:{password}@{node.HttpAddress.Authority}", "--timeout", "60s");
+            Assert.Contains(error, watch.Error, StringComparison.Ordinal);
+        }
+
         await PrintsAsync("app now has no rights.", root, "user", "revoke", "app", "write", "a&b+/");
         await FailsAsync("does not have the write right", app, "put", "a&b+/1", "2");
         await PrintsAsync("Changed the password of app.", root, "user", "password", "app", "--password-file", file);
@@ -79,6 +93,10 @@ public sealed class UserCommandTests
         Assert.Equal((ExitCode.Usage, 0), (run.ExitCode, server.Seen.Count));
         Assert.Contains(error, run.Error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Redis_password_in_the_environment_should_lose_its_line_break() => Assert.Equal(
+        "secret ", RedisAddress.Parse("redis://localhost", name => name == RedisAddress.PasswordVariable ? "secret \r\n" : null).Password);
 
     [Fact]
     public async Task Login_should_use_its_own_header_if_a_proxy_needs_authorization()

@@ -58,7 +58,7 @@ internal sealed record RedisAddress(string Host, int Port)
 
     private static (string? User, string? Password) CredentialsOf(Uri url, Func<string, string?> environment)
     {
-        var user = NullIfEmpty(environment(UserVariable));
+        var user = PasswordInput.FromVariable(environment, UserVariable);
         return url.UserInfo.Split(':', 2).Select(part => NullIfEmpty(Uri.UnescapeDataString(part))).ToList() switch
         {
             [var name, var password] => (name ?? user, password ?? PasswordOf(environment)),
@@ -69,7 +69,7 @@ internal sealed record RedisAddress(string Host, int Port)
     }
 
     private static string? PasswordOf(Func<string, string?> environment) =>
-        (NullIfEmpty(environment(PasswordVariable)), NullIfEmpty(environment(PasswordFileVariable))) switch
+        (PasswordInput.FromVariable(environment, PasswordVariable), PasswordInput.FromVariable(environment, PasswordFileVariable)) switch
         {
             (var password, null) => password,
             (null, var file) => PasswordInput.FromFile(file),
