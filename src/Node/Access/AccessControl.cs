@@ -72,8 +72,13 @@ internal sealed class AccessControl
     public RequestFailure? Check(Caller caller, IProtocolMessage request, IPAddress? source)
     {
         if (_policy is not { Mode: var mode }) return NoRing;
-        if (mode == AccessMode.Off || AccessRules.Allows(caller, request)) return null;
-        if (AdmitsAnonymous(mode, caller, source)) return null;
+        if (mode == AccessMode.Off) return null;
+        if (AccessRules.Allows(caller, request) || AdmitsAnonymous(mode, caller, source))
+        {
+            AuditDeletions(caller, request, source);
+            return null;
+        }
+
         Audit.Denied(caller, source, AccessRules.Describe(caller, request));
         return MissingLogin(caller) ?? AccessRules.Denial(caller, request);
     }
@@ -128,6 +133,13 @@ internal sealed class AccessControl
         : caller.Kind == CallerKind.ViewerToken ? ViewerHasNoKeys
         : caller.IsRevoked ? LoginRevoked
         : null;
+
+    private void AuditDeletions(Caller caller, IProtocolMessage request, IPAddress? source)
+    {
+        if (request is Delete delete) Audit.Deleting(caller, source, delete.Key.Span);
+        if (request is not MultiPut multi) return;
+        foreach (var entry in multi.Requests) AuditDeletions(caller, entry, source);
+    }
 
     private bool AdmitsAnonymous(AccessMode mode, Caller caller, IPAddress? source)
     {

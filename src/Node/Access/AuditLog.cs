@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AkkaKv.Node;
 
-/// <summary>Logs admin actions, denials and failed logins, and counts them. Thread-safe.</summary>
+/// <summary>Logs admin actions, logins, deletions and denials, and counts the failures. Thread-safe.</summary>
 /// <remarks>
 /// Each kind of event has its own rate limit, so a flood of denials cannot hide an admin action. The next line of a kind reports how many
 /// were suppressed. Policy changes are never suppressed. Callers must pass client text through <see cref="AuditText"/>.
@@ -18,6 +18,10 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
     private readonly Channel _denials = new("denied", LogLevel.Warning, new RateLimit(50, 1_000));
     private readonly Channel _failedLogins = new("login-failed", LogLevel.Warning, new RateLimit(50, 1_000));
     private readonly Channel _policyChanges = new("policy", LogLevel.Information, limit: null);
+    private readonly Channel _logins = new("login", LogLevel.Information, new RateLimit(200, 100));
+    private readonly Channel _deletions = new("delete", LogLevel.Information, new RateLimit(200, 100));
+    private readonly ClientSampler _loginSampler = new(TimeSpan.FromHours(1));
+    private readonly ClientSampler _deletionSampler = new(TimeSpan.FromMinutes(1));
 
     /// <summary>The host's logger, which is available only after the node has been opened.</summary>
     public ILogger Logger { get; set; } = NullLogger.Instance;
@@ -28,6 +32,23 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
     public void Transfer(Caller caller, IPAddress? source, string action) => Write(_transfers, caller, source, action);
 
     public void PolicyChanged(Caller caller, IPAddress? source, string change) => Write(_policyChanges, caller, source, change);
+
+    /// <summary>Sampled, because a client may log in for every request.</summary>
+    public void LoggedIn(Caller user, IPAddress? source)
+    {
+        if (_loginSampler.Admit(user, source, Monotonic.Milliseconds(time)) is { } skipped) Write(_logins, user, source, "ok", skipped);
+    }
+
+    /// <summary>An allowed request to delete a key. Sampled, because clients delete a prefix one key at a time.</summary>
+    public void Deleting(Caller caller, IPAddress? source, ReadOnlySpan<byte> key)
+    {
+        if (_deletionSampler.Admit(caller, source, Monotonic.Milliseconds(time)) is { } skipped)
+            Write(_deletions, caller, source, $"key {AuditText.Quote(key)}", skipped);
+    }
+
+    /// <summary>An allowed request to delete all keys with a prefix.</summary>
+    public void DeletingPrefix(Caller caller, IPAddress? source, ReadOnlySpan<byte> prefix) =>
+        Write(_deletions, caller, source, $"prefix {AuditText.Quote(prefix)}");
 
     public void Denied(Caller caller, IPAddress? source, string action)
     {
@@ -45,7 +66,7 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
         Write(_failedLogins, user ?? Caller.Anonymous, source, reason);
     }
 
-    private void Write(Channel channel, Caller caller, IPAddress? source, string detail)
+    private void Write(Channel channel, Caller caller, IPAddress? source, string detail, long skipped = 0)
     {
         if (channel.Admit(Monotonic.Milliseconds(time)) is not { } suppressed)
         {
@@ -57,7 +78,7 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
         var address = source is { IsIPv4MappedToIPv6: true } ? source.MapToIPv4() : source;
         Logger.Log(
             channel.Level, "{Event} caller={Caller} source={Source} suppressed={Suppressed} {Detail}",
-            channel.Name, caller.ToString(), address?.ToString() ?? "unknown", suppressed, detail);
+            channel.Name, caller.ToString(), address?.ToString() ?? "unknown", suppressed + skipped, detail);
     }
 
     private sealed class Channel(string name, LogLevel level, RateLimit? limit)

@@ -68,34 +68,35 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
     public ValueTask<Login> LogInAsync(string name, string password, IPAddress? source)
     {
         // HMAC pads its key with zeros, so without this check a password with a trailing NUL character would match too.
-        if (!AccessUser.IsValidName(name) || password.Length > Passwords.MaximumBytes || password.Contains('\0', StringComparison.Ordinal))
-            return new(Fail(null, source, Rejected));
+        var isPossible = password.Length <= Passwords.MaximumLoginBytes && !password.Contains('\0', StringComparison.Ordinal);
+        if (!isPossible || !AccessUser.IsValidName(name)) return new(Fail(null, source, Rejected));
         var digest = DigestOf(name, password);
         Account? account;
-        RequestFailure failure = Throttled;
+        RequestFailure? failure = Throttled;
         lock (_gate)
         {
             account = _accounts.GetValueOrDefault(name);
             var (attempts, attempt, now) = (_throttle.For(source, name), digest ^ _generation, Monotonic.Milliseconds(time));
             if (_inFlight.TryGetValue(attempt, out var shared)) return new(shared);
-            if (attempts.LastRejected == attempt)
+            if (attempts.Rejected.Touch(attempt))
             {
                 failure = Rejected;
             }
             else if (attempts.TryGuess(now))
             {
-                if (account?.Verified == digest)
+                if (account?.Verified.Touch(digest) == true)
                 {
                     attempts.RefundGuess();
-                    return new(Login.Of(account.Caller));
+                    failure = null;
                 }
-
-                if (_inFlight.Count < QueueLimit && attempts.TryHash(now))
+                else if (_inFlight.Count < QueueLimit && attempts.TryHash(now))
+                {
                     return new(_inFlight[attempt] = VerifyAsync(account, password, digest, attempt, attempts, source));
+                }
             }
         }
 
-        return new(Fail(account, source, failure));
+        return new(failure is null ? Succeed(account!, source) : Fail(account, source, failure));
     }
 
     /// <summary>Hashes a new password within the same concurrency limit as logins.</summary>
@@ -110,22 +111,30 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
         lock (_gate)
         {
             _inFlight.Remove(attempt);
-            if (isCorrect && account is { Caller.IsRevoked: false })
+            isCorrect &= account is { Caller.IsRevoked: false };
+            if (isCorrect)
             {
-                account.Verified = digest;
+                account!.Verified.Add(digest);
                 attempts.RefundGuess();
                 attempts.RefundHash();
-                return Login.Of(account.Caller);
             }
-
-            attempts.LastRejected = attempt;
+            else
+            {
+                attempts.Rejected.Add(attempt);
+            }
         }
 
-        return Fail(account, source, Rejected);
+        return isCorrect ? Succeed(account!, source) : Fail(account, source, Rejected);
     }
 
     private Task<T> RunAsync<T>(Func<T> hash) =>
         Task.Factory.StartNew(hash, CancellationToken.None, TaskCreationOptions.RunContinuationsAsynchronously, _hashers);
+
+    private Login Succeed(Account account, IPAddress? source)
+    {
+        audit.LoggedIn(account.Caller, source);
+        return Login.Of(account.Caller);
+    }
 
     private Login Fail(Account? account, IPAddress? source, RequestFailure failure)
     {
@@ -139,6 +148,7 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
 
     private sealed record Account(Caller Caller, PasswordHash Password)
     {
-        public UInt128? Verified { get; set; }
+        /// <summary>One digest for each Unicode form in which clients send the password.</summary>
+        public RecentDigests Verified { get; } = new(limit: 4);
     }
 }

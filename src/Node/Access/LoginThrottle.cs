@@ -14,6 +14,9 @@ internal sealed class LoginThrottle
 {
     public const int AddressLimit = 4_096;
 
+    /// <summary>The number of different wrong credentials that are remembered for each address.</summary>
+    public const int RejectedLimit = 64;
+
     private const int NameBuckets = 64;
 
     private readonly Dictionary<IPAddress, Source> _sources = [];
@@ -52,10 +55,10 @@ internal sealed class LoginThrottle
         private long _fullAt;
 
         /// <summary>
-        /// The digest of the latest rejected credentials. Repeating them is not a new guess, so a client with an outdated password does not
-        /// lock out its neighbors.
+        /// The credentials that were rejected for this address. Repeating them is not a new guess, so clients with outdated passwords do
+        /// not lock out their neighbors.
         /// </summary>
-        public UInt128? LastRejected { get; set; }
+        public RecentDigests Rejected => source.Rejected;
 
         /// <summary>Charges for a guess. False if it must not be checked, even against the cache.</summary>
         public bool TryGuess(long now) => PerName.TryTake(ref _fullAt, now);
@@ -72,6 +75,8 @@ internal sealed class LoginThrottle
         private long _fullAt;
 
         public ref long FullAt => ref _fullAt;
+
+        public RecentDigests Rejected { get; } = new(RejectedLimit);
 
         public Attempts?[] Names { get; } = new Attempts?[NameBuckets];
     }

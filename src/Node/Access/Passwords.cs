@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Unicode;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -9,6 +10,9 @@ internal static class Passwords
 {
     public const int MinimumBytes = 8;
     public const int MaximumBytes = 256;
+
+    /// <summary>The limit for a password in a login. Decomposition can triple its size.</summary>
+    public const int MaximumLoginBytes = 3 * MaximumBytes;
 
     /// <summary>Each hash stores its own count, so a later release can raise this one.</summary>
     public const int Iterations = 600_000;
@@ -32,8 +36,17 @@ internal static class Passwords
         return new PasswordHash(iterations, [.. salt], [.. Derive(password, salt, iterations)]);
     }
 
+    /// <summary>Also accepts a password whose accents are encoded differently, which depends on where it was typed.</summary>
+    /// <remarks>
+    /// A hash is always of the password as it was given, so that every release can verify it. Each form therefore costs a hash, and their
+    /// number depends only on the attempt.
+    /// </remarks>
     public static bool Verify(string password, PasswordHash hash) =>
-        CryptographicOperations.FixedTimeEquals(Derive(password, hash.Salt.AsSpan(), hash.Iterations), hash.Hash.AsSpan());
+        new[] { password, UnicodeForms.Composed(password), UnicodeForms.Decomposed(password) }.Distinct().Any(form =>
+            CryptographicOperations.FixedTimeEquals(Derive(form, hash.Salt.AsSpan(), hash.Iterations), hash.Hash.AsSpan()));
+
+    /// <summary>Decodes credentials from a client. Some, such as Python's requests, send Latin-1 instead of UTF-8.</summary>
+    public static string Decode(ReadOnlySpan<byte> bytes) => (Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1).GetString(bytes);
 
     private static byte[] Derive(string password, ReadOnlySpan<byte> salt, int iterations)
     {

@@ -127,7 +127,7 @@ public static class HttpDoor
         if (!node.Context.Access.IsOff)
         {
             if (node.Context.Access.Policy is null) return Task.FromResult<ClientReply>(WaitingForRing(node));
-            var (caller, source) = (HttpLogin.CallerOf(http), http.Connection.RemoteIpAddress);
+            var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
             if (request is MultiRequest multi) return AskEachAsync(node, caller, source, multi, limit);
             if (node.Context.Access.Check(caller, request, source) is { } denial) return Task.FromResult<ClientReply>(denial);
         }

@@ -14,6 +14,11 @@ internal interface IRedisConnection
     /// <summary>True if the logged-in user may read a stored key. Nothing is audited.</summary>
     bool MayRead(ReadOnlySpan<byte> key);
 
+    /// <summary>Records that the client deletes all keys with a prefix. Does nothing for a connection without an audit log.</summary>
+    void AuditFlush(ReadOnlySpan<byte> prefix)
+    {
+    }
+
     /// <summary>
     /// Sends an out-of-band message after the replies to all commands that have started. A client that does not read its messages is
     /// disconnected.

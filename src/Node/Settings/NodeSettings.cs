@@ -24,6 +24,7 @@ public sealed record NodeSettings
         _addresses = AddressSettings.Read(read);
         HttpHosts = read.Items("akkakv.http.hosts", HostText.Of, "a host name without a scheme or port")
             .ToImmutableHashSet(StringComparer.OrdinalIgnoreCase);
+        TrustedProxies = TrustedProxies.Read(read);
         OwnNames = ImmutableHashSet.Create(
             StringComparer.OrdinalIgnoreCase, Name, HttpHost, RemoteHost, PublicHost, Environment.MachineName);
         HttpConnections = read.Number("akkakv.http.max-connections", 1, 1_000_000);
@@ -115,6 +116,9 @@ public sealed record NodeSettings
 
     /// <summary>Additional host names that local HTTP clients may use for this node. Web pages from these hosts may modify data.</summary>
     public ImmutableHashSet<string> HttpHosts { get; }
+
+    /// <summary>The reverse proxies that may report a client's address.</summary>
+    internal TrustedProxies TrustedProxies { get; }
 
     /// <summary>The names and addresses of this node and its machine.</summary>
     internal ImmutableHashSet<string> OwnNames { get; }

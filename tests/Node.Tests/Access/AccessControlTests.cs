@@ -33,6 +33,26 @@ public sealed class AccessControlTests
         });
     }
 
+    [Fact]
+    public void Deletes_should_be_audited_once_a_minute_for_each_client_with_their_number()
+    {
+        var log = new LogLines();
+        _access.Audit.Logger = log;
+        _access.Check(_app, new Put("app/0", "1"), null);
+        for (var key = 0; key < 100; key++) _access.Check(_app, new Delete($"app/{key}"), null);
+        _access.Check(Caller.AdminToken, new MultiPut([new Put("a", "1"), new Delete("b")]), null);
+        _time.Advance(TimeSpan.FromSeconds(61));
+        _access.Check(_app, new Delete("app/last"), null);
+
+        Assert.Equal(
+            [
+                "delete caller=user:app source=unknown suppressed=0 key \"app/0\"",
+                "delete caller=admin-token source=unknown suppressed=0 key \"b\"",
+                "delete caller=user:app source=unknown suppressed=99 key \"app/last\"",
+            ],
+            log.Lines);
+    }
+
     [Theory]
     [InlineData("app/", true, true)]
     [InlineData("app/1", true, true)]

@@ -72,6 +72,62 @@ public sealed class AuthenticatorTests
         Assert.Null((await _logins.LogInAsync("app", "next password", Client)).Failure);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(9)]
+    [InlineData(40)]
+    public async Task Clients_with_different_outdated_passwords_should_not_lock_out_the_right_one(int outdated)
+    {
+        // Beyond the burst, the node learns one wrong password in each interval.
+        for (var learned = LoginThrottle.PerName.Burst - 1; learned < outdated; learned++)
+        {
+            await SendOutdatedAsync();
+            _time.Advance(TimeSpan.FromMilliseconds(LoginThrottle.PerName.IntervalMilliseconds));
+        }
+
+        for (var round = 0; round < 20; round++)
+        {
+            Assert.All(await SendOutdatedAsync(), failure => Assert.IsType<Unauthorized>(failure));
+            Assert.Null((await _logins.LogInAsync("app", Password, Client)).Failure);
+        }
+
+        async Task<List<RequestFailure?>> SendOutdatedAsync()
+        {
+            var failures = new List<RequestFailure?>();
+            for (var each = 0; each < outdated; each++) failures.Add((await _logins.LogInAsync("app", $"outdated {each}", Client)).Failure);
+            return failures;
+        }
+    }
+
+    [Theory]
+    [InlineData("Gr\u00FC\u00DFe aus K\u00F6ln")]
+    [InlineData("Gru\u0308\u00DFe aus Ko\u0308ln")]
+    public async Task Password_should_match_in_either_unicode_form(string stored)
+    {
+        _logins.Use(TestPolicy.Enforced.WithPassword("app", Passwords.Hash(stored, iterations: 1)));
+        string[] forms = ["Gr\u00FC\u00DFe aus K\u00F6ln", "Gru\u0308\u00DFe aus Ko\u0308ln", "Gr\u00FC\u00DFe aus Ko\u0308ln"];
+
+        foreach (var form in forms) Assert.Null((await _logins.LogInAsync("app", form, Client)).Failure);
+        Assert.All(forms, form => Assert.True(_logins.LogInAsync("app", form, Client).AsTask().IsCompleted));
+        Assert.Equal(Authenticator.Rejected, (await _logins.LogInAsync("app", "Gru\u00DFe aus Koln", Client)).Failure);
+    }
+
+    [Fact]
+    public async Task Successful_logins_should_be_audited_once_an_hour_for_each_address()
+    {
+        foreach (var address in new[] { Client, Client, Stranger, Client }) await _logins.LogInAsync("app", Password, address);
+        _time.Advance(TimeSpan.FromMinutes(61));
+        await _logins.LogInAsync("app", Password, Client);
+
+        Assert.Equal(
+            [
+                "login caller=user:app source=192.0.2.1 suppressed=0 ok",
+                "login caller=user:app source=192.0.2.2 suppressed=0 ok",
+                "login caller=user:app source=192.0.2.1 suppressed=2 ok",
+            ],
+            _log.Lines);
+    }
+
     [Fact]
     public async Task Many_simultaneous_connections_of_one_user_should_all_log_in()
     {

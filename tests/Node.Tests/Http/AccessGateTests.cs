@@ -27,6 +27,7 @@ public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
             akkakv.http { admin-token = {{AdminToken.Item2}}, viewer-token = {{ViewerToken.Item2}} }
             akkakv.cluster.consistency.strong = ["app/strong/", "shared/strong/"]
             akkakv.request.timeout = 30s
+            akkakv.http.trusted-proxies = ["127.0.0.1"]
             """);
         await _cluster[0].StartAndServeAsync();
         await ChangeAsync(_ => Enforced);
@@ -163,6 +164,34 @@ public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
         Assert.Equal((0, RowKey.TokenBytes + 1), (ring.PartitionOf(RowKey.TokenOf(page.Cursor.Span)), page.Cursor.Length));
         var forged = await Http.GetAsync($"/kv?order=key&prefix=app/&cursor=k.{Base64Url.EncodeToString("other/"u8)}", App);
         Assert.Equal((HttpStatusCode.OK, "", null), (forged.Status, forged.Text, forged.Header("X-AkkaKv-Cursor")));
+    }
+
+    [Fact]
+    public async Task Client_behind_a_trusted_proxy_should_have_its_own_login_limit_and_audit_source()
+    {
+        var log = new LogLines();
+        Parts.Context.Access.Audit.Logger = log;
+        var (guesser, neighbor) = (("X-Forwarded-For", "192.0.2.1"), ("X-Forwarded-For", "192.0.2.1, 192.0.2.2"));
+
+        var guess = 0;
+        while ((await Http.GetAsync("/kv/app/a", Basic("app", $"guess {guess}"), guesser)).Status != HttpStatusCode.TooManyRequests)
+            Assert.True(++guess < 1_000, "The guesses were not limited.");
+        foreach (var key in new[] { "app/a", "app/b" }) await Http.DeleteAsync($"/kv/{key}", App, neighbor);
+
+        Assert.Contains("login-failed caller=user:app source=192.0.2.1 suppressed=0 rate-limited", log.Lines);
+        Assert.Equal(
+            ["login caller=user:app source=192.0.2.2 suppressed=0 ok", "delete caller=user:app source=192.0.2.2 suppressed=0 key \"app/a\""],
+            log.Lines.Where(line => line.Contains("192.0.2.2", StringComparison.Ordinal)).Take(2));
+    }
+
+    [Fact]
+    public async Task Basic_password_should_be_accepted_in_latin_1_and_with_combining_accents()
+    {
+        await ChangeAsync(policy => policy.WithPassword("app", Passwords.Hash("d\u00E9j\u00E0 vu 42", iterations: 1)));
+        var latin1 = ("Authorization", "Basic " + Convert.ToBase64String(Encoding.Latin1.GetBytes("app:d\u00E9j\u00E0 vu 42")));
+
+        Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync("/whoami", latin1)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync("/whoami", Basic("app", "de\u0301ja\u0300 vu 42"))).Status);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ internal static class ExplainEndpoint
             return;
         }
 
-        if (node.Context.Access.CheckKey(HttpLogin.CallerOf(http), key, AccessRight.Read, http.Connection.RemoteIpAddress) is { } denial)
+        if (node.Context.Access.CheckKey(HttpLogin.CallerOf(http), key, AccessRight.Read, ReverseProxy.ClientOf(http)) is { } denial)
             throw new BadHttpInput(denial);
         var explained = await explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
         await HttpDoor.OkAsync(http, Describe(node, key, explained)).ConfigureAwait(false);

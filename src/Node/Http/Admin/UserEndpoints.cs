@@ -56,7 +56,7 @@ internal static class UserEndpoints
 
         try
         {
-            var (caller, source) = (HttpLogin.CallerOf(http), http.Connection.RemoteIpAddress);
+            var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
             var change = await read(http, target, ring.Document.Access).ConfigureAwait(false);
             // The caller controls how long its body takes to arrive, and may have lost its rights since the request began.
             if (AdminGate.RejectionOf(http, node.Context, ClusterAccess.Admin) is { } rejection) throw new BadHttpInput(rejection);

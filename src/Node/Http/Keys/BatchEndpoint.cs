@@ -22,7 +22,7 @@ internal static class BatchEndpoint
         var node = http.RequestServices.GetRequiredService<NodeParts>();
         var ring = node.Context.Ring?.Document ?? throw new BadHttpInput(new NotReady($"it is waiting for {node.Life.WaitingFor}"));
         var items = await ReadAsync(http.Request).ConfigureAwait(false);
-        var (caller, source) = (HttpLogin.CallerOf(http), http.Connection.RemoteIpAddress);
+        var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
         var started = node.Context.Time.GetTimestamp();
         http.Response.Headers[BatchFormat.ClusterIdHeader] = ring.ClusterId.ToString();
         http.Response.Headers[BatchFormat.RingEpochHeader] = ring.Epoch.ToString(CultureInfo.InvariantCulture);

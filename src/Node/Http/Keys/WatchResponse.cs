@@ -47,7 +47,7 @@ internal abstract class WatchResponse(HttpContext http, WatchKeys request)
 
     protected abstract ReadOnlyMemory<byte> Encode(ClientReply reply);
 
-    private RequestFailure? CheckAccess() => _node.Context.Access.Check(_caller, request, http.Connection.RemoteIpAddress);
+    private RequestFailure? CheckAccess() => _node.Context.Access.Check(_caller, request, ReverseProxy.ClientOf(http));
 
     private void AddHeaders()
     {

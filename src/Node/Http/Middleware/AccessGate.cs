@@ -69,18 +69,18 @@ internal static class AccessGate
         };
         if (denial is not null)
         {
-            access.Audit.Denied(caller, http.Connection.RemoteIpAddress, Describe(http, rule));
+            access.Audit.Denied(caller, ReverseProxy.ClientOf(http), Describe(http, rule));
             return HttpDoor.FailAsync(http, denial);
         }
 
         if (rule is RouteRule.Identity or RouteRule.Keys) return handler(http);
-        if (access.Mode == AccessMode.Permissive && caller == Caller.Anonymous) access.CountAnonymous(http.Connection.RemoteIpAddress);
+        if (access.Mode == AccessMode.Permissive && caller == Caller.Anonymous) access.CountAnonymous(ReverseProxy.ClientOf(http));
         return rule == RouteRule.Admin ? AuditAsync(http, access.Audit, caller, handler) : NodeAffinity.HandleAsync(http, handler);
     }
 
     private static async Task AuditAsync(HttpContext http, AuditLog audit, Caller caller, RequestDelegate handler)
     {
-        var (action, source, status) = (Describe(http, RouteRule.Admin), http.Connection.RemoteIpAddress, "aborted");
+        var (action, source, status) = (Describe(http, RouteRule.Admin), ReverseProxy.ClientOf(http), "aborted");
         try
         {
             await NodeAffinity.HandleAsync(http, handler).ConfigureAwait(false);

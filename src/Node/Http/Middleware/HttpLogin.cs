@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Unicode;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Connections.Features;
 
@@ -24,7 +23,7 @@ internal static class HttpLogin
     private const string Bearer = "Bearer ";
 
     /// <summary>More than the longest user name and password need.</summary>
-    private const int CredentialBytes = 512;
+    private const int CredentialBytes = 1024;
 
     /// <summary>The caller that <see cref="AccessGate"/> has identified; anonymous if it has not identified one.</summary>
     public static Caller CallerOf(HttpContext http) => http.Features.Get<Caller>() ?? Caller.Anonymous;
@@ -58,7 +57,7 @@ internal static class HttpLogin
         HttpContext http, AccessControl access, string header, IDictionary<object, object?>? state)
     {
         var (name, password) = Parse(header);
-        var login = await access.LogInAsync(name, password, http.Connection.RemoteIpAddress).ConfigureAwait(false);
+        var login = await access.LogInAsync(name, password, ReverseProxy.ClientOf(http)).ConfigureAwait(false);
         if (state is not null && login.Caller.Kind == CallerKind.User) state[typeof(Remembered)] = new Remembered(header, login.Caller);
         return login;
     }
@@ -69,8 +68,8 @@ internal static class HttpLogin
         Span<byte> buffer = stackalloc byte[CredentialBytes];
         if (!Convert.TryFromBase64Chars(header.AsSpan(Basic.Length), buffer, out var length)) return ("", "");
         var pair = buffer[..length];
-        return Utf8.IsValid(pair) && pair.IndexOf((byte)':') is >= 0 and var colon
-            ? (Encoding.UTF8.GetString(pair[..colon]), Encoding.UTF8.GetString(pair[(colon + 1)..]))
+        return pair.IndexOf((byte)':') is >= 0 and var colon
+            ? (Passwords.Decode(pair[..colon]), Passwords.Decode(pair[(colon + 1)..]))
             : ("", "");
     }
 

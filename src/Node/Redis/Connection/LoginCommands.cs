@@ -85,7 +85,7 @@ internal static class LoginCommands
     {
         var access = session.Services.Node.Context.Access;
         if (access.Policy is null) return Loading;
-        var login = await access.LogInAsync(user, Encoding.UTF8.GetString(password.Span), session.Client.Remote.Address)
+        var login = await access.LogInAsync(user, Passwords.Decode(password.Span), session.Client.Remote.Address)
             .ConfigureAwait(false);
         await session.Services.Cluster.Loop.Resume();
         if (login.Failure is TooManyLogins) return RespValue.Error("TRYAGAIN Too many login attempts. Wait a few seconds, and retry.");

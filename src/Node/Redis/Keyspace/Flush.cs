@@ -43,6 +43,7 @@ internal sealed class Flush
         var services = session.Services;
         if (isAsync && services.AsyncFlushes == AsyncLimit) return RespValue.Error("TRYAGAIN Too many flushes are running on this node.");
         if (isAsync) services.AsyncFlushes++;
+        foreach (var prefix in prefixes) session.Connection.AuditFlush(prefix.Span);
         var flush = new Flush(session, isAsync);
         foreach (var prefix in prefixes) await flush.DeletePrefixAsync(prefix).ConfigureAwait(false);
         if (isAsync) services.AsyncFlushes--;

@@ -88,6 +88,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     public bool MayRead(ReadOnlySpan<byte> key) => Access.MayRead(Session.Caller, key);
 
+    public void AuditFlush(ReadOnlySpan<byte> prefix) => Access.Audit.DeletingPrefix(Session.Caller, Source, prefix);
+
     public void Push(RespValue message)
     {
         if (_isEnding) return;

@@ -38,6 +38,20 @@ public sealed class KeyspaceTests(RedisCluster redis)
     }
 
     [Fact]
+    public async Task Flush_should_be_audited_with_its_prefix()
+    {
+        var (audit, log) = (Cluster[0].Running.Parts.Context.Access.Audit, new LogLines());
+        var original = audit.Logger;
+        audit.Logger = log;
+        using var client = await Cluster[0].OpenAsync(Database);
+        await client.CallAsync("FLUSHDB");
+        audit.Logger = original;
+
+        Assert.Contains(log.Lines, line => line.StartsWith("delete caller=anonymous source=127.0.0.1", StringComparison.Ordinal)
+            && line.EndsWith($"prefix \"redis/{Database}/\"", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Listings_should_reflect_every_acknowledged_write()
     {
         using var writer = await Cluster[0].OpenEmptyAsync(Database);
