@@ -141,7 +141,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     {
         if (Validate(get, out _) is { } error) return error;
         var sought = new MemoryRow(get.Key);
-        if (!_rows.TryGetValue(sought, out var row)) return new NotFound(cluster.IsStrong(get.Key) ? ContextOf(sought) : default);
+        if (!_rows.TryGetValue(sought, out var row)) return new NotFound(ContextOfMissingKey(get));
         return row.Record!.IsDeletedAt(cluster.Time.GetUtcNow())
             ? new NotFound(ContextOf(row))
             : Found(row) with { IsAgreed = get.IsStrict && cluster.IsStrong(get.Key) };
@@ -206,7 +206,9 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         var (held, put) = (row?.Record, request as Put);
         // The context of a strong key is only a condition, which has been checked.
         if (cluster.IsStrong(request.Key)) context = null;
-        if (held is null && put is null && request.Condition.Kind == WriteConditionKind.None) return new Deleted(default, "", "");
+        if (request.Condition.Kind == WriteConditionKind.DoesNotExist && ContextSeal.CoversNothing(request.Context)) context = null;
+        if (held is null && put is null && request.Condition.Kind == WriteConditionKind.None)
+            return new Deleted(ContextOfMissingKey(request), "", "");
         var actor = new VersionActor(id, 1);
         var written = new Sibling
         {
@@ -222,7 +224,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
 
         // A retry must not fail its condition because of its own earlier effect.
         if (held?.Knows(written) != true && Violated(request.Condition, row) is { } violation) return violation;
-        var record = Record.Write(held, context?.Vector ?? held?.Vector ?? VersionVector.Empty, written);
+        var past = context?.Vector ?? held?.Vector ?? VersionVector.Empty;
+        var record = held?.Knows(written) == true ? held : Record.Supersede(held, past, context?.OwnDot ?? default, written);
         if (record.Siblings.Length > Record.MaximumSiblings) return new TooManySiblings(held!.Siblings.Length);
         row ??= RowOf(request.Key);
         row.Record = record;
@@ -230,10 +233,16 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         var unseen = request is { Context.IsEmpty: true, Condition.Kind: WriteConditionKind.None or WriteConditionKind.Exists }
             ? CountSuperseded(held, record)
             : 0;
-        return put is null
-            ? new Deleted(ContextOf(row), ETagOf(record), VersionOf(row)) { UnseenReplaced = unseen }
-            : new Written(ContextOf(row), ETagOf(record), VersionOf(row)) { UnseenReplaced = unseen };
+        var view = WriterView.Of(record, ConflictPolicy.Siblings, written with { Dot = default });
+        var (token, etag, version) = cluster.IsStrong(request.Key)
+            ? (ContextOf(row), ETagOf(record), VersionOf(row))
+            : (cluster.Seal.Seal(view.ContextFor(row.Token, 0)), view.ETag, view.Version(vector => VersionOf(row, vector)));
+        WriteDone done = put is null ? new Deleted(token, etag, version) : new Written(token, etag, version);
+        return done with { UnseenReplaced = unseen, Siblings = view.Siblings };
     }
+
+    private ReadOnlyMemory<byte> ContextOfMissingKey(ClientRequest request) =>
+        cluster.Seal.Seal(CausalContext.OfMissingKey(Token.Of(request.Key.Span)));
 
     /// <summary>How many concurrent values a write has superseded; a single one does not count.</summary>
     private int CountSuperseded(Record? held, Record written)

@@ -14,7 +14,9 @@ public sealed class AkkaKvWriteOptions
     /// </summary>
     public string? IfMatch { get; init; }
 
-    /// <summary>The context from an earlier response for this key. The write replaces exactly the versions in that response.</summary>
+    /// <summary>
+    /// The context from an earlier response for this key. The write replaces exactly the versions that were read or written then.
+    /// </summary>
     public ReadOnlyMemory<byte> Context { get; init; }
 
     /// <summary>W: the number of replicas that must sync the write to disk. Defaults to the cluster's write quorum.</summary>

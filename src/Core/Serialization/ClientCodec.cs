@@ -140,6 +140,7 @@ internal static class ClientCodec
             Version = done.Version,
             Warning = done.Warning,
             UnseenReplaced = (uint)done.UnseenReplaced,
+            Siblings = (uint)done.Siblings,
             Number = NumberOf(done),
         };
         wire.Replicas.AddRange(done.Replicas);
@@ -263,7 +264,13 @@ internal static class ClientCodec
     /// <summary>Sets the rarely used fields of a write response.</summary>
     private static T WithRest<T>(T done, Wire.WriteDone wire)
         where T : WriteDone =>
-        (T)(done with { Warning = wire.Warning, Replicas = [.. wire.Replicas], UnseenReplaced = (int)wire.UnseenReplaced });
+        (T)(done with
+        {
+            Warning = wire.Warning,
+            Replicas = [.. wire.Replicas],
+            UnseenReplaced = (int)wire.UnseenReplaced,
+            Siblings = (int)wire.Siblings,
+        });
 
     private static ByteString ToWire(Guid bits) => ByteString.CopyFrom(bits.ToByteArray());
 

@@ -14,6 +14,7 @@ internal static class ResponseWire
         WriteNames(ref writer, Wire.WriteDone.ReplicasFieldNumber, done.Replicas);
         writer.Number(Wire.WriteDone.UnseenReplacedFieldNumber, (uint)done.UnseenReplaced);
         writer.Number(Wire.WriteDone.NumberFieldNumber, (ulong)ClientCodec.NumberOf(done));
+        writer.Number(Wire.WriteDone.SiblingsFieldNumber, (uint)done.Siblings);
     }
 
     public static Written ReadWritten(WireReader reader)
@@ -24,6 +25,7 @@ internal static class ResponseWire
             Warning = parts.Warning,
             Replicas = Named(parts.Replicas),
             UnseenReplaced = parts.UnseenReplaced,
+            Siblings = parts.Siblings,
         };
     }
 
@@ -35,6 +37,7 @@ internal static class ResponseWire
             Warning = parts.Warning,
             Replicas = Named(parts.Replicas),
             UnseenReplaced = parts.UnseenReplaced,
+            Siblings = parts.Siblings,
         };
     }
 
@@ -218,6 +221,9 @@ internal static class ResponseWire
                     case (Wire.WriteDone.UnseenReplacedFieldNumber, WireType.Varint):
                         UnseenReplaced = (int)reader.Number32();
                         break;
+                    case (Wire.WriteDone.SiblingsFieldNumber, WireType.Varint):
+                        Siblings = (int)reader.Number32();
+                        break;
                     default:
                         reader.Skip();
                         break;
@@ -236,5 +242,7 @@ internal static class ResponseWire
         public List<string>? Replicas { get; }
 
         public int UnseenReplaced { get; }
+
+        public int Siblings { get; }
     }
 }

@@ -10,7 +10,17 @@ namespace AkkaKv.Protocol;
 /// <param name="KeyToken">The token of the key.</param>
 /// <param name="PurgeNumber">The partition's purge number at the time of the read.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-public sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong PurgeNumber);
+public sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong PurgeNumber)
+{
+    /// <summary>
+    /// In the response to a write that left siblings, the dot of that write; otherwise the default. The vector cannot include it, because
+    /// an entry also covers the earlier dots of its actor, which may belong to siblings that the writer has not seen.
+    /// </summary>
+    internal Dot OwnDot { get; init; }
+
+    /// <summary>The context of a key without a record. Unlike a write without a context, a write with this one supersedes nothing.</summary>
+    internal static CausalContext OfMissingKey(Token key) => new(VersionVector.Empty, key, 0);
+}
 
 /// <summary>The result of opening a context token.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
@@ -35,8 +45,9 @@ public enum ContextVerdict
 /// </summary>
 /// <remarks>
 /// Layout: version (1 byte, 1); key token (8 bytes, little-endian); then as varints the purge number, the number of entries, and for each
-/// entry the index of the replica in the ring's list of members, epoch and counter; then the first 8 bytes of HMAC-SHA-256 over everything
-/// before. The index 2^32 - 1 denotes <see cref="VersionActor.Restore"/>.
+/// entry the index of the replica in the ring's list of members, epoch and counter; optionally <see cref="CausalContext.OwnDot"/> in the
+/// form of an entry; then the first 8 bytes of HMAC-SHA-256 over everything before. The index 2^32 - 1 denotes
+/// <see cref="VersionActor.Restore"/>. Nodes of earlier releases ignore the optional dot, so their write keeps that version as a sibling.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class ContextSeal
@@ -50,6 +61,9 @@ public sealed class ContextSeal
 
     /// <summary>The maximum combined size of the version, key token, purge number and entry count.</summary>
     private const int HeadBytes = 1 + 8 + 10 + 5;
+
+    /// <summary>The size of the token for <see cref="CausalContext.OfMissingKey"/>.</summary>
+    private const int MinimumBytes = 1 + 8 + 2 + ChecksumBytes;
 
     /// <summary>The maximum size of an entry: index, epoch and counter.</summary>
     private const int EntryBytes = 5 + 5 + 10;
@@ -86,31 +100,27 @@ public sealed class ContextSeal
     public ReadOnlyMemory<byte> Seal(CausalContext context)
     {
         var entries = context.Vector.Entries;
-        var longest = BufferBytesFor(entries.Length);
+        var longest = BufferBytesFor(entries.Length + 1);
         var buffer = longest <= 1024 ? stackalloc byte[longest] : new byte[longest];
-        return buffer[..Seal(entries.AsSpan(), context.KeyToken, context.PurgeNumber, buffer)].ToArray();
+        return buffer[..Seal(entries.AsSpan(), context.KeyToken, context.PurgeNumber, buffer, context.OwnDot)].ToArray();
     }
+
+    /// <summary>True if a token is too short to cover any version. Does not verify it.</summary>
+    internal static bool CoversNothing(ReadOnlyMemory<byte> token) => token.Length <= MinimumBytes;
 
     /// <summary>The space needed to create the token for a vector with this many entries.</summary>
     internal static int BufferBytesFor(int entries) => HeadBytes + (entries * EntryBytes) + HMACSHA256.HashSizeInBytes;
 
     /// <summary>Writes a token into a buffer of <see cref="BufferBytesFor"/>, and returns its length.</summary>
-    internal int Seal(ReadOnlySpan<VectorEntry> entries, Token key, ulong purgeNumber, Span<byte> buffer)
+    internal int Seal(ReadOnlySpan<VectorEntry> entries, Token key, ulong purgeNumber, Span<byte> buffer, Dot ownDot = default)
     {
         buffer[0] = FormatVersion;
         BinaryPrimitives.WriteUInt64LittleEndian(buffer[1..], key.Value);
         var length = 1 + sizeof(ulong);
         Append(buffer, purgeNumber, ref length);
         Append(buffer, (ulong)entries.Length, ref length);
-        foreach (var entry in entries)
-        {
-            if (IndexOf(entry.Actor) is not { } index)
-                throw new InvalidOperationException($"A stored vector refers to replica {entry.Actor.Replica}, which is not in the ring.");
-            Append(buffer, index, ref length);
-            Append(buffer, entry.Actor.Epoch, ref length);
-            Append(buffer, entry.Counter, ref length);
-        }
-
+        foreach (var entry in entries) Append(buffer, entry, ref length);
+        if (ownDot != default) Append(buffer, new VectorEntry(ownDot.Actor, ownDot.Counter), ref length);
         Hash(buffer[..length], buffer[length..]);
         return length + ChecksumBytes;
     }
@@ -119,7 +129,7 @@ public sealed class ContextSeal
     public ContextVerdict Open(ReadOnlyMemory<byte> token, Token key, out CausalContext context)
     {
         context = new CausalContext(VersionVector.Empty, key, 0);
-        if (token.Length is < 1 + 8 + 2 + ChecksumBytes or > MaximumBytes || token.Span[0] != FormatVersion) return ContextVerdict.Forged;
+        if (token.Length is < MinimumBytes or > MaximumBytes || token.Span[0] != FormatVersion) return ContextVerdict.Forged;
 
         var body = token[..^ChecksumBytes].ToArray();
         Span<byte> checksum = stackalloc byte[HMACSHA256.HashSizeInBytes];
@@ -145,16 +155,31 @@ public sealed class ContextSeal
         var entries = new List<VectorEntry>();
         for (var left = input.ReadUInt32(); left > 0; left--)
         {
-            var index = input.ReadUInt32();
-            var epoch = input.ReadUInt32();
-            var counter = input.ReadUInt64();
-            if (index >= _replicas.Length && index != RestoreIndex) return ContextVerdict.NewerRing;
-            var replica = index == RestoreIndex ? VersionActor.Restore : _replicas[(int)index];
-            entries.Add(new VectorEntry(epoch == 0 ? VersionActor.Agreement : new VersionActor(replica, epoch), counter));
+            if (ReadEntry(input) is not { } entry) return ContextVerdict.NewerRing;
+            entries.Add(entry);
         }
 
-        context = new CausalContext(VersionVector.OfOwned([.. entries]), key, purgeNumber);
+        if ((input.IsAtEnd ? default(VectorEntry) : ReadEntry(input)) is not { } own) return ContextVerdict.NewerRing;
+        context = new CausalContext(VersionVector.OfOwned([.. entries]), key, purgeNumber) { OwnDot = new Dot(own.Actor, own.Counter) };
         return ContextVerdict.Genuine;
+    }
+
+    /// <summary>Returns null if only a newer ring lists the entry's replica.</summary>
+    private VectorEntry? ReadEntry(CodedInputStream input)
+    {
+        var (index, epoch, counter) = (input.ReadUInt32(), input.ReadUInt32(), input.ReadUInt64());
+        if (index >= _replicas.Length && index != RestoreIndex) return null;
+        var replica = index == RestoreIndex ? VersionActor.Restore : _replicas[(int)index];
+        return new VectorEntry(epoch == 0 ? VersionActor.Agreement : new VersionActor(replica, epoch), counter);
+    }
+
+    private void Append(Span<byte> buffer, VectorEntry entry, ref int length)
+    {
+        if (IndexOf(entry.Actor) is not { } index)
+            throw new InvalidOperationException($"A stored vector refers to replica {entry.Actor.Replica}, which is not in the ring.");
+        Append(buffer, index, ref length);
+        Append(buffer, entry.Actor.Epoch, ref length);
+        Append(buffer, entry.Counter, ref length);
     }
 
     /// <summary>The index that stands for an actor's replica in a token; null if the ring does not list the replica.</summary>

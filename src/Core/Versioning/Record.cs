@@ -70,7 +70,10 @@ public sealed class Record : IEquatable<Record>
     /// <summary>The versions that no write in <see cref="Vector"/> supersedes, in ascending order of their dots.</summary>
     public ImmutableArray<Sibling> Siblings { get; }
 
-    /// <summary>The superseded versions that were written by retries, in ascending order of their dots.</summary>
+    /// <summary>
+    /// The superseded versions that were written by retries, and the first attempts that a retry has confirmed, which may still be
+    /// siblings. In ascending order of their dots.
+    /// </summary>
     public ImmutableArray<SupersededRetry> SupersededCopies { get; }
 
     /// <summary>The distinct write IDs of <see cref="SupersededCopies"/>, without the retry flag.</summary>
@@ -192,36 +195,31 @@ public sealed class Record : IEquatable<Record>
     /// <param name="held">The record before the write; null if there is none.</param>
     /// <param name="past">The writes that the writer had seen.</param>
     /// <param name="written">The new version, with a new dot.</param>
-    public static Record Write(Record? held, VersionVector past, Sibling written)
+    public static Record Write(Record? held, VersionVector past, Sibling written) =>
+        held is not null && held.Knows(written) ? held : Supersede(held, past, ownDot: default, written);
+
+    /// <summary>Adds a version, which supersedes those that its writer had seen and any earlier copies of the same write.</summary>
+    /// <param name="held">The record before the write; null if there is none.</param>
+    /// <param name="past">The writes that the writer had seen.</param>
+    /// <param name="ownDot">One more write that the writer had seen (<see cref="CausalContext.OwnDot"/>), or the default.</param>
+    /// <param name="written">The new version, with a new dot.</param>
+    internal static Record Supersede(Record? held, VersionVector past, Dot ownDot, Sibling written)
     {
         var version = written with { Past = past };
         var vector = past.With(written.Dot);
         if (held is null) return Of(vector, [version], []);
-        if (held.Knows(written)) return held;
+        var own = held.Find(ownDot);
         var kept = new List<Sibling>(held.Siblings.Length + 1);
         List<SupersededRetry>? superseded = null;
         foreach (var sibling in held.Siblings)
         {
-            if (!past.Covers(sibling.Dot)) kept.Add(sibling);
+            if (!past.Covers(sibling.Dot) && !sibling.IsSameWriteAs(written) && own?.IsSameWriteAs(sibling) != true) kept.Add(sibling);
             else if (sibling.WriteId.IsRetry) (superseded ??= [.. held.SupersededCopies]).Add(AsSuperseded(sibling));
         }
 
         kept.Add(version);
         var copies = superseded is null ? held.SupersededCopies : Sorted([.. superseded]);
         return new Record(vector.Merge(held.Vector), Sorted([.. kept]), copies);
-    }
-
-    /// <summary>
-    /// Reapplies a retry that has already been applied here, because its first copy had not seen all versions. The new copy supersedes them
-    /// all.
-    /// </summary>
-    /// <param name="held">The record before the write.</param>
-    /// <param name="past">The writes that the writer had seen; covers all of the record.</param>
-    /// <param name="written">The new version, marked as a retry, with a new dot.</param>
-    internal static Record WriteAgain(Record held, VersionVector past, Sibling written)
-    {
-        var superseded = held.Siblings.Where(sibling => sibling.WriteId.IsRetry).Select(AsSuperseded);
-        return Of(past.With(written.Dot), [written with { Past = past }], [.. held.SupersededCopies, .. superseded]);
     }
 
     /// <summary>True if the write has already been applied here: a copy of it is among the siblings or was superseded.</summary>
@@ -234,7 +232,8 @@ public sealed class Record : IEquatable<Record>
 
         foreach (var copy in SupersededCopies)
         {
-            if (copy.WriteId == written.WriteId.AsFirst()) return true;
+            // A sibling has already been compared by content.
+            if (copy.WriteId == written.WriteId.AsFirst() && Find(copy.Dot) is null) return true;
         }
 
         return false;

@@ -18,6 +18,10 @@ internal static class Presenter
     public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Record record, ulong purgeNumber) =>
         ring.ContextCodec.Seal(new CausalContext(record.Vector, token, purgeNumber));
 
+    /// <summary>The token for a key without a record. It is omitted for clients that do not use it, because signing it takes time.</summary>
+    public static ReadOnlyMemory<byte> ContextOfMissingKey(Ring ring, ClientRequest request, Token token) =>
+        request.OmitsMetadata ? default : ring.ContextCodec.Seal(CausalContext.OfMissingKey(token));
+
     /// <summary>The names of the nodes that formed the quorum, if the request asks for them.</summary>
     public static ImmutableArray<string> Names(Ring ring, ClientRequest request, IEnumerable<ReplicaId> replicas) =>
         request.WantsReplicas ? Names(ring, replicas) : [];
@@ -32,13 +36,10 @@ internal static class Presenter
         _ => reply,
     };
 
-    public static ClientReply Read(Ring ring, Token token, Record? record, ulong purgeNumber, bool isSloppy, DateTimeOffset now)
-    {
-        if (record is null) return new NotFound(ReadOnlyMemory<byte>.Empty);
-        return record.IsDeletedAt(now)
+    public static ClientReply Read(Ring ring, Token token, Record record, ulong purgeNumber, bool isSloppy, DateTimeOffset now) =>
+        record.IsDeletedAt(now)
             ? new NotFound(ContextOf(ring, token, record, purgeNumber))
             : Found(ring, token, record, purgeNumber, isSloppy, now);
-    }
 
     /// <summary>The response for a record with at least one live value.</summary>
     public static Found Found(Ring ring, Token token, Record record, ulong purgeNumber, bool isSloppy, DateTimeOffset now)

@@ -25,7 +25,7 @@ internal sealed class StrongOperation : Operation
 
     public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Register register) => ring.ContextCodec.Seal(register switch
     {
-        { IsDeleted: true } => new CausalContext(VersionVector.Empty, token, 0),
+        { IsDeleted: true } => CausalContext.OfMissingKey(token),
         { Before: { } before } => new CausalContext(before.Vector, token, 0),
         _ => new CausalContext(VersionVector.Empty, token, register.Revision),
     });
@@ -43,8 +43,8 @@ internal sealed class StrongOperation : Operation
                 return;
             }
 
-            if (context.Vector.IsEmpty) request = write with { Condition = With(write.Condition, context.PurgeNumber) };
-            else seen = context.Vector;
+            if (!context.Vector.IsEmpty || context.OwnDot != default) seen = context.Vector;
+            else request = write with { Condition = With(write.Condition, context.PurgeNumber) };
         }
 
         _call = new RegisterCall(request, reply => RespondAndEnd(Explained(reply)), register => ContextOf(Ring, _token, register))

@@ -46,6 +46,9 @@ internal sealed class LaneProtocol
 {
     private const int HeldLimit = 4_096;
 
+    /// <summary>Half of the default time after which a router hedges a request.</summary>
+    private const long DelayedMilliseconds = 100;
+
     private readonly ILanePort _port;
     private readonly TimeProvider _time;
     private readonly Func<Ring?> _ring;
@@ -172,6 +175,7 @@ internal sealed class LaneProtocol
         // A strong write that timed out in transit must not overwrite what its client has written since.
         if (delayMilliseconds > 0 && message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true)
             deadline -= delayMilliseconds;
+        if (delayMilliseconds >= DelayedMilliseconds && message is WriteRequest delayed) message = delayed with { IsDelayed = true };
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply or ChannelRequest || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);

@@ -20,6 +20,9 @@ internal sealed record AssignDotRequest : ReplicaRequest
     /// <summary>The causal context: the versions that the client has seen. The write supersedes them.</summary>
     public required VersionVector Supersedes { get; init; }
 
+    /// <summary>One more version that the write supersedes (<see cref="CausalContext.OwnDot"/>), or the default.</summary>
+    public Dot OwnDot { get; init; }
+
     /// <summary>What the coordinator has learned from other replicas; usually nothing.</summary>
     public Observations Observed { get; init; } = Observations.None;
 
@@ -96,10 +99,10 @@ internal sealed record AssignDotRequest : ReplicaRequest
 /// </param>
 /// <param name="PurgeNumber">The lowest purge number (see <see cref="PurgeTable"/>) under which any part of the record was read.</param>
 /// <param name="PreviousDot">
-/// The dot of the first attempt if the write needs a second dot; otherwise the default. Versions that have superseded the first attempt in
-/// the meantime are kept.
+/// The dot that this attempt already has, if it needs another one; otherwise the default.
 /// </param>
-internal sealed record Observations(Record? Record, ulong PurgeNumber = 0, Dot PreviousDot = default)
+/// <param name="MissedMarks">True if that dot was assigned without some of the <see cref="RetryMarks"/> in the record.</param>
+internal sealed record Observations(Record? Record, ulong PurgeNumber = 0, Dot PreviousDot = default, bool MissedMarks = false)
 {
     public static Observations None { get; } = new(Record: null);
 
@@ -126,4 +129,7 @@ internal sealed record DotAssigned(ReadOnlyMemory<byte> Encoded) : ReplicaReply
 
     /// <summary>The number of siblings that the write superseded.</summary>
     public int Superseded { get; init; }
+
+    /// <summary>True if the write got no new dot, because it had already taken effect. It may have been superseded since.</summary>
+    public bool IsRepeat { get; init; }
 }

@@ -7,7 +7,11 @@ namespace AkkaKv.Node;
 /// <param name="IsChanged">True if the result differs from the stored record.</param>
 /// <param name="Refusal">Why the write was rejected.</param>
 /// <param name="Superseded">The number of concurrent values that the write superseded.</param>
-internal readonly record struct WriteOutcome(Record? Record, bool IsChanged, ReplicaRefusal? Refusal = null, int Superseded = 0);
+internal readonly record struct WriteOutcome(Record? Record, bool IsChanged, ReplicaRefusal? Refusal = null, int Superseded = 0)
+{
+    /// <summary>True if the write got no new dot, because it had already taken effect.</summary>
+    public bool IsRepeat { get; init; }
+}
 
 /// <summary>
 /// A replica's read-modify-write logic, free of I/O and actors: it assigns a dot to a write, decides which versions the write supersedes,
@@ -65,7 +69,7 @@ internal sealed class RecordMerge
         };
     }
 
-    /// <summary>Assigns a dot to a write and adds it to the record. Retrying a write that already took effect changes nothing.</summary>
+    /// <summary>Assigns a dot to a write and adds it to the record. See <see cref="RetryMarks"/> for repeated attempts.</summary>
     public WriteOutcome AssignDot(Record? stored, AssignDotRequest request)
     {
         var (before, seen, previousDot) = (stored, request.Observed.Record, request.Observed.PreviousDot);
@@ -78,11 +82,14 @@ internal sealed class RecordMerge
         var written = request.Version(
             new Dot(actor, (stored?.Vector.CounterOf(actor) ?? 0) + 1), _clock.Next(stored?.LatestTimestamp ?? default));
 
-        // A retry is a no-op, unless it must replace all versions and its first attempt ended up as one sibling among others.
-        var isRetry = stored is not null
+        var isRepeat = stored is not null
             && (stored.Knows(written) || (previousDot != default && stored.Vector.Covers(previousDot)));
-        if (isRetry && !(request.SupersedesAcknowledgedWrites && HasConcurrentSiblings(stored!, written)))
-            return new WriteOutcome(stored, IsChanged: !stored!.Equals(before));
+        if (isRepeat && RetryMarks.ActionFor(stored!, written, request) is var action and not RepeatAction.Rewrite)
+        {
+            if (action == RepeatAction.Mark) stored = RetryMarks.Mark(stored!, written);
+            return new WriteOutcome(stored, IsChanged: !stored!.Equals(before)) { IsRepeat = true };
+        }
+
         if (request.IsConditional && before is not null && !(seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Changed, "the key has changed since it was checked"));
 
@@ -92,9 +99,8 @@ internal sealed class RecordMerge
 
         var supersedesAllStored = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
         var past = supersedesAllStored && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
-        var record = isRetry
-            ? Record.WriteAgain(stored!, past, written with { WriteId = written.WriteId.AsRetry() })
-            : Record.Write(stored, past, written);
+        if (isRepeat) written = written with { WriteId = written.WriteId.AsRetry() };
+        var record = Record.Supersede(stored, past, request.OwnDot, written);
         if (record.Vector.Entries.Length > MaximumEntries && record.Vector.Entries.Length > (stored?.Vector.Entries.Length ?? 0))
         {
             return new WriteOutcome(null, false, new ReplicaRefusal(
@@ -209,11 +215,12 @@ internal sealed class RecordMerge
     public void BeforeRemovingRange(TokenRange range) => _epochs.AdvanceRangeEpochs(range);
 
     /// <summary>
-    /// Returns the merged record if the incoming version survives in it next to siblings that its writer has not seen; otherwise null.
-    /// Duplicates of the same write do not count as unseen.
+    /// Returns the merged record if it has <see cref="RetryMarks"/> that the incoming record lacks, or if the incoming version survives in
+    /// it next to siblings that its writer has not seen; otherwise null. Duplicates of the same write do not count as unseen.
     /// </summary>
     public static Record? UnseenBy(Record incoming, Record stored)
     {
+        if (RetryMarks.AnyMissing(incoming, stored)) return stored;
         if (stored.Siblings.Length == 1) return null;
         var (survives, isUnseen) = (false, false);
         foreach (var sibling in stored.Siblings)
@@ -223,18 +230,6 @@ internal sealed class RecordMerge
         }
 
         return survives && isUnseen ? stored : null;
-    }
-
-    /// <summary>
-    /// True if the record holds this write alongside concurrent versions. False if a different write has already superseded one of its
-    /// attempts, because a new dot would then overwrite that later write.
-    /// </summary>
-    private static bool HasConcurrentSiblings(Record stored, Sibling written)
-    {
-        if (stored.Siblings.Length == 1) return false;
-        var copies = stored.Siblings.Where(written.IsSameWriteAs).ToList();
-        return copies.Count > 0 && copies.Count < stored.Siblings.Length && stored.SupersededCopies.All(
-            superseded => superseded.WriteId != written.WriteId.AsFirst() || copies.Exists(copy => copy.Past.Covers(superseded.Dot)));
     }
 
     /// <summary>

@@ -192,7 +192,12 @@ internal sealed class RoundWriter(
             var encoded = RecordCodec.Encode(outcome.Record!);
             if (outcome.IsChanged) round.Replace(row, encoded, outcome.Record);
             foreach (var target in dotRequest.HintsFor) Hints?.Store(round, dotRequest.Key, target, outcome.Record!, encoded.Length);
-            ReplyNow(write, new DotAssigned(outcome.Record!, encoded) { PurgeNumber = purgeNumber, Superseded = outcome.Superseded });
+            ReplyNow(write, new DotAssigned(outcome.Record!, encoded)
+            {
+                PurgeNumber = purgeNumber,
+                Superseded = outcome.Superseded,
+                IsRepeat = outcome.IsRepeat,
+            });
             round.ReplyAfterCommit(write, Stored);
         }
     }

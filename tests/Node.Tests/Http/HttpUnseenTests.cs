@@ -30,7 +30,11 @@ public sealed class HttpUnseenTests
         Assert.Equal(["A", "B"], both.Json.GetProperty("siblings").EnumerateArray().Select(sibling => sibling.GetProperty("value").GetString()).Order());
 
         // A write's context does not cover its sibling. Only a read returns a context that covers both.
-        Assert.Single(puts, put => put.Header("X-AkkaKv-Context") is null);
+        var second = Assert.Single(puts, put => put.Header("X-AkkaKv-Siblings") == "2");
+        await http.PutAsync("/kv/cart/1", "again", ("X-AkkaKv-Context", second.Context));
+        both = await http.GetAsync("/kv/cart/1");
+        var values = both.Json.GetProperty("siblings").EnumerateArray().Select(sibling => sibling.GetProperty("value").GetString());
+        Assert.Equal(["again", second == puts[0] ? "B" : "A"], values.OrderBy(value => value != "again"));
         await http.PutAsync("/kv/cart/1", "A and B", ("X-AkkaKv-Context", both.Context));
         Assert.Equal("A and B", (await http.GetAsync("/kv/cart/1")).Json.GetProperty("value").GetString());
 
@@ -50,6 +54,22 @@ public sealed class HttpUnseenTests
         Assert.Equal(HttpStatusCode.OK, (await http.PostAsync("/cluster/plan:rule?prefix=%FF&policy=siblings", "")).Status);
         Assert.Equal(HttpStatusCode.OK, (await http.PostAsync("/cluster/commit", "")).Status);
         Assert.Equal("/w==", (await http.GetAsync("/cluster/rules")).Json.GetProperty("rules")[1].GetProperty("prefix64").GetString());
+    }
+
+    [Fact]
+    public async Task Tokens_of_a_missing_key_and_of_a_write_should_not_replace_unseen_values()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2, "akkakv.cluster { replicas = 2, expect = 2 }");
+        var http = cluster.Http;
+        var missing = await http.GetAsync("/kv/cart");
+        Assert.Null((await http.PutAsync("/kv/cart", "pear", ("X-AkkaKv-Context", missing.Context))).Header("X-AkkaKv-Siblings"));
+        var plum = await cluster[1].Http.PutAsync("/kv/cart", "plum", ("X-AkkaKv-Context", missing.Context));
+        Assert.Equal("2", plum.Header("X-AkkaKv-Siblings"));
+
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await http.PutAsync("/kv/cart", "fig", ("If-Match", plum.Header("ETag")!))).Status);
+        await cluster[1].Http.PutAsync("/kv/cart", "fig", ("X-AkkaKv-Context", plum.Context));
+        var siblings = (await http.GetAsync("/kv/cart")).Json.GetProperty("siblings");
+        Assert.Equal(["fig", "pear"], siblings.EnumerateArray().Select(sibling => sibling.GetProperty("value").GetString()).Order());
     }
 
     private static async Task RuleAsync(TestCluster cluster, string prefix, string policy)

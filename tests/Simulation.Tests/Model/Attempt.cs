@@ -96,6 +96,9 @@ internal sealed class Attempt
     /// <summary>The causal history of that record, or null.</summary>
     public DotSet? Made { get; set; }
 
+    /// <summary>True if its latest dot request found that the write had already taken effect.</summary>
+    public bool IsRepeat { get; set; }
+
     public bool IsFinished { get; set; }
 
     /// <summary>The union of the writes in all read responses.</summary>

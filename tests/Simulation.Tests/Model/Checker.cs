@@ -72,7 +72,13 @@ internal sealed class Checker
         if (attempt.Call.IsRefused)
             throw new SimulationFault($"{attempt} was written after its client received {Trace.Short(attempt.Call.Reply!)}.");
         if (attempt.Call.HasWrongContext) throw new SimulationFault($"{attempt} was written with an invalid context.");
-        var past = attempt.Request.Context.IsEmpty ? attempt.Read : history.KnownTo(attempt.Request.Context);
+        var past = attempt.Request switch
+        {
+            Put { Context.IsEmpty: true, Condition.Kind: WriteConditionKind.None } when history.KeepsConcurrent => DotSet.Empty,
+            { Context.IsEmpty: true } => attempt.Read,
+            WriteRequest { Condition.Kind: WriteConditionKind.DoesNotExist } create when history.FloorOf(create.Context).IsEmpty => attempt.Read,
+            var request => history.KnownTo(request.Context),
+        };
         if (!_looksInside) return past;
         history.Verify(dotRequest.Supersedes, past, $"The causal history of {attempt}");
 
@@ -242,7 +248,8 @@ internal sealed class Checker
         var level = LevelOf(attempt, request.W, attempt.Ring.Document.WriteQuorum, isWrite: true);
         if (attempt.Made is not { } made)
         {
-            if (request is not Delete || !done.Context.IsEmpty) throw new SimulationFault($"{attempt} is acknowledged without a dot.");
+            if (request is not Delete) throw new SimulationFault($"{attempt} is acknowledged without a dot.");
+            history.NoteContext(attempt.Ring, done.Context, DotSet.Empty, $"The response to {attempt}");
             // Deleting a missing key is checked like a read that finds nothing.
             Sight("delete of nothing");
             NothingThere(attempt, history);
@@ -267,10 +274,12 @@ internal sealed class Checker
         // After a sloppy quorum, reads that reach only owners are not yet required to see the write.
         if (isMetByOwners) history.Acknowledge(PromiseOf(attempt, LevelOf(attempt, request.W, attempt.Ring.Document.WriteQuorum)), made);
         else history.AcknowledgeSloppily(made);
-        if (!done.Context.IsEmpty) history.NoteContext(attempt.Ring, done.Context, made, $"The response to {attempt}");
-        else if (!history.KeepsConcurrent || history.MaximalOf(made).Count == 1) throw new SimulationFault($"{attempt} is acknowledged without a context.");
-        if (history.KeepsConcurrent && !done.Context.IsEmpty && history.CertainOf(made).DistinctBy(birth => birth.Write).Count() > 1)
-            throw new SimulationFault($"{attempt} returned a context that covers versions that its writer has not seen.");
+        if (!history.NoteWriteContext(attempt.Ring, done.Context, attempt.Call.Write!, made, $"The response to {attempt}"))
+        {
+            Sight("write left siblings");
+            return;
+        }
+
         history.NoteETag(done.ETag, made, $"The response to {attempt}");
         history.NoteVersion(done.Version, made, $"The response to {attempt}");
     }
@@ -286,6 +295,13 @@ internal sealed class Checker
         var standing = history.MaximalOf(known);
         // If a later write superseded one copy of a retried write, readers see none of the other copies.
         if (history.CertainOf(known).All(birth => birth.Write != attempt.Call.Write)) return;
+        // An attempt that finds the mark of another one replaces nothing, because it cannot tell whether that one has been acknowledged.
+        if (attempt.IsRepeat && history.Births.Any(birth => birth.Write == attempt.Call.Write && (birth.IsRetry || birth.IsConfirmed)))
+        {
+            Sight("left to another attempt");
+            return;
+        }
+
         if (!attempt.Older.IsEmpty) Sight("older replaced");
         var missed = attempt.Older.Except(known);
         if (!missed.IsEmpty)
@@ -367,8 +383,7 @@ internal sealed class Checker
         Sight("not found");
         NothingThere(attempt, history);
         var whose = $"The response to {attempt}";
-        if (!none.Context.IsEmpty) history.NoteContext(attempt.Ring, none.Context, attempt.Read, whose);
-        else if (!attempt.Read.IsEmpty) throw new SimulationFault($"{whose} has no context; known: {history.Print(attempt.Read)}.");
+        history.NoteContext(attempt.Ring, none.Context, attempt.Read, whose);
     }
 
     /// <summary>"Not found" requires responses from R owners, none of which knows a live value.</summary>

@@ -16,6 +16,9 @@ internal sealed record Birth(int Place, Dot Dot, DotSet Past, ClientWrite Write,
     /// <summary>True once a replica has dropped the expired value. That replica never returns it again, whatever its clock says.</summary>
     public bool IsDropped { get; set; }
 
+    /// <summary>True once a retry has confirmed this first attempt. Superseding it then hides the write's other copies.</summary>
+    public bool IsConfirmed { get; set; }
+
     /// <summary>The value that a reader sees at the given time, or null.</summary>
     public string? ValueAt(DateTimeOffset now) => now.ToUnixTimeMilliseconds() >= ExpiresAt ? null : Write.Value;
 
@@ -39,6 +42,7 @@ internal sealed class KeyHistory
     private readonly List<Birth> _births = [];
     private readonly Dictionary<Dot, Birth> _byDot = [];
     private readonly Dictionary<string, DotSet> _contexts = [];
+    private readonly Dictionary<string, Birth> _ownWrites = [];
     private readonly Dictionary<string, DotSet> _etags = [];
     private readonly Dictionary<string, DotSet> _versions = [];
     private readonly Dictionary<LevelPromise, DotSet> _acknowledged = [];
@@ -110,7 +114,7 @@ internal sealed class KeyHistory
     {
         var maximal = MaximalOf(known);
         var repeated = known.Places().Select(place => _births[place])
-            .Where(birth => birth.IsRetry && !maximal.Contains(birth)).Select(birth => birth.Write).ToHashSet();
+            .Where(birth => (birth.IsRetry || birth.IsConfirmed) && !maximal.Contains(birth)).Select(birth => birth.Write).ToHashSet();
         return [.. maximal.Where(birth => !repeated.Contains(birth.Write))];
     }
 
@@ -170,8 +174,39 @@ internal sealed class KeyHistory
         _contexts[Convert.ToHexString(context.Span)] = known;
     }
 
-    /// <summary>The writes that a context covers.</summary>
+    /// <summary>
+    /// Checks the context in a write's response. Unless the write is the only version, the context must name it and cover only its past.
+    /// </summary>
+    /// <returns>True if the context covers all known writes.</returns>
+    public bool NoteWriteContext(Ring ring, ReadOnlyMemory<byte> context, ClientWrite write, DotSet known, string whose)
+    {
+        ring.ContextCodec.Open(context, Token.Of(Encoding.UTF8.GetBytes(Key)), out var opened);
+        if (opened.OwnDot == default)
+        {
+            if (DecisiveOf(known).FirstOrDefault(birth => birth.Write != write) is { } unseen)
+                throw new SimulationFault($"{whose} has a context that covers {unseen}, which its writer has not seen.");
+            NoteContext(ring, context, known, whose);
+            return true;
+        }
+
+        if (BirthOf(opened.OwnDot) is not { } own || own.Write != write || !known.Contains(own.Place))
+            throw new SimulationFault($"{whose} has a context that names {opened.OwnDot}, which is not this write.");
+        var covered = _births.Where(birth => opened.Vector.Covers(birth.Dot)).Aggregate(DotSet.Empty, (all, birth) => all.With(birth.Place));
+        if (MaximalOf(known).FirstOrDefault(birth => covered.Contains(birth.Place)) is { } sibling)
+            throw new SimulationFault($"{whose} has a context that covers the sibling {sibling}.");
+        NoteContext(ring, context, covered, whose);
+        _ownWrites[Convert.ToHexString(context.Span)] = own;
+        return false;
+    }
+
+    /// <summary>The write that a context names apart from its vector, or null.</summary>
+    public Birth? OwnWriteOf(ReadOnlyMemory<byte> context) => _ownWrites.GetValueOrDefault(Convert.ToHexString(context.Span));
+
+    /// <summary>The writes that a context's vector covers.</summary>
     public DotSet KnownTo(ReadOnlyMemory<byte> context) => context.IsEmpty ? DotSet.Empty : _contexts[Convert.ToHexString(context.Span)];
+
+    /// <summary>The writes that a read with this context must know.</summary>
+    public DotSet FloorOf(ReadOnlyMemory<byte> context) => OwnWriteOf(context) is { } own ? KnownTo(context).With(own.Place) : KnownTo(context);
 
     /// <summary>An ETag must always identify the same set of visible versions. Skipped if that set is uncertain.</summary>
     public void NoteETag(string etag, DotSet known, string whose)

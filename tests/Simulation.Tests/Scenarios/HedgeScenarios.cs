@@ -26,6 +26,54 @@ public sealed class HedgeScenarios
         Assert.Equal(["v3"], ResumeAndRead());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Late_attempt_should_not_replace_a_later_sibling_of_its_hedge(bool isDelete)
+    {
+        var old = _cluster.Send<Written>("B", _cluster.Put(_key, "old", w: 3));
+        _cluster["A"].Pause();
+        Assert.IsAssignableFrom<WriteDone>(_cluster.Send("B", isDelete ? _cluster.Delete(_key) : _cluster.Put(_key, "hedged")));
+        _cluster.Send<Written>("B", _cluster.Put(_key, "later", old.Context));
+        Assert.Equal([isDelete ? "(deleted)" : "hedged", "later"], ResumeAndRead());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Write_at_a_node_that_missed_the_retry_should_survive_the_late_attempt(bool hasContext)
+    {
+        var old = _cluster.Send<Written>("B", _cluster.Put(_key, "old", w: 3));
+        var first = _cluster.Put(_key, "retried");
+        var write = (WriteRequest)first.Request;
+        _cluster.CutOff("A");
+        _cluster.Send<Written>("B", new Call { Request = write with { WriteId = write.WriteId!.Value.AsRetry() }, Write = first.Write });
+        _cluster.Settle();
+        _cluster.Heal();
+
+        _cluster.Send<Written>("A", _cluster.Put(_key, "later", hasContext ? old.Context : default));
+        _cluster.Send<Written>("A", first);
+        Assert.Equal(hasContext ? ["later", "retried"] : ["later"], _cluster.ReadAll("B", _key));
+    }
+
+    [Fact]
+    public void Late_retry_should_not_replace_a_write_that_followed_an_acknowledged_retry()
+    {
+        var first = _cluster.Put(_key, "retried", w: 3);
+        var write = (WriteRequest)first.Request;
+        Call Retry() => new() { Request = write with { WriteId = write.WriteId!.Value.AsRetry() }, Write = first.Write };
+        var version = _cluster.Send<Written>("A", first).Version;
+        Assert.Equal(version, _cluster.Send<Written>("A", Retry()).Version);
+        _cluster.Send<Written>("A", _cluster.Put(_key, "later"));
+
+        var late = _cluster.Send<Written>("A", Retry());
+        Assert.Equal(["later"], _cluster.ReadAll("B", _key));
+
+        // The response describes the retried write, not the one that has replaced it.
+        _cluster.Send<Written>("A", _cluster.Put(_key, "next", late.Context));
+        Assert.Equal(["later", "next"], _cluster.ReadAll("B", _key));
+    }
+
     [Fact]
     public void Late_delete_of_a_missing_key_should_not_delete_a_later_write()
     {

@@ -151,7 +151,7 @@ internal sealed class FaultSchedule
         var node = Chance.OneOf(Nodes);
         if (!node.IsUp || node.IsPaused) return;
         node.Pause();
-        var length = Chance.Between(1_000, 5_000);
+        var length = _simulation.Faults.ArePausesShort ? Chance.Between(50, 500) : Chance.Between(1_000, 5_000);
         After(length, length, node.Resume);
         foreach (var other in Nodes.Where(other => other != node))
         {

@@ -55,6 +55,9 @@ internal sealed record Faults
     /// <summary>A process pauses for one to five seconds, then resumes.</summary>
     public int PauseEveryMilliseconds { get; init; }
 
+    /// <summary>Pauses last only 50 to 500 ms: long enough for hedging, but usually too short for the failure detector.</summary>
+    public bool ArePausesShort { get; init; }
+
     /// <summary>The maximum initial lag of some clocks, which is within the permitted skew.</summary>
     public int ClockLagMilliseconds { get; init; }
 

@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A client that sends one request at a time to random nodes. It remembers each key's contexts, sometimes uses stale ones, and retries
-/// writes with an unknown outcome on a randomly chosen node.
+/// A client that sends one request at a time to random nodes. It reuses the tokens of every response, sometimes stale ones, and retries
+/// writes with an unknown outcome on a randomly chosen node. It reports what it sends and receives to the <see cref="ClientOracle"/>.
 /// </summary>
 internal sealed class SimClient
 {
@@ -12,7 +12,7 @@ internal sealed class SimClient
 
     private readonly Simulation _simulation;
     private readonly WriteIdSource _writeIds;
-    private readonly Dictionary<string, List<Told>> _told = [];
+    private readonly Dictionary<string, List<Receipt>> _receipts = [];
     private int _left;
 
     public SimClient(Simulation simulation, int requests)
@@ -35,7 +35,7 @@ internal sealed class SimClient
         }
 
         // When processes pause for seconds, slow the client down so that the workload outlasts the pauses.
-        var pause = _simulation.Faults.PauseEveryMilliseconds > 0 ? 300_000 : 30_000;
+        var pause = _simulation.Faults is { PauseEveryMilliseconds: > 0, ArePausesShort: false } ? 300_000 : 30_000;
         _simulation.Events.After(Chance.Between(0, pause), () => Send(Draw(), Chance.OneOf(_simulation.Nodes), Chance.Between(0, 3)));
     }
 
@@ -78,82 +78,73 @@ internal sealed class SimClient
 
     private void Take(Call call, ClientReply reply)
     {
-        if (!_told.TryGetValue(call.Key, out var told)) _told.Add(call.Key, told = []);
-        switch (reply)
-        {
-            case Found found:
-                told.Add(new Told(found.Context, found.ETag, found.Version));
-                break;
-            case NotFound none when !none.Context.IsEmpty:
-                told.Add(new Told(none.Context, "", ""));
-                break;
-            case WriteDone done when !done.Context.IsEmpty:
-                told.Add(new Told(done.Context, done.ETag, done.Version));
-                break;
-        }
-
+        if (!_receipts.TryGetValue(call.Key, out var receipts)) _receipts.Add(call.Key, receipts = []);
+        if (_simulation.Oracle.Received(call, reply) is { } receipt) receipts.Add(receipt);
         Next();
     }
 
     private Call Draw()
     {
-        var key = Chance.OneOf(_simulation.Keys);
-        var told = Remembered(key);
-        var isWrong = Chance.Of(0.01);
-        var context = isWrong ? WrongContext(key) : told is null || Chance.Of(0.4) ? ReadOnlyMemory<byte>.Empty : told.Context;
-        isWrong = isWrong && !context.IsEmpty;
-        var floor = isWrong ? DotSet.Empty : _simulation.Checker.HistoryOf(key).KnownTo(context);
-        if (Chance.Of(0.45))
+        var key = _simulation.NextKey();
+        var receipt = Remembered(key);
+        var wrong = Chance.Of(0.01) ? WrongContext(key) : default;
+        var basis = wrong.IsEmpty && Chance.Of(_simulation.HasShortHistories ? 0.9 : 0.6) ? receipt : null;
+        var context = basis?.Context ?? wrong;
+        var floor = wrong.IsEmpty ? _simulation.Checker.HistoryOf(key).FloorOf(context) : DotSet.Empty;
+        if (Chance.Of(_simulation.HasShortHistories && receipt is not null ? 0.1 : 0.45))
         {
             var get = new Get(key) { R = Level(), Context = context, IsStrict = Chance.Of(0.3) };
-            return new Call { Request = get, Floor = floor, HasWrongContext = isWrong };
+            return new Call { Request = get, Floor = floor, HasWrongContext = !wrong.IsEmpty };
         }
 
         var isDelete = Chance.Of(0.25);
         var write = _simulation.NewWrite(isDelete);
         WriteRequest request = isDelete ? new Delete(key) : new Put(key, write.Value!) { TimeToLive = TimeToLive() };
+        var condition = Chance.Of(0.15) ? Condition(receipt) : default;
+        if (condition.Kind != WriteConditionKind.None && basis is not null && Chance.Of(0.5)) (basis, context, floor) = (null, default, default);
         request = request with
         {
             W = Level(),
             Context = context,
             IsStrict = Chance.Of(0.2),
+            WantsReplicas = Chance.Of(_simulation.HasShortHistories ? 1 : 0.5),
             WriteId = Chance.Of(0.1) ? null : _writeIds.Next(),
-            Condition = Chance.Of(0.15) ? Condition(told) : default,
+            Condition = condition,
         };
-        return new Call { Request = request, Write = write, Floor = floor, HasWrongContext = isWrong };
+        var call = new Call { Request = request, Write = write, Floor = floor, HasWrongContext = !wrong.IsEmpty };
+        _simulation.Oracle.Began(call, basis, condition.Kind is WriteConditionKind.ETagIs or WriteConditionKind.VersionIs ? receipt : null);
+        return call;
     }
 
     /// <summary>Usually the latest response that the client received for the key, otherwise a random one.</summary>
-    private Told? Remembered(string key)
+    private Receipt? Remembered(string key)
     {
-        if (!_told.TryGetValue(key, out var told) || told.Count == 0) return null;
-        return Chance.Of(0.8) ? told[^1] : Chance.OneOf(told);
+        if (!_receipts.TryGetValue(key, out var receipts) || receipts.Count == 0) return null;
+        return Chance.Of(0.8) ? receipts[^1] : Chance.OneOf(receipts);
     }
 
     private ReadOnlyMemory<byte> WrongContext(string key)
     {
         if (Chance.Of(0.3)) return new byte[] { 1, 2, 3 };
-        var other = _told.FirstOrDefault(pair => pair.Key != key && pair.Value.Count > 0);
+        var other = _receipts.FirstOrDefault(pair => pair.Key != key && pair.Value.Count > 0);
         return other.Value is null ? ReadOnlyMemory<byte>.Empty : other.Value[^1].Context;
     }
 
-    private WriteCondition Condition(Told? told) => Chance.Between(0, 3) switch
+    private WriteCondition Condition(Receipt? receipt) => Chance.Between(0, 3) switch
     {
         0 => new WriteCondition(WriteConditionKind.Exists),
         1 => new WriteCondition(WriteConditionKind.DoesNotExist),
-        2 => new WriteCondition(WriteConditionKind.ETagIs, told?.ETag ?? "0123456789abcdef"),
-        _ => new WriteCondition(WriteConditionKind.VersionIs, told?.Version ?? "[A,1]"),
+        2 => new WriteCondition(WriteConditionKind.ETagIs, receipt?.ETag ?? "0123456789abcdef"),
+        _ => new WriteCondition(WriteConditionKind.VersionIs, receipt?.Version ?? "[Z,1]"),
     };
 
-    private TimeSpan? TimeToLive() => Chance.Of(0.3)
+    private TimeSpan? TimeToLive() => !_simulation.HasShortHistories && Chance.Of(0.3)
         ? TimeSpan.FromMilliseconds(Chance.OneOf([1, 30, 100, 300, 1_000, 3_000, 600_000]))
         : null;
 
-    private Consistency Level() => Chance.OneOf<Consistency>(
+    private Consistency Level() => _simulation.HasShortHistories && Chance.Of(0.8) ? Consistency.Default : Chance.OneOf<Consistency>(
     [
         Consistency.Default, Consistency.Default, Consistency.Default,
         Consistency.One, Consistency.Quorum, Consistency.All, Consistency.Of(2), Consistency.LocalQuorum, Consistency.EachQuorum,
     ]);
-
-    private sealed record Told(ReadOnlyMemory<byte> Context, string ETag, string Version);
 }

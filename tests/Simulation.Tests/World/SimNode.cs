@@ -399,7 +399,7 @@ internal sealed class SimNode : ICoordinatorPort
         }
 
         if (reply is ReplicaRecord && attempt is { IsFinished: false, HasAskedForDot: false } && attempt.Turn == turn) Read(attempt, from, known);
-        if (reply is DotAssigned assigned && attempt is not null) attempt.Record = assigned.Record;
+        if (reply is DotAssigned assigned && attempt is not null) (attempt.Record, attempt.IsRepeat) = (assigned.Record, assigned.IsRepeat);
         // Versions that the write finds in its local replica, when rereading for owners that have purged, also count as discovered.
         if (from == this && number > attempt?.DotRequestNumber && attempt is { IsFinished: false, Record: { } made } && reply is ReplicaRecord { Record.IsEmpty: false } held
             && RecordMerge.UnseenBy(made, RecordCodec.Decode(held.Record)) is not null)

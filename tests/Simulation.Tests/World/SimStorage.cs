@@ -281,6 +281,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         var born = record.Siblings.Where(sibling => history.BirthOf(sibling.Dot) is not { } birth || !known.Contains(birth.Place)).ToList();
         if (born.Count == 0)
         {
+            foreach (var copy in record.SupersededCopies) history.BirthOf(copy.Dot)?.IsConfirmed = true;
             Simulation.Checker.Sight("repetition known by reading");
             return known;
         }
@@ -298,13 +299,19 @@ internal class SimStorage : IStorePort, IStoreObserver
         {
             // The put replaced all stored versions. This is allowed only if none had a live value by the coordinator's clock.
             var now = dotRequest.ExpiredBy is { } expiredBy ? DateTimeOffset.FromUnixTimeMilliseconds(expiredBy) : DateTimeOffset.MinValue;
-            var ended = history.LowestOf(known).FirstOrDefault(other => !other.IsDropped && other.ValueAt(now) is not null);
+            var live = history.LowestOf(known).Where(other => !other.IsDropped && other.ValueAt(now) is not null).ToList();
+            var ended = live.Find(other => other.Write != attempt.Call.Write);
             if (ended is not null && Simulation.Checker.LooksInside)
                 throw new SimulationFault($"{attempt} replaced {ended}, which its writer has not seen: {held} -> {record}.");
-            isBlind = ended is null;
+            isBlind = live.Count == 0;
         }
 
         var past = isBlind ? attempt.Past.Union(known) : attempt.Past;
+
+        // A write also supersedes the known copies of itself, and of the write that its context names.
+        var own = history.OwnWriteOf(request.Context) is { } named && history.MaximalOf(known).Contains(named) ? named.Write : null;
+        foreach (var copy in history.MaximalOf(known).Where(copy => ReferenceEquals(copy.Write, own) || ReferenceEquals(copy.Write, attempt.Call.Write)))
+            past = past.With(copy.Place);
         var birth = history.Bear(sibling, past, attempt.Call.Write!, sibling.WriteId.IsRetry);
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{Node} gives {birth.Write} the dot {birth.Dot}: {held} -> {record}");
         return known.Union(past).With(birth.Place);

@@ -39,11 +39,17 @@ namespace AkkaKv.Simulation.Tests;
 /// <item>After all keys are read at R = all, the owners hold equal records that include every acknowledged write, and a scan and a listing in
 /// key order agree. This still holds two hours later, after compaction has dropped expired values.</item>
 /// </list>
+/// <para>Independently, the <see cref="ClientOracle"/> checks from requests and responses alone that no acknowledged value is lost.</para>
 /// </remarks>
 internal sealed class Simulation
 {
     private const int MaximumEvents = 2_000_000;
+
+    /// <summary>With <see cref="HasShortHistories"/>, how many requests a key receives.</summary>
+    private const int RequestsPerKey = 7;
+
     private int _lastWrite;
+    private int _requests;
     private bool _isListing;
 
     private Simulation(
@@ -67,6 +73,7 @@ internal sealed class Simulation
         Network = new SimNetwork(this);
         Moves = new SimMoves(this);
         Checker = new Checker(this, looksInside);
+        Oracle = new ClientOracle(this);
         var ids = Enumerable.Range(1, names.Count).Select(place => new ReplicaId((ulong)place)).ToList();
         if (!isScripted) Chance.Shuffle(ids);
         Nodes = [.. ids.Select((id, place) => new SimNode(this, names[place], id) { DataCenter = $"dc{place % dataCenters + 1}" })];
@@ -105,6 +112,14 @@ internal sealed class Simulation
     public SimNetwork Network { get; }
 
     public Checker Checker { get; }
+
+    public ClientOracle Oracle { get; }
+
+    /// <summary>
+    /// True if all clients use one key for a few requests, and then leave it. A lost value then shows in the final read, where a long
+    /// history would have replaced it anyway.
+    /// </summary>
+    public bool HasShortHistories { get; private set; }
 
     public ImmutableArray<SimNode> Nodes { get; }
 
@@ -166,6 +181,23 @@ internal sealed class Simulation
         return Run(new Simulation(
             seed, null, Names(nodes), replicas, shape.Between((replicas + 1) / 2, replicas), shape.Between((replicas + 1) / 2, replicas),
             bug, trace is not null, isScripted: false, looksInside), trace);
+    }
+
+    /// <summary>Runs a seed with <see cref="HasShortHistories"/>, majority quorums and many hedged writes.</summary>
+    public static IReadOnlyDictionary<string, int> RunContended(int seed, Action<string>? trace = null, PlantedBug bug = PlantedBug.None)
+    {
+        var shape = new Chance(seed ^ 0x5eed);
+        var replicas = shape.OneOf([3, 3, 3, 5]);
+        var faults = (shape.Of(0.3) ? Faults.None : Faults.Draw(new Chance(seed))) with
+        {
+            PauseEveryMilliseconds = shape.Between(150, 600),
+            ArePausesShort = true,
+        };
+        var majority = (replicas / 2) + 1;
+        var nodes = Names(replicas + shape.OneOf([0, 0, 1, 2]));
+        return Run(
+            new Simulation(seed, faults, nodes, replicas, majority, majority, bug, trace is not null, isScripted: false) { HasShortHistories = true },
+            trace);
     }
 
     /// <summary>Runs a seed in which members join and leave, with or without random faults; N=3, W=2, R=2.</summary>
@@ -230,6 +262,9 @@ internal sealed class Simulation
     public ConflictPolicy PolicyOf(string key) => Ring.Conflicts.Of(Encoding.UTF8.GetBytes(key));
 
     public static Token TokenOf(string key) => Token.Of(Encoding.UTF8.GetBytes(key));
+
+    /// <summary>The key for a client's next request.</summary>
+    public string NextKey() => HasShortHistories ? Keys[Math.Min(_requests++ / RequestsPerKey, Keys.Length - 1)] : Chance.OneOf(Keys);
 
     public ClientWrite NewWrite(bool isDelete) => new(++_lastWrite, isDelete ? null : $"value number {_lastWrite}");
 
@@ -318,8 +353,12 @@ internal sealed class Simulation
     private void Run()
     {
         Trace.Add($"{Nodes.Length} nodes, N={Ring.Document.Replicas} W={Ring.Document.WriteQuorum} R={Ring.Document.ReadQuorum}, {Faults}");
-        Keys = [.. Enumerable.Range(0, _isListing ? 12 : Chance.Between(1, 4)).Select(number => Chance.Of(0.35) ? $"last{number}" : number % 2 == 1 ? $"each{number}" : $"key{number}")];
-        var clients = Enumerable.Range(0, Chance.Between(2, 6)).Select(_ => new SimClient(this, Chance.Between(10, 40))).ToList();
+        Keys = HasShortHistories
+            ? [.. Enumerable.Range(0, 12).Select(number => $"{Chance.OneOf(["key", "key", "key", "key", "each", "last"])}{number}")]
+            : [.. Enumerable.Range(0, _isListing ? 12 : Chance.Between(1, 4)).Select(number => Chance.Of(0.35) ? $"last{number}" : number % 2 == 1 ? $"each{number}" : $"key{number}")];
+        var count = HasShortHistories ? Chance.Between(2, 3) : Chance.Between(2, 6);
+        var clients = Enumerable.Range(0, count)
+            .Select(_ => new SimClient(this, HasShortHistories ? Keys.Length * RequestsPerKey / count : Chance.Between(10, 40))).ToList();
         var faults = new FaultSchedule(this);
         faults.Begin();
         foreach (var client in clients) client.Next();
@@ -338,6 +377,7 @@ internal sealed class Simulation
             hasStrayCopies: drawn.StrayCopyEveryMilliseconds > 0 || drawn.HintLimitBytes < long.MaxValue);
         var lastReads = ReadAll();
         Checker.Converged(lastReads);
+        if (HasShortHistories) return;
         ClusterScan.Verify(this);
 
         // Two hours later, compaction drops expired values, and they must stay expired.
@@ -385,6 +425,7 @@ internal sealed class Simulation
                 if (reply is not (Protocol.Found or NotFound))
                     throw new SimulationFault($"A read of {key} in a healthy cluster returned {Trace.Short(reply)}.");
                 lastReads[key] = Checker.KnownBy(key, reply);
+                if (pass == 1) Oracle.CheckFinalRead(key, reply);
             }
 
             RunUntilQuiet();

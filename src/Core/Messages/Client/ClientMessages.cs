@@ -71,6 +71,9 @@ public enum WriteConditionKind
 /// <summary>A request that changes the key.</summary>
 public abstract record WriteRequest : ClientRequest
 {
+    /// <summary>True if the request was so long in transit that its sender may have hedged it. Set by the receiver; never sent.</summary>
+    internal bool IsDelayed { get; init; }
+
     private readonly WriteId _writeId;
     private readonly bool _hasWriteId;
 
@@ -208,9 +211,11 @@ public sealed record Scan : IClientRequest
 public abstract record ClientReply : IProtocolMessage;
 
 /// <summary>W nodes have synced the write to disk, or have synced a later write that saw it and supersedes it.</summary>
-/// <param name="Context">The context of the key after the write. A read with this context returns this write or a later one.</param>
-/// <param name="ETag">The hash of the key's versions after the write, 16 hex digits.</param>
-/// <param name="Version">The key's version vector after the write, as text.</param>
+/// <param name="Context">
+/// A read with this context returns this write or a later one. A write with it replaces this write, but none of its siblings.
+/// </param>
+/// <param name="ETag">16 hex digits that match the key while this write is its only version.</param>
+/// <param name="Version">The write's version vector, as text. It matches the key while this write is its only version.</param>
 public abstract record WriteDone(ReadOnlyMemory<byte> Context, string ETag, string Version) : ClientReply
 {
     /// <summary>The names of the nodes that had synced the write at response time; empty unless requested.</summary>
@@ -224,6 +229,11 @@ public abstract record WriteDone(ReadOnlyMemory<byte> Context, string ETag, stri
     /// version.
     /// </summary>
     public int UnseenReplaced { get; init; }
+
+    /// <summary>
+    /// The number of concurrent versions that the coordinator holds after the write, or 0 if it holds only one. Read the key to merge them.
+    /// </summary>
+    public int Siblings { get; init; }
 }
 
 /// <inheritdoc/>
@@ -293,7 +303,7 @@ public sealed record Found(
 }
 
 /// <summary>R owners have no value for the key.</summary>
-/// <param name="Context">The context of the delete if the owners still have its tombstone; otherwise empty.</param>
+/// <param name="Context">A write with this context replaces no value, so it becomes a sibling of a concurrent write.</param>
 public sealed record NotFound(ReadOnlyMemory<byte> Context) : ClientReply
 {
     /// <summary>The names of the nodes that responded; empty unless requested.</summary>

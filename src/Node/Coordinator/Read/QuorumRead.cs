@@ -59,13 +59,14 @@ internal sealed class QuorumRead
     public bool IsPurgedSince(ulong purgeNumber) => _tally.IsPurgedSince(purgeNumber);
 
     /// <summary>Starts a read. It may be complete on return, if the local replica's cache is enough.</summary>
-    public void Begin(Ring ring, RowId row, Consistency level, VersionVector floor, bool isStrict)
+    /// <remarks><paramref name="defaultQuorum"/> replaces the cluster's read quorum as the meaning of the default level.</remarks>
+    public void Begin(Ring ring, RowId row, Consistency level, VersionVector floor, bool isStrict, int? defaultQuorum = null)
     {
         var self = _coordinator.Environment.Self;
         var (partition, localDataCenter) = (ring.PartitionOf(row.Token), ring.DataCenterOf(self));
         Span<ReplicaId> owners = stackalloc ReplicaId[ring.OwnersOf(partition).Length];
         OrderOwners(ring, partition, localDataCenter, _coordinator.Environment, _coordinator.Speeds, owners);
-        _requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, localDataCenter);
+        _requirement = ring.RequirementOf(partition, level, defaultQuorum ?? ring.Document.ReadQuorum, localDataCenter);
         _tally.Reset(owners, _requirement, floor, ring.Conflicts.Of(row.Key.Span), isStrict);
         (_ring, _row, _selfIfFirst) = (ring, row, owners[0] == self ? self : null);
         (_waitingForHash, _localRecord, _localHash) = (null, default, 0);

@@ -42,7 +42,7 @@ internal sealed class ReadOperation : Operation
                 return;
             }
 
-            (floor, _floorPurgeNumber) = (context.Vector, context.PurgeNumber);
+            (floor, _floorPurgeNumber) = (context.Vector.With(context.OwnDot), context.PurgeNumber);
         }
 
         _read.Begin(Ring, _row, _request.R, floor, _request.IsStrict);
@@ -93,7 +93,9 @@ internal sealed class ReadOperation : Operation
 
         var visible = _read.Merged?.Resolve(Ring.Conflicts.Of(_request.Key.Span));
         var failure = CoordinatorChecks.ValidateRecord(environment, ring, visible);
-        var reply = (ClientReply?)failure ?? Presenter.Read(ring, _row.Token, visible, _read.PurgeNumber, _read.IsSloppy, now);
+        var reply = (ClientReply?)failure ?? (visible is null
+            ? new NotFound(Presenter.ContextOfMissingKey(ring, _request, _row.Token))
+            : Presenter.Read(ring, _row.Token, visible, _read.PurgeNumber, _read.IsSloppy, now));
         if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
         return _request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply;
     }

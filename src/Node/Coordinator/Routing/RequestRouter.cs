@@ -70,8 +70,8 @@ internal sealed record RequestRouterEnvironment(
 /// the next owner proves nothing: the client gets success or <see cref="RequestTimeout"/>. The exception is a failure on a strong key that
 /// proves that no attempt took effect, such as a failed condition recorded under the write ID.</para>
 /// <para>When an owner goes silent (<see cref="SilenceDetector{TNode}"/>), its requests are hedged to the next owner, and new ones avoid
-/// it. The silent owner may still run its attempt after the client has moved on. That is harmless only for a first attempt, because an
-/// ordinary key remembers superseded retries but not superseded first attempts. So a retry must never be left behind: the client gets the
+/// it. The silent owner may still run its attempt after the client has moved on. That is harmless only if a retry was acknowledged,
+/// because an ordinary key remembers retries but not first attempts. So a retry must never be left behind: the client gets the
 /// hedge's response rather than the faster one, a retry on an ordinary key is not hedged, and a write that arrives as a retry is forwarded
 /// only to an owner that has just answered a probe. If the hedge is rejected, the request goes back to waiting for the silent owner.</para>
 /// <para>An owner rejects a request that was routed with an outdated ring. Routing then starts over as soon as this node has the newer

@@ -2,17 +2,18 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Versions that a write must supersede, but that its coordinator did not know of when the dot was assigned.</summary>
+/// <summary>What the replicas hold that a write's coordinator did not know of when the dot was assigned.</summary>
 /// <remarks>
 /// <para>A write without a context replaces every write acknowledged before it began. One replica normally coordinates all such writes of a
 /// key, so it already holds the earlier ones. After a failover it may not. Replicas therefore report, with their acknowledgment, any
 /// versions that the write does not supersede.</para>
 /// <para>If 2W > N, any two write quorums intersect, so the coordinator learns of every earlier write before it responds. It then gives its
 /// write a second dot that supersedes them. This needs neither synchronized clocks nor agreement on which nodes are up.</para>
+/// <para>Any write also needs a second dot if the replicas report <see cref="RetryMarks"/> that its record lacked.</para>
 /// </remarks>
 internal sealed class UnseenVersions
 {
-    private const int MaxAttempts = 3;
+    private const int MaxAttempts = 2;
 
     private ObservedRecord _versions = ObservedRecord.None;
     private int _attemptsLeft = MaxAttempts;
@@ -20,10 +21,15 @@ internal sealed class UnseenVersions
     /// <summary>The dot that the next one replaces; the default until <see cref="Take"/> is called.</summary>
     public Dot PreviousDot { get; private set; }
 
+    /// <summary>True if <see cref="PreviousDot"/> was assigned without some of the marks that the replicas reported.</summary>
+    public bool MissedMarks { get; private set; }
+
     public bool HasAttemptsLeft => _attemptsLeft > 0;
 
     /// <summary>True if the write needs another dot before it can succeed.</summary>
-    public bool MustSupersede => _versions.Record is not null && HasAttemptsLeft;
+    public bool NeedsNewDot(in WriteIntent write, DotAssigned assigned) =>
+        _versions.Record is { } reported && HasAttemptsLeft && (!assigned.IsRepeat || PreviousDot != default)
+        && (write.SupersedesAcknowledgedWrites || RetryMarks.AnyMissing(assigned.Record, reported));
 
     /// <summary>Adds the versions that a replica reported with its acknowledgment.</summary>
     public void AddReported(ReadOnlyMemory<byte> encoded, ulong purgeNumber)
@@ -39,21 +45,18 @@ internal sealed class UnseenVersions
     }
 
     /// <summary>Uses up one attempt, and returns the versions that the next dot must supersede.</summary>
-    /// <param name="written">The record with the write's current dot.</param>
+    /// <param name="assigned">The record with the write's current dot.</param>
     /// <param name="id">The write's ID.</param>
     /// <param name="isComplete">
     /// True if the key's own replicas formed the quorum. They have then reported every earlier write, and this attempt is the last.
     /// Fallback nodes do not hold earlier writes, so after a sloppy quorum the replicas may report more.
     /// </param>
-    public ObservedRecord Take(Record written, WriteId id, bool isComplete)
+    public ObservedRecord Take(DotAssigned assigned, WriteId id, bool isComplete)
     {
-        Invariant.Assert(MustSupersede);
+        Invariant.Assert(_versions.Record is not null && HasAttemptsLeft);
+        MissedMarks = RetryMarks.AnyMissing(assigned.Record, _versions.Record);
         _attemptsLeft = isComplete ? 0 : _attemptsLeft - 1;
-        foreach (var sibling in written.Siblings)
-        {
-            if (sibling.WriteId.IsSameWriteAs(id)) PreviousDot = sibling.Dot;
-        }
-
+        if (!assigned.IsRepeat) PreviousDot = assigned.Record.Siblings.Last(sibling => sibling.WriteId.IsSameWriteAs(id)).Dot;
         var taken = _versions;
         _versions = ObservedRecord.None;
         return taken;

@@ -45,23 +45,26 @@ internal readonly struct WriteIntent
 
     /// <summary>Creates the request that asks the local replica to assign a dot and store the write.</summary>
     /// <param name="supersedes">The versions that the write supersedes.</param>
+    /// <param name="ownDot">One more version that it supersedes, or the default.</param>
     /// <param name="observed">What the coordinator has read from other replicas.</param>
-    /// <param name="previousDot">The dot that the write already has, if it needs a second one; otherwise the default.</param>
+    /// <param name="unseen">What the replicas have reported, if anything.</param>
     /// <param name="clocks">The clock for expiration times.</param>
-    public AssignDotRequest CreateDotRequest(VersionVector supersedes, ObservedRecord observed, Dot previousDot, ClockWatch clocks) => new()
-    {
-        Write = Request,
-        Supersedes = supersedes,
-        Observed = observed.Record is null && previousDot == default
-            ? Observations.None
-            : new Observations(observed.Record, observed.PurgeNumber, previousDot),
+    public AssignDotRequest CreateDotRequest(
+        VersionVector supersedes, Dot ownDot, ObservedRecord observed, UnseenVersions? unseen, ClockWatch clocks) => new()
+        {
+            Write = Request,
+            Supersedes = supersedes,
+            OwnDot = ownDot,
+            Observed = observed.Record is null && unseen is null
+                ? Observations.None
+                : new Observations(observed.Record, observed.PurgeNumber, unseen?.PreviousDot ?? default, unseen?.MissedMarks ?? false),
 
-        // Under last-write-wins the new timestamp exceeds all that the local replica holds, so even a conditional write supersedes them.
-        SupersedesLocalVersions = SupersedesAcknowledgedWrites || Policy == ConflictPolicy.LastWriteWins,
-        KeepsSiblings = KeepsSiblings,
-        Now = clocks.PhysicalMilliseconds,
-        CanCheckExpiry = clocks.CanCheckExpiry,
-        IsConditional = IsConditional,
-        SupersedesAcknowledgedWrites = SupersedesAcknowledgedWrites,
-    };
+            // Under last-write-wins the new timestamp exceeds all that the local replica holds, so even a conditional write supersedes them.
+            SupersedesLocalVersions = SupersedesAcknowledgedWrites || Policy == ConflictPolicy.LastWriteWins,
+            KeepsSiblings = KeepsSiblings,
+            Now = clocks.PhysicalMilliseconds,
+            CanCheckExpiry = clocks.CanCheckExpiry,
+            IsConditional = IsConditional,
+            SupersedesAcknowledgedWrites = SupersedesAcknowledgedWrites,
+        };
 }

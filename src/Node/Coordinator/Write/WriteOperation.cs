@@ -43,7 +43,13 @@ internal sealed class WriteOperation : Operation
 
     /// <summary>The versions that the write supersedes: the client's context, or what the coordinator read. Null until known.</summary>
     private VersionVector? _supersedes;
+
+    /// <summary>What the client has seen; null if the write supersedes what the coordinator finds.</summary>
+    private CausalContext? _context;
     private QuorumRead? _read;
+
+    /// <summary>When the write proceeds without the rest of a read that it only benefits from; otherwise the maximum.</summary>
+    private long _readEndsAt;
 
     /// <summary>What the coordinator learned apart from <see cref="_read"/>: earlier reads, and unseen versions.</summary>
     private ObservedRecord _observedEarlier = ObservedRecord.None;
@@ -97,6 +103,8 @@ internal sealed class WriteOperation : Operation
 
     private ObservedRecord Observed => _read is null ? _observedEarlier : _observedEarlier.Merge(new(_read.Merged, _read.PurgeNumber));
 
+    private Dot OwnDot => _context?.OwnDot ?? default;
+
     private bool IsOwner => GroupMasks.SlotOf(_owners.AsSpan(), Self) >= 0;
 
     public WriteOperation Reset(ulong ticket, Ring ring, long deadline, WriteRequest request)
@@ -115,7 +123,7 @@ internal sealed class WriteOperation : Operation
         _replication.Clear();
         (_write, _state, _supersedes, _read, _observedEarlier) = (default, State.Validating, null, null, ObservedRecord.None);
         (_dotRingEpoch, _assigned, _siblingWarning, _sentAt, _isDurableLocally) = (0, null, "", 0, false);
-        (_unseen, _purgeResends, _hintAttempts) = (null, null, 0);
+        (_unseen, _purgeResends, _hintAttempts, _context) = (null, null, 0, null);
     }
 
     // Events, dispatched by state. The states follow in protocol order.
@@ -133,7 +141,8 @@ internal sealed class WriteOperation : Operation
 
     public override void OnTick()
     {
-        if (_state == State.Reading) _read!.HedgeIfSlow();
+        if (_state == State.Reading && Coordinator.Now >= _readEndsAt) EndRead();
+        else if (_state == State.Reading) _read!.HedgeIfSlow();
         else if (_state == State.Replicating) ReplaceSlowReplica();
     }
 
@@ -181,20 +190,19 @@ internal sealed class WriteOperation : Operation
         Invariant.Assert(_state == State.Validating);
         var failure = CoordinatorChecks.ValidateWrite(Environment, Ring, _write) ?? DecodeContext() ?? _replication.CheckAvailability();
         if (failure is not null) RespondAndEnd(failure);
-        else if (NeedsRead()) Read();
+        else if (NeedsRead() || BenefitsFromRead()) Read();
         else AssignDot();
     }
 
     private RequestFailure? DecodeContext()
     {
-        if (!_write.HasContext)
-        {
-            if (_write.KeepsSiblings) _supersedes = VersionVector.Empty;
-            return null;
-        }
+        if (_write.KeepsSiblings) _context = CausalContext.OfMissingKey(_write.Token);
+        if (_write.HasContext && Contexts.Decode(Ring, _write.Token, _write.Request.Context, out _context) is { } failure) return failure;
 
-        if (Contexts.Decode(Ring, _write.Token, _write.Request.Context, out var context) is { } failure) return failure;
-        _supersedes = context.Vector;
+        // If the key has no value, its versions are all deleted or expired. They would be useless as siblings.
+        if (_write.Request.Condition.Kind == WriteConditionKind.DoesNotExist && ContextSeal.CoversNothing(_write.Request.Context))
+            _context = null;
+        _supersedes = _context?.Vector;
         return null;
     }
 
@@ -206,6 +214,12 @@ internal sealed class WriteOperation : Operation
         _write.IsConditional
         || NeedsLatestTimestamp()
         || (_supersedes is null && (_write.Request is Delete || MayHaveMissedWrites()));
+
+    /// <summary>
+    /// A retry looks for <see cref="RetryMarks"/>, and so does a write that may have been hedged while it was in transit. A write that
+    /// supersedes a single dot can do so only if the local replica holds that version.
+    /// </summary>
+    private bool BenefitsFromRead() => _write.Id.IsRetry || _write.Request.IsDelayed || OwnDot != default;
 
     /// <summary>
     /// Under last-write-wins, the new timestamp must exceed that of every superseded version. No clock can guarantee that, so versions that
@@ -233,10 +247,19 @@ internal sealed class WriteOperation : Operation
         Invariant.Assert(!HasResponded);
         _state = State.Reading;
 
+        var now = Coordinator.Now;
+        _readEndsAt = NeedsRead() ? long.MaxValue : now + Math.Min(Environment.FallbackAfterMilliseconds, (Deadline - now) / 4);
+
         // The new timestamp must exceed that of every version in the context, so the read must find all of them.
         var mustFind = NeedsLatestTimestamp() && !_write.IsConditional && _supersedes is not null ? _supersedes : VersionVector.Empty;
+        if (!_write.IsConditional) mustFind = mustFind.With(OwnDot);
+
+        // A retry may not get a second dot, so it reads as many replicas as it writes to, and finds all that they would report.
+        var (level, byDefault) = _write.Id.IsRetry && !_write.IsConditional
+            ? (_write.Request.W, Ring.Document.WriteQuorum)
+            : (Consistency.Default, Ring.Document.ReadQuorum);
         _read ??= new QuorumRead(Coordinator, this);
-        _read.Begin(Ring, new RowId(_write.Token, _write.Key), Consistency.Default, mustFind, isStrict: false);
+        _read.Begin(Ring, new RowId(_write.Token, _write.Key), level, mustFind, isStrict: false, byDefault);
         TryCompleteRead();
     }
 
@@ -252,12 +275,12 @@ internal sealed class WriteOperation : Operation
         var hasQuorum = _read!.IsEnough(now);
         if (!hasQuorum && !_read.IsExhausted) return;
 
-        var observed = Observed.Record;
         if (_write.IsConditional && (hasQuorum ? CheckCondition(now) : _read.NotEnough()) is { } failure)
         {
             RespondAndEnd(failure);
         }
-        else if (!_write.IsConditional && _write.Request is Delete && hasQuorum && observed is null && !_write.Id.IsRetry)
+        else if (!_write.IsConditional && _write.Request is Delete && hasQuorum && Observed.Record is null && !_write.Id.IsRetry
+            && _assigned is null && NeedsRead())
         {
             // R replicas have no record, so a tombstone would supersede nothing. A retry needs one anyway: it keeps the first attempt, if
             // that runs late, from deleting a later write.
@@ -265,11 +288,15 @@ internal sealed class WriteOperation : Operation
         }
         else
         {
-            // An unconditional write proceeds even if the read did not reach a quorum. It becomes a sibling of any version that the read
-            // missed.
-            _supersedes ??= observed?.Vector;
-            AssignDot();
+            EndRead();
         }
+    }
+
+    /// <summary>An unconditional write proceeds even without a quorum. It becomes a sibling of any version that the read missed.</summary>
+    private void EndRead()
+    {
+        _supersedes ??= Observed.Record?.Vector;
+        AssignDot();
     }
 
     private RequestFailure? CheckCondition(DateTimeOffset now)
@@ -318,7 +345,7 @@ internal sealed class WriteOperation : Operation
     }
 
     private AssignDotRequest CreateDotRequest() =>
-        _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, Observed, _unseen?.PreviousDot ?? default, Environment.Clocks);
+        _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, OwnDot, Observed, _unseen, Environment.Clocks);
 
     private void OnDotResponse(ReplicaReply reply)
     {
@@ -331,13 +358,13 @@ internal sealed class WriteOperation : Operation
 
             // Another write changed the key after the condition was checked. Every such retry means that some other writer succeeded.
             case ReplicaRefusal { Reason: RefusalReason.Changed }:
-                if (!_write.HasContext) _supersedes = null;
+                _supersedes = _context?.Vector;
                 RestartRead();
                 break;
 
             // A purge began after the read. Writing back what was read could resurrect deleted versions, so discard it.
             case ReplicaRefusal { Reason: RefusalReason.StalePurge }:
-                if (!_write.HasContext) _supersedes = null;
+                _supersedes = _context?.Vector;
                 _observedEarlier = ObservedRecord.None;
                 if (_unseen is not null)
                 {
@@ -393,7 +420,7 @@ internal sealed class WriteOperation : Operation
     private void PlanReplication()
     {
         _owners = Ring.OwnerIdsOf(Ring.PartitionOf(_write.Token));
-        _replication.Reset(Ring, _write, collectsUnseen: _write.SupersedesAcknowledgedWrites && (_unseen?.HasAttemptsLeft ?? true));
+        _replication.Reset(Ring, _write, collectsUnseen: !_write.IsConditional && (_unseen?.HasAttemptsLeft ?? true));
     }
 
     private void Replicate(DotAssigned assigned)
@@ -443,7 +470,7 @@ internal sealed class WriteOperation : Operation
     {
         // Versions that arrived here after the dot was assigned are unseen too. The other replicas cannot report them, because they
         // receive them in the same record as the write.
-        if (_write.SupersedesAcknowledgedWrites && reply is ReplicaRecord { Hash: not 0 } local)
+        if (!_write.IsConditional && reply is ReplicaRecord { Hash: not 0 } local)
             (_unseen ??= new()).AddLocal(local, _assigned!.Record);
         _purgeResends!.Resend(reply, _replication);
     }
@@ -482,7 +509,8 @@ internal sealed class WriteOperation : Operation
     {
         if (_replication.MayReportUnseen(SlowAfterMilliseconds())) return;
 
-        if (_unseen is not { MustSupersede: true } && _assigned!.Superseded <= 1
+        var needsNewDot = _unseen?.NeedsNewDot(_write, _assigned!) == true;
+        if (!needsNewDot && _assigned is { IsRepeat: false, Superseded: <= 1 }
             && PlainReply.ToWrite(Coordinator.Ring!, _write.Request, _write.Token, _assigned.Encoded, _assigned.PurgeNumber) is { } plain)
         {
             Respond(plain);
@@ -492,20 +520,25 @@ internal sealed class WriteOperation : Operation
         // The record has a dot from a new member. The response's context can only be encoded once this node's ring lists that member.
         if (!Coordinator.Ring!.ContextCodec.Knows(_assigned!.Record.Vector)) return;
 
-        if (_unseen is not { MustSupersede: true })
-            Respond(WriteResponses.Success(Coordinator.Ring, _write, _assigned, _siblingWarning, _replication));
+        if (!needsNewDot)
+            Respond(WriteResponses.Success(Coordinator.Ring, _write, _assigned, ViewOfWriter(), _siblingWarning, _replication));
         else if (Coordinator.Now < Deadline)
-            SupersedeUnseen(_unseen);
+            SupersedeUnseen(_unseen!);
         else
             Respond(TimedOut());
     }
 
-    /// <summary>Returns to step 3 for a new dot that also supersedes the versions that the replicas reported.</summary>
+    private WriterView ViewOfWriter() => WriterView.Of(
+        _assigned!.Record,
+        _write.Policy,
+        CreateDotRequest().Version(_unseen?.PreviousDot ?? default, default) with { Past = _context?.Vector ?? VersionVector.Empty });
+
+    /// <summary>Returns to step 3 for a new dot, in a record that includes what the replicas reported.</summary>
     private void SupersedeUnseen(UnseenVersions unseen)
     {
         Environment.Meters.WritesReordered.Add(1);
-        _observedEarlier = Observed.Merge(unseen.Take(_assigned!.Record, _write.Id, isComplete: _replication.IsMetByOwners));
-        if (!_write.HasContext) _supersedes = _observedEarlier.Record!.Vector;
+        _observedEarlier = Observed.Merge(unseen.Take(_assigned!, _write.Id, isComplete: _replication.IsMetByOwners));
+        if (_context is null) _supersedes = _observedEarlier.Record!.Vector;
         _purgeResends = null;
         _isDurableLocally = false;
         PlanReplication();

@@ -6,26 +6,26 @@ namespace AkkaKv.Node;
 /// <summary>Builds the client's response to a put or delete.</summary>
 internal static class WriteResponses
 {
-    public static WriteDone Success(Ring ring, in WriteIntent write, DotAssigned assigned, string warning, Replication replication)
+    public static WriteDone Success(
+        Ring ring, in WriteIntent write, DotAssigned assigned, in WriterView view, string warning, Replication replication)
     {
-        var visible = assigned.Record.Resolve(write.Policy);
-
-        // The context covers the whole record, including siblings that the client has not read. Under keep-concurrent, it is safer to omit
-        // the context: the next write then adds a sibling. Under the other policies it would replace everything, so they always return the
-        // context.
-        var hasUnreadSiblings = write.Policy == ConflictPolicy.KeepConcurrent && visible.Versions.Length > 1;
-        var context = hasUnreadSiblings ? default : Presenter.ContextOf(ring, write.Token, visible, assigned.PurgeNumber);
-        var etag = Presenter.ETagOf(visible);
-        var version = Presenter.VersionOf(ring, visible);
-        var replicas = write.Request.WantsReplicas ? replication.DurableNames() : [];
-        var replaced = UnreadSiblingsReplaced(write, assigned);
-        return write.Request is Put
-            ? new Written(context, etag, version) { Warning = warning, Replicas = replicas, UnseenReplaced = replaced }
-            : new Deleted(context, etag, version) { Warning = warning, Replicas = replicas, UnseenReplaced = replaced };
+        var context = ring.ContextCodec.Seal(view.ContextFor(write.Token, assigned.PurgeNumber));
+        var version = view.Version(vector => Presenter.Print(ring, vector.Entries.AsSpan()));
+        WriteDone done = write.Request is Put ? new Written(context, view.ETag, version) : new Deleted(context, view.ETag, version);
+        return done with
+        {
+            Warning = warning,
+            Replicas = write.Request.WantsReplicas ? replication.DurableNames() : [],
+            UnseenReplaced = UnreadSiblingsReplaced(write, assigned),
+            Siblings = view.Siblings,
+        };
     }
 
     public static Deleted NothingToDelete(Ring ring, in WriteIntent write, IEnumerable<ReplicaId> replicasRead) =>
-        new(ReadOnlyMemory<byte>.Empty, "", "") { Replicas = Presenter.Names(ring, write.Request, replicasRead) };
+        new(Presenter.ContextOfMissingKey(ring, write.Request, write.Token), "", "")
+        {
+            Replicas = Presenter.Names(ring, write.Request, replicasRead),
+        };
 
     /// <summary>The local replica did not assign a dot.</summary>
     public static RequestFailure Rejected(ReplicaRefusal refusal, NodeMeters meters)

@@ -218,6 +218,9 @@ internal sealed record MultiResponseEntry
     [Description("The number of siblings that a write without a context replaced.")]
     public int? UnseenReplaced { get; set; }
 
+    [Description("The number of concurrent versions after a write, if there are several.")]
+    public int? SiblingCount { get; set; }
+
     public string? Error { get; set; }
 
     public string? Message { get; set; }

@@ -68,6 +68,7 @@ internal static class MultiEndpoints
                 ApiJson.WriteBytes(json, "key", key.Span);
                 Describe(json, done.Context, done.ETag, done.Version);
                 if (done.UnseenReplaced > 0) json.WriteNumber("unseenReplaced", done.UnseenReplaced);
+                if (done.Siblings > 0) json.WriteNumber("siblingCount", done.Siblings);
                 break;
             case RequestFailure failure:
                 json.WriteNumber("status", HttpDoor.StatusOf(failure));
