@@ -88,7 +88,7 @@ public sealed class LsmStore : IStorageEngine
         _flushThread = StartThread(_flusher.Run, "flush");
         _compactionThread = StartThread(_compactions.Run, "compaction");
         if (options.Sharding is { } sharding)
-            _idleWatcher = new IdleWatcher(_health, Versions, _compactions, sharding, FlushInBackground, time);
+            _idleWatcher = new IdleWatcher(_health, Versions, _reader, _compactions, sharding, FlushInBackground, time);
     }
 
     /// <inheritdoc/>
@@ -248,7 +248,7 @@ public sealed class LsmStore : IStorageEngine
     public SpaceEstimate EstimateSpace(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
     {
         using var snapshot = _reader.TakeSnapshot();
-        return SpaceEstimator.Estimate(snapshot.View, from, until, _options.RowClassifier);
+        return SpaceEstimator.Estimate(snapshot.View, from, until, _options.RowClassifier, _compactions.Probes);
     }
 
     /// <inheritdoc/>

@@ -88,6 +88,9 @@ internal sealed class CompactionScheduler(
     public long Backlog =>
         options.Sharding is null ? versions.Current.Levels[0].Length : _backlog.Runs + flusher.Flushes - _backlog.Flushes;
 
+    /// <summary>Shared with the store's space estimates. Each plan removes the results for obsolete tables.</summary>
+    public SampleProbes Probes { get; } = new(options.BloomBitsPerKey);
+
     /// <summary>The rows in all tables, as of the last plan. Guarded by the gate.</summary>
     public long TableRows { get; private set; }
 
@@ -256,6 +259,8 @@ internal sealed class CompactionScheduler(
     {
         var flushes = flusher.Flushes;
         var (tables, expiredBefore) = (levels.DescribedInfos(), options.RowClassifier?.ExpiredBefore);
+        Probes.Retain(levels);
+        var shadows = Probes.For(levels);
         CompactionState state;
         TaskCompletionSource? request = null;
         lock (_gate)
@@ -265,6 +270,7 @@ internal sealed class CompactionScheduler(
                 IsIdle = _idle.IdleSequence == versions.VisibleSequence,
                 HaveDropsStopped = levels.Drops.All.All(drop => drop.Number <= _idle.StoppedDrop),
                 ExpiredBefore = expiredBefore,
+                Shadows = shadows,
             };
 
             // A request that arrived after this version was replaced may cover tables that the version lacks.

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Storage;
 
-/// <summary>A compaction strategy. It performs no I/O and reads no clock, so the same sequence of states gives the same choices.</summary>
+/// <summary>A compaction strategy. It reads only its input, so the same sequence of states gives the same choices.</summary>
 internal interface ICompactionPicker
 {
     CompactionPlan Plan(CompactionState state);
@@ -26,6 +26,9 @@ internal sealed record CompactionState(
 
     /// <summary>See <see cref="IRowClassifier.ExpiredBefore"/>.</summary>
     public long? ExpiredBefore { get; init; }
+
+    /// <summary>Finds shadowed rows in the tables; null if they have no Bloom filters.</summary>
+    public ShadowLookup? Shadows { get; init; }
 }
 
 /// <summary>What a manual compaction covers, so that it finishes even if writes continue.</summary>

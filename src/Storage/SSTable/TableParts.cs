@@ -66,6 +66,15 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
             return parts.LoadIndex(file.File, mayEvict: true);
         });
 
+    /// <summary>Returns null if the table has no filter.</summary>
+    public TableFilter? UseFilter() => TryUseFilter() ?? Load(static parts =>
+    {
+        if (parts.TryUseFilter() is { } loaded)
+            return loaded;
+        using var file = parts.LoadFile(mayEvict: true);
+        return parts.ReadFilter(file.File, mayEvict: false);
+    });
+
     public void NoteFruitlessRead()
     {
         if (!HasFilter && _fruitlessReads < int.MaxValue)
@@ -216,18 +225,27 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
     /// <summary>Returns false if the table has no filter.</summary>
     private bool LoadFilter(IReadableFile file, bool mayEvict)
     {
+        if (HasFilter)
+            return true;
+
+        using var filter = ReadFilter(file, mayEvict);
+        return filter is not null;
+    }
+
+    private TableFilter? ReadFilter(IReadableFile file, bool mayEvict)
+    {
         var handle = LoadFooter(file).Filter;
-        if (handle.Length == 0 || HasFilter)
-            return HasFilter;
+        if (handle.Length == 0)
+            return null;
 
         var buffer = default(BlockBuffer);
         try
         {
-            using var filter = new TableFilter(BloomFilter.In(buffer.Read(file, path, handle)).Span, cache);
+            var filter = new TableFilter(BloomFilter.In(buffer.Read(file, path, handle)).Span, cache);
             if (TryCache(filter, mayEvict))
                 _filter = filter;
             _fruitlessReads = 0;
-            return true;
+            return filter;
         }
         finally
         {

@@ -14,6 +14,9 @@ namespace AkkaKv.Storage;
 internal sealed record RowSummary(
     long Rows, long Bytes, long Deletes, long DeleteBytes, long Tombstones, KeySketch Keys, ImmutableArray<ExpiryBucket> Expiry)
 {
+    /// <summary>Null in the tables of earlier releases, which also ignore it when they read a summary.</summary>
+    public RowSample? Sample { get; init; }
+
     /// <summary>The rows and removable bytes that have certainly expired by a time.</summary>
     public (long Rows, long Bytes) ExpiredBy(long? time)
     {
@@ -45,6 +48,7 @@ internal sealed record RowSummary(
 
         Write(KeySketch.Bytes);
         target.Write(Keys.Registers);
+        Sample?.Write(target);
         return target.WrittenSpan.ToArray();
 
         void Write(long number) => target.Advance(Varint.Write(target.GetSpan(Varint.MaxBytes), (ulong)number));
@@ -60,7 +64,10 @@ internal sealed record RowSummary(
         for (var left = Read(source, ref at); left > 0; left--)
             expiry.Add(new ExpiryBucket(Read(source, ref at), Read(source, ref at), Read(source, ref at)));
         var keys = new KeySketch(Varint.ReadBytes(source, ref at));
-        return new RowSummary(rows, bytes, deletes, deleteBytes, tombstones, keys, expiry.ToImmutable());
+        return new RowSummary(rows, bytes, deletes, deleteBytes, tombstones, keys, expiry.ToImmutable())
+        {
+            Sample = at < source.Length ? RowSample.Read(source, ref at) : null,
+        };
 
         static long Read(ReadOnlySpan<byte> source, ref int position) => (long)Varint.Read(source, ref position);
     }

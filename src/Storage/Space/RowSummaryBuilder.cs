@@ -10,10 +10,11 @@ namespace AkkaKv.Storage;
 /// </param>
 internal sealed class RowSummaryBuilder(IRowClassifier? classifier, long? filteredBefore = null)
 {
-    /// <summary>Each bucket holds an equal share of the expiring rows.</summary>
+    /// <summary>A bucket ends when it has one in this many of the expiring rows, or of their bytes.</summary>
     private const int ExpiryBuckets = 8;
 
     private readonly KeySketch _keys = new();
+    private readonly RowSampler _sampler = new();
     private PooledList<long> _expiryTimes;
     private PooledList<int> _expiringBytes;
     private long _rows;
@@ -25,6 +26,7 @@ internal sealed class RowSummaryBuilder(IRowClassifier? classifier, long? filter
     public void Add(ReadOnlySpan<byte> key, ulong hash, RowKind kind, ReadOnlySpan<byte> value)
     {
         _keys.Add(hash);
+        _sampler.Add(key, hash, key.Length + value.Length);
         _rows++;
         _bytes += key.Length + value.Length;
         if (kind == RowKind.Delete)
@@ -47,7 +49,8 @@ internal sealed class RowSummaryBuilder(IRowClassifier? classifier, long? filter
     }
 
     /// <summary>Call once, after the last row.</summary>
-    public RowSummary Build() => new(_rows, _bytes, _deletes, _deleteBytes, _tombstones, _keys, Buckets());
+    public RowSummary Build() =>
+        new(_rows, _bytes, _deletes, _deleteBytes, _tombstones, _keys, Buckets()) { Sample = _sampler.Build(_bytes) };
 
     private ImmutableArray<ExpiryBucket> Buckets()
     {
@@ -55,14 +58,19 @@ internal sealed class RowSummaryBuilder(IRowClassifier? classifier, long? filter
         var sizes = _expiringBytes.Items;
         times.Sort(sizes);
         var buckets = ImmutableArray.CreateBuilder<ExpiryBucket>();
-        var rowsPerBucket = (times.Length + ExpiryBuckets - 1) / ExpiryBuckets;
-        for (var start = 0; start < times.Length; start += rowsPerBucket)
+        var totalBytes = 0L;
+        foreach (var size in sizes)
+            totalBytes += size;
+
+        var (rows, bytes) = (0L, 0L);
+        for (var i = 0; i < times.Length; i++)
         {
-            var rows = Math.Min(rowsPerBucket, times.Length - start);
-            var bytes = 0L;
-            foreach (var size in sizes.Slice(start, rows))
-                bytes += size;
-            buckets.Add(new ExpiryBucket(times[start + rows - 1], rows, bytes));
+            (rows, bytes) = (rows + 1, bytes + sizes[i]);
+            if (i < times.Length - 1 && rows * ExpiryBuckets < times.Length && (bytes == 0 || bytes * ExpiryBuckets < totalBytes))
+                continue;
+
+            buckets.Add(new ExpiryBucket(times[i], rows, bytes));
+            (rows, bytes) = (0, 0);
         }
 
         _expiryTimes.Return();

@@ -3,21 +3,30 @@ namespace AkkaKv.Storage;
 /// <summary>Estimates how many rows of some tables are still visible, from their summaries alone.</summary>
 /// <remarks>
 /// <para>The sources are added from newest to oldest. The growth of the union of their key sketches is the number of rows that no newer
-/// source shadows, and shadowed rows are assumed to be typical of their table.</para>
+/// source shadows. Shadowed rows are assumed to be typical of their table, except for rows well above the average size, which are tracked
+/// through a sample (<see cref="LargeRows"/>).</para>
 /// <para>A sketch's error depends only on the set of keys, so it would bias the estimate permanently. The error is therefore measured where
 /// the answer is known, on the oldest tables with disjoint key ranges, and subtracted. The estimate for a single sorted run is
 /// exact.</para>
 /// </remarks>
 /// <param name="drops">The pending range drops.</param>
 /// <param name="expiredBefore">See <see cref="IRowClassifier.ExpiredBefore"/>.</param>
-internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expiredBefore)
+/// <param name="shadows">Finds shadowed samples; null to assume that all rows are typical.</param>
+internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expiredBefore, ShadowLookup? shadows)
 {
-    /// <summary>Estimates a key range of a view, including its memtables. May read table properties from disk.</summary>
-    public static SpaceEstimate Estimate(ReadView view, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IRowClassifier? classifier)
+    /// <summary>A row is large if it has this many times the average size of all estimated rows.</summary>
+    private const double LargeRowFactor = 1.5;
+
+    /// <summary>Estimates a key range of a view, including its memtables. May read table properties and filters from disk.</summary>
+    public static SpaceEstimate Estimate(
+        ReadView view, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IRowClassifier? classifier, SampleProbes probes)
     {
         var sources = new List<Source>();
         foreach (var memtable in view.Immutable.Prepend(view.Open))
-            sources.Add(new Source(Summarize(memtable, from, until, view.Levels.Drops, classifier), Table: null, Share: 1));
+        {
+            var summary = MemtableSummary.Of(memtable, from, until, view.Levels.Drops, classifier);
+            sources.Add(new Source(summary.Rows, Table: null, Share: 1) { MemtableFilter = summary.Filter });
+        }
 
         var range = PrefixRange.Of(from, until);
         foreach (var table in view.Levels.Tables)
@@ -26,7 +35,20 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
                 sources.Add(SourceOf(table.DescribedInfo, PrefixRange.Of(table.Info).ShareIn(range)));
         }
 
-        return new SpaceEstimator(view.Levels.Drops.All, classifier?.ExpiredBefore).Estimate(sources, keepsDeletes: false);
+        return new SpaceEstimator(view.Levels.Drops.All, classifier?.ExpiredBefore, probes.For(view.Levels))
+            .Estimate(sources, keepsDeletes: false);
+    }
+
+    /// <summary>The table bytes that the rows of the open memtable shadow. May read table properties from disk.</summary>
+    public static double BytesShadowedByMemtable(ReadView view)
+    {
+        var filter = MemtableSummary.Of(view.Open, [], [], view.Levels.Drops, classifier: null).Filter;
+        return view.Levels.Tables.Sum(table =>
+        {
+            var rows = LargeRows.Of(table.Properties.Summary, minimumBytes: 0);
+            rows?.Add(filter);
+            return table.Info.FileBytes * (rows?.ShadowedShare(shadowedRows: 0, falsePositiveRate: 0) ?? 0);
+        });
     }
 
     /// <summary>Estimates the effect of merging tables.</summary>
@@ -50,7 +72,7 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
 
     private SpaceEstimate Estimate(List<Source> sources, bool keepsDeletes)
     {
-        var visibleRows = VisibleRows(sources);
+        var (visibleRows, largeRows) = (VisibleRows(sources), FindLargeRows(sources));
         double live = 0, tombstones = 0, expired = 0, tableBytes = 0, liveBytes = 0;
         for (var i = 0; i < sources.Count; i++)
         {
@@ -70,7 +92,8 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
                 tombstones += visible * rows.Tombstones;
                 expired += visible * expiredRows;
                 var keptBytes = rows.Bytes - expiredBytes - (keepsDeletes ? 0 : rows.DeleteBytes);
-                liveBytes += visible * keptBytes / rows.Bytes * (table?.FileBytes ?? 0);
+                var shadowedShare = largeRows[i]?.ShadowedShare(rows.Rows - visibleRows[i], shadows!.FalsePositiveRate);
+                liveBytes += (kept * (1 - shadowedShare) ?? visible) * keptBytes / rows.Bytes * (table?.FileBytes ?? 0);
             }
         }
 
@@ -84,6 +107,41 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
         };
 
         static long Round(double number) => Math.Max(0, (long)Math.Round(number));
+    }
+
+    /// <summary>The large rows of each table that has any, with the lookups in all newer sources.</summary>
+    private LargeRows?[] FindLargeRows(List<Source> sources)
+    {
+        var minimumBytes =
+            LargeRowFactor * sources.Sum(source => source.Rows?.Bytes ?? 0) / Math.Max(1, sources.Sum(source => source.Rows?.Rows ?? 0));
+        var large = sources
+            .Select(source => shadows is null || source is not { Table: { }, Share: 1 } ? null : LargeRows.Of(source.Rows, minimumBytes))
+            .ToArray();
+        if (Array.TrueForAll(large, rows => rows is null))
+            return large;
+
+        foreach (var filter in sources.Select(source => source.MemtableFilter).OfType<byte[]>())
+            Array.ForEach(large, rows => rows?.Add(filter));
+        foreach (var pairs in OverlappingTables(sources).Where(pair => large[pair.Older] is not null).GroupBy(pair => pair.Newer))
+        {
+            var probes = shadows!.Probe(sources[pairs.Key].Table!, [.. pairs.Select(pair => sources[pair.Older].Table!)]);
+            foreach (var (pair, probe) in pairs.Zip(probes))
+                large[pair.Older]!.Add(probe);
+        }
+
+        return large;
+    }
+
+    /// <summary>The indexes of all pairs of tables whose prefix ranges overlap, in time proportional to their number.</summary>
+    private static IEnumerable<(int Newer, int Older)> OverlappingTables(List<Source> sources)
+    {
+        var tables = sources.Index().Where(source => source.Item.Table is not null)
+            .Select(source => (source.Index, Range: PrefixRange.Of(source.Item.Table!))).OrderBy(table => table.Range.First).ToArray();
+        for (var i = 0; i < tables.Length; i++)
+        {
+            for (var j = i + 1; j < tables.Length && tables[j].Range.First <= tables[i].Range.Last; j++)
+                yield return (Math.Min(tables[i].Index, tables[j].Index), Math.Max(tables[i].Index, tables[j].Index));
+        }
     }
 
     /// <summary>
@@ -142,24 +200,6 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
         return disjoint;
     }
 
-    private static RowSummary Summarize(
-        Memtable memtable, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, RangeDrops drops, IRowClassifier? classifier)
-    {
-        var summary = new RowSummaryBuilder(classifier);
-        var rows = memtable.Iterate();
-
-        // A memtable's keys never move, so the span stays valid.
-        ReadOnlySpan<byte> previous = default;
-        for (rows.Seek(from); rows.IsValid && (until.IsEmpty || rows.Key.SequenceCompareTo(until) < 0); rows.MoveNext())
-        {
-            if (!rows.Key.SequenceEqual(previous) && !drops.Hides(rows.Key, rows.Sequence))
-                summary.Add(rows.Key, BloomFilter.Hash(rows.Key), rows.Kind, rows.Value);
-            previous = rows.Key;
-        }
-
-        return summary.Build();
-    }
-
     private static Source SourceOf(TableInfo table, double share) => new(table.Properties.Summary, table, share);
 
     /// <summary>A table or memtable.</summary>
@@ -168,6 +208,8 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
     /// <param name="Share">The share of the source that lies in the estimated range.</param>
     private readonly record struct Source(RowSummary? Rows, TableInfo? Table, double Share)
     {
+        public byte[]? MemtableFilter { get; init; }
+
         public bool IsSiblingOf(Source other) => Table is not null && Table.LargestSequence == other.Table?.LargestSequence;
     }
 }

@@ -36,7 +36,7 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
     {
         var tables = state.Levels.SelectMany((level, number) => level.Select(table => new ShardedTable(number, table))).ToList();
         var stacks = ShardStack.Of(tables, table => state.Stuck.Contains(table.Number));
-        var space = new SpaceEstimator(state.Drops, state.ExpiredBefore);
+        var space = new SpaceEstimator(state.Drops, state.ExpiredBefore, state.Shadows);
         var fullest = stacks.SelectMany(stack => Tier.Of(stack, Math.Sqrt(_fanout), _limitBytes)).MaxBy(tier => tier.Count);
         var backlog = fullest?.Count ?? 0;
         var tiering = backlog >= _fanout ? Merge(fullest!.Stack, fullest.Runs, space) : null;
@@ -104,9 +104,13 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
         }
     }
 
-    /// <summary>Rewrites a table from leveled compaction, which aligns it and gives it a summary.</summary>
+    /// <summary>
+    /// Rewrites a table from leveled compaction, which aligns it and gives it a summary. A table that lacks only the sample waits until the
+    /// store is idle.
+    /// </summary>
     private CompactionPick? PickUnconverted(List<ShardedTable> tables, CompactionState state, SpaceEstimator space) =>
-        tables.Find(table => table.Info.Properties is { Summary: null, Rows: > 0 } && !state.Stuck.Contains(table.Info.Number)) is { } old
+        tables.Find(table => table.Info.Properties is { Rows: > 0, Summary: null or { Sample: null } } properties
+            && (properties.Summary is null || state.IsIdle) && !state.Stuck.Contains(table.Info.Number)) is { } old
             ? Rewrite(old, space)
             : null;
 

@@ -1,0 +1,89 @@
+namespace AkkaKv.Storage;
+
+/// <summary>Which sampled rows of a table were looked up in a newer table, as bits in the order of <see cref="RowSample.Rows"/>.</summary>
+/// <param name="Tested">The rows within the newer table's key range.</param>
+/// <param name="Found">The rows that its Bloom filter reports, including false positives.</param>
+internal readonly record struct SampleProbe(ulong Tested, ulong Found);
+
+/// <summary>Looks up the samples of older tables in a newer one. May read its Bloom filter from disk.</summary>
+internal delegate SampleProbe[] ProbeSamples(TableInfo newer, IReadOnlyList<TableInfo> older);
+
+/// <summary>
+/// Looks up sampled rows in Bloom filters. Tables are immutable, so each result is kept while both tables are live. Thread-safe.
+/// </summary>
+/// <param name="bloomBitsPerKey">See <see cref="StorageOptions.BloomBitsPerKey"/>.</param>
+internal sealed class SampleProbes(int bloomBitsPerKey)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(ulong Newer, ulong Older), SampleProbe> _results = [];
+
+    /// <summary>Returns a lookup for a version's tables, valid while the caller holds the version. Null if there are no filters.</summary>
+    public ShadowLookup? For(StoreVersion levels)
+    {
+        if (bloomBitsPerKey == 0)
+            return null;
+
+        var tables = levels.Tables.ToDictionary(table => table.Info.Number);
+        return new ShadowLookup((newer, older) => Probe(tables[newer.Number], older), BloomFilter.FalsePositiveRate(bloomBitsPerKey));
+    }
+
+    /// <summary>Forgets the results for tables that are not in a version.</summary>
+    public void Retain(StoreVersion levels)
+    {
+        var live = levels.Tables.Select(table => table.Info.Number).ToHashSet();
+        lock (_gate)
+        {
+            foreach (var pair in _results.Keys.Where(pair => !live.Contains(pair.Newer) || !live.Contains(pair.Older)).ToList())
+                _results.Remove(pair);
+        }
+    }
+
+    private SampleProbe[] Probe(Table newer, IReadOnlyList<TableInfo> older)
+    {
+        var results = new SampleProbe[older.Count];
+        TableFilter? filter = null;
+        try
+        {
+            lock (_gate)
+            {
+                for (var i = 0; i < results.Length; i++)
+                {
+                    var pair = (newer.Info.Number, older[i].Number);
+                    if (_results.TryGetValue(pair, out results[i]))
+                        continue;
+
+                    filter ??= newer.Parts.UseFilter();
+                    if (filter is not null)
+                        _results[pair] = results[i] = Probe(filter, PrefixRange.Of(newer.Info), older[i].Properties.Summary!.Sample!);
+                }
+            }
+        }
+        catch (Exception error) when (error is IOException or StorageException)
+        {
+            // The results only guide compaction. A read of the table's rows reports the error.
+        }
+        finally
+        {
+            filter?.Dispose();
+        }
+
+        return results;
+    }
+
+    private static SampleProbe Probe(TableFilter filter, PrefixRange range, RowSample sample)
+    {
+        var (tested, found) = (0UL, 0UL);
+        foreach (var (bit, row) in sample.Rows.Index().Where(row => range.Overlaps(new PrefixRange(row.Item.Prefix, row.Item.Prefix))))
+        {
+            tested |= 1UL << bit;
+            found |= filter.MayContain(row.Hash) ? 1UL << bit : 0;
+        }
+
+        return new SampleProbe(tested, found);
+    }
+}
+
+/// <summary>Finds the sampled rows that newer tables shadow.</summary>
+/// <param name="Probe">Performs the lookups.</param>
+/// <param name="FalsePositiveRate">The probability that a lookup finds a row that the newer table does not have.</param>
+internal sealed record ShadowLookup(ProbeSamples Probe, double FalsePositiveRate);
