@@ -46,7 +46,7 @@ internal sealed class Exporter
         await foreach (var row in ReadRowsAsync(cancellationToken))
         {
             // Nodes of earlier releases include reserved keys and may ignore the prefix.
-            if (ReservedKeys.Contains(row.Key) || !row.Key.AsSpan().StartsWith(prefix))
+            if (ReservedKeys.IsInternal(row.Key) || !row.Key.AsSpan().StartsWith(prefix))
                 continue;
             if (SkipsLeases && row.Versions is [{ ContentType: Acquire.ListedContentType }])
                 SkippedLeases++;

@@ -129,7 +129,7 @@ internal sealed class Importer : IDisposable
             var (row, remark) = item.Parse();
             if (remark is not null)
                 Remarks.Add(item.Line, remark);
-            if (!ReservedKeys.Contains(row.Key) && row.Versions is not [{ ContentType: Acquire.ListedContentType }])
+            if (!ReservedKeys.IsInternal(row.Key) && row.Versions is not [{ ContentType: Acquire.ListedContentType }])
             {
                 Duplicates.Observe(item.Line, row.Key);
                 await QueueOf(row.Key).WriteAsync(new Entry(number, item.Line, item.End, row, item.OnFailure), cancellationToken);

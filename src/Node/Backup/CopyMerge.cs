@@ -28,7 +28,7 @@ internal static class CopyMerge
             }
 
             var key = RowKey.KeyOf(lowest.RowKey).Span;
-            if (ReservedKeys.Contains(key)) continue;
+            if (ReservedKeys.IsInternal(key)) continue;
             merged.Add(ring.Conflicts.IsStrong(key) ? Chosen(ring.MajorityOf(partition), heads) : Merged(heads));
         }
 

@@ -44,7 +44,7 @@ internal sealed class RestoreChunk
                 var rowKey = RowKey.Of(row.Key.Span);
                 if (KeyBounds.Compare(rowKey, previous) <= 0) throw new InvalidDataException("the rows are not in token order");
                 previous = rowKey;
-                if (row.Key.Span.StartsWith(prefix) && !ReservedKeys.Contains(row.Key.Span)) chunk.Add(rowKey, row.Record, ring, now);
+                if (row.Key.Span.StartsWith(prefix) && !ReservedKeys.IsInternal(row.Key.Span)) chunk.Add(rowKey, row.Record, ring, now);
             }
         }
 

@@ -58,7 +58,7 @@ internal sealed class ChangeLog(WatchSettings settings, TimeProvider time, Rando
         {
             foreach (var (key, hash) in changes)
             {
-                if (_interests.Match(key, _matches).Count == 0 || ReservedKeys.Contains(key.Span)) continue;
+                if (_interests.Match(key, _matches).Count == 0 || ReservedKeys.IsInternal(key.Span)) continue;
                 Append(new CommittedChange(++_position, key.ToArray(), hash));
             }
 

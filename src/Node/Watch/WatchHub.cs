@@ -166,7 +166,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     private static RequestFailure? Validate(KeyFilter filter) =>
         filter.Key.Length > KeyLimits.MaximumBytes || filter is { IsPrefix: false, Key.IsEmpty: true }
             ? new KeyTooLarge(filter.Key.Length, KeyLimits.MaximumBytes)
-        : !filter.IsPrefix && ReservedKeys.Contains(filter.Key.Span)
+        : !filter.IsPrefix && ReservedKeys.IsInternal(filter.Key.Span)
             ? new BadRequest("The key is reserved for the cluster's own state. Use another key.")
         : null;
 

@@ -2,15 +2,22 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// The keys in which nodes keep their own state: backups and restores, repair jobs, and the cluster sharding state that places those jobs.
-/// Clients cannot read or write these keys, and export and import skip them.
+/// Clients cannot write these keys. Those that the nodes actually use are also hidden (<see cref="IsInternal"/>).
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public static class ReservedKeys
 {
     /// <summary>True if a key is reserved.</summary>
-    public static bool Contains(ReadOnlySpan<byte> key)
+    public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith("\0akkakv/"u8) || IsInternal(key);
+
+    /// <summary>
+    /// True if a key holds the nodes' own state. Any other reserved key was stored by an application before the prefix was reserved, so
+    /// clients can still read, list and delete it, and backups include it.
+    /// </summary>
+    public static bool IsInternal(ReadOnlySpan<byte> key)
     {
-        if (key.StartsWith("\0akkakv/"u8)) return true;
+        if (TrySkip(ref key, "\0akkakv/"u8))
+            return key.SequenceEqual("restore"u8) || key.SequenceEqual("last-backup"u8) || key.StartsWith("redis/cursor/"u8);
         if (!TrySkip(ref key, "akka-persistence/"u8) || !(TrySkip(ref key, "journal/"u8) || TrySkip(ref key, "snapshot/"u8))) return false;
         // The persistence IDs of the "akkakv-repair" sharding coordinator, its shards, and its entities (one per partition).
         return key.StartsWith("/system/sharding/akkakv-repairCoordinator/"u8)

@@ -309,14 +309,14 @@ public sealed class WatchScenarios
     [Fact]
     public void Reserved_keys_should_stay_hidden()
     {
-        var reserved = new Put("\0akkakv/state", "1") { IsFromNode = true, WriteId = new WriteIdSource().Next() };
+        var reserved = new Put("\0akkakv/restore", "1") { IsFromNode = true, WriteId = new WriteIdSource().Next() };
         var before = Watch(A, new WatchKeys("") { IsPrefix = true });
         A.Coordinate(reserved, 250, _ => { });
         _cluster.Wait(100);
 
         var after = Watch(A, new WatchKeys("") { IsPrefix = true, IncludesExisting = true });
 
-        Assert.NotNull(A.Disk.RowOf("\0akkakv/state"));
+        Assert.NotNull(A.Disk.RowOf("\0akkakv/restore"));
         Assert.All([before, after], watcher => Assert.Empty(watcher.View));
         Assert.IsType<BadRequest>(Watch(A, new WatchKeys(reserved.Key)).Failure);
     }

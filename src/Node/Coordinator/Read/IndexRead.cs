@@ -97,7 +97,7 @@ internal sealed class IndexRead
         while (heads.TryDequeue(out var head, out var key) && (_completeTo is not { } last || KeyBounds.Compare(key, last) <= 0))
         {
             Enqueue(head.Page, head.Position + 1);
-            if ((keys.Count > 0 && keys[^1].Span.SequenceEqual(key.Span)) || ReservedKeys.Contains(key.Span)) continue;
+            if ((keys.Count > 0 && keys[^1].Span.SequenceEqual(key.Span)) || ReservedKeys.IsInternal(key.Span)) continue;
             // An index also has fallback copies and keys of partitions that have moved away. Only the owners' keys can be found.
             if (Ring.OwnerIdsOf(Ring.PartitionOf(Token.Of(key.Span))).Contains(_pages[head.Page].Node)) keys.Add(key);
         }

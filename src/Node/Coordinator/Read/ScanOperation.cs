@@ -129,7 +129,7 @@ internal sealed class ScanOperation : Operation
             if (taken == _request.Limit) break;
             taken++;
             var key = RowKey.KeyOf(rowKey);
-            if (ReservedKeys.Contains(key.Span)) continue;
+            if (ReservedKeys.IsInternal(key.Span)) continue;
             var visible = ListedRow.Of(Coordinator, Ring, key, records, _purgeNumber, _request.OmitsValues);
             if (visible is RequestFailure failure) return failure;
             if (visible is Found found) rows.Add(new ScanRow(key, found));

@@ -7,7 +7,7 @@ internal static class RequestCheck
 {
     public static RequestFailure? Validate(IProtocolMessage request, int valueBytesLimit) => request switch
     {
-        ClientRequest { IsFromNode: false } client when ReservedKeys.Contains(client.Key.Span) =>
+        ClientRequest { IsFromNode: false } client when IsReservedFor(client) =>
             new BadRequest("The key is reserved for the cluster's own state. Use another key."),
         Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => new BadRequest("The cursor was not returned by a scan."),
         _ => RequestLimits.Validate(request, valueBytesLimit),
@@ -53,6 +53,9 @@ internal static class RequestCheck
         request is Add { TimeToLive: not null } && !allNodesSupport(NodeFeature.CounterExpiry)
             ? new BadRequest("Not every node is known to support a time to live on counters. Nothing was added. Upgrade all nodes first.")
             : null;
+
+    private static bool IsReservedFor(ClientRequest request) =>
+        request is Get or Delete ? ReservedKeys.IsInternal(request.Key.Span) : ReservedKeys.Contains(request.Key.Span);
 
     private static BadRequest? ValidateQuorum(string name, Consistency level, Ring ring, string localDataCenter)
     {
