@@ -26,8 +26,16 @@ groups:
           summary: One more node failure would make some keys unavailable
           description: Run `akkakv status` to see which nodes are down, and restart them.
 
+      - alert: AkkaKvDiskFillsUp
+        expr: akkakv_disk_free_bytes / akkakv_disk_capacity_bytes < 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free"
+          description: Free some space, enlarge the disk, or add nodes. A node with a full disk rejects writes.
+
       - alert: AkkaKvDiskTakesNoWrites
-        expr: max by (job, instance) (akkakv_storage_read_only) > 0
+        expr: max by (job, instance) (akkakv_disk_read_only or akkakv_storage_read_only) > 0
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -15,6 +15,9 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     /// <summary>Returns the node's ring, which determines the strong keys.</summary>
     public Func<Ring?> Ring { get; set; } = () => null;
 
+    /// <summary>Returns <see cref="NodeDisk.MetadataFailure"/>. While there is one, only reads may proceed.</summary>
+    public Func<string?> MetadataFailure { get; init; } = () => null;
+
     /// <summary>The lost ranges of all stores.</summary>
     public IEnumerable<LostRange> Lost => lost.SelectMany(ranges => ranges.All);
 
@@ -43,13 +46,15 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
         }
     }
 
-    /// <summary>True if every request may proceed.</summary>
+    /// <summary>True if every read may proceed.</summary>
     public bool IsOpen => identity.IsConfirmed && identity.IsVerified && !HasLosses;
 
     /// <summary>Returns the rejection for a request, or null if it may proceed.</summary>
     public ReplicaRefusal? WhyNot(ReplicaRequest request)
     {
         if (!identity.IsConfirmed) return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {identity.WaitingFor}");
+        if (request is not (ReplicaRead or ReplicaScan or ReplicaKeyScan) && MetadataFailure() is { } failure)
+            return new ReplicaRefusal(RefusalReason.ReadOnly, failure);
         return WhyUnverified(request) ?? (HasLosses ? WhyLost(request) : null);
     }
 

@@ -30,16 +30,18 @@ internal sealed class UnverifiedProgress
     {
         (_files, _path, _frozen) = (files, path, current);
         // A gap in the start count means that a process ran without updating the file, and may have reported higher numbers.
-        if (Read() is { } previous && previous.Starts + 1 == starts)
+        if (Read(out var isDamaged) is { } previous && previous.Starts + 1 == starts)
         {
             IsCarriedOver = true;
             _frozen = Cap(current, [.. previous.Stores.Select(store => new StoreProgress(store.Store, store.Synced))]);
         }
 
+        // Verification deletes the file, so even a damaged one shows that the previous process was unverified.
+        IsCarriedOver |= isDamaged;
         var stores = _frozen.Select(store => new Wire.StoreProgress { Store = store.Store, Synced = store.Synced });
         try
         {
-            CheckedFile.Write(files, path, new Wire.PeerMemory { Starts = starts, Stores = { stores } }.ToByteArray());
+            Write(new Wire.PeerMemory { Starts = starts, Stores = { stores } }.ToByteArray());
         }
         catch (IOException full) when (DiskSpace.IsFull(full))
         {
@@ -72,14 +74,31 @@ internal sealed class UnverifiedProgress
     private static ImmutableArray<StoreProgress> Cap(ImmutableArray<StoreProgress> current, ImmutableArray<StoreProgress> limits) =>
         [.. current.Select(store => limits.FirstOrDefault(limit => limit.Store == store.Store && limit.Synced < store.Synced) ?? store)];
 
-    private Wire.PeerMemory? Read()
+    private void Write(byte[] content)
     {
+        try
+        {
+            CheckedFile.Write(_files, _path, content);
+        }
+        catch (IOException full) when (DiskSpace.IsFull(full))
+        {
+            // If nothing fits, an empty file remains, which counts as damaged.
+            if (!_files.FileExists(_path)) _files.Create(_path).Dispose();
+            _files.SyncDirectory(Path.GetDirectoryName(_path)!);
+            CheckedFile.WriteOver(_files, _path, content);
+        }
+    }
+
+    private Wire.PeerMemory? Read(out bool isDamaged)
+    {
+        isDamaged = false;
         try
         {
             return CheckedFile.Read(_files, _path) is { } bytes ? Wire.PeerMemory.Parser.ParseFrom(bytes) : null;
         }
-        catch (Exception corruption) when (corruption is InvalidDataException or InvalidProtocolBufferException)
+        catch (Exception corruption) when (CheckedFile.IsDamage(corruption))
         {
+            isDamaged = true;
             return null;
         }
     }

@@ -63,6 +63,11 @@ internal static class CheckedFile
         return content.ToArray();
     }
 
+    /// <summary>
+    /// True if reading or decoding a file failed because its content is corrupt or unreadable. A file that cannot be opened may be intact.
+    /// </summary>
+    public static bool IsDamage(Exception failure) => failure is InvalidDataException or (IOException and not FileOpenException);
+
     private static byte[] Framed(ReadOnlySpan<byte> content)
     {
         var bytes = new byte[HeadBytes + content.Length];

@@ -155,6 +155,9 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>Adds to <see cref="Notices"/>. Call it only while the node is starting.</summary>
+    public void AddNotice(string notice) => _notices.Add(notice);
+
     /// <summary>The path of another file in the directory.</summary>
     public string PathOf(string name) => Path.Combine(_path, name);
 
@@ -360,7 +363,7 @@ internal sealed class DataDirectory : IDisposable
         {
             return EpochTable.Open(_files, _path, Stores, Epoch, isRaised, NextEpoch);
         }
-        catch (InvalidDataException corruption)
+        catch (Exception corruption) when (CheckedFile.IsDamage(corruption))
         {
             _notices.Add($"{corruption.Message} All dot epochs were advanced");
             _files.Delete(Path.Combine(_path, EpochTable.Name));

@@ -47,6 +47,7 @@ internal sealed class PurgeTable
     private readonly Action<byte[]> _persist;
     private readonly Lock _gate = new();
     private volatile TokenMap<PurgeState> _ranges = TokenMap<PurgeState>.Of(PurgeState.None);
+    private volatile string? _failure;
 
     /// <summary>Creates an empty table.</summary>
     /// <param name="persist">Makes the encoded table durable; throws <see cref="IOException"/> if it cannot.</param>
@@ -56,6 +57,9 @@ internal sealed class PurgeTable
 
     /// <summary>Partitions to purge ahead of schedule. Not durable: the next write to an affected key adds its partition again.</summary>
     public LongVectors LongVectors { get; } = new();
+
+    /// <summary>Why the latest write of the table failed, as a clause; null if it succeeded.</summary>
+    public string? Failure => _failure;
 
     /// <summary>A snapshot of all states.</summary>
     public TokenMap<PurgeState> Current => _ranges;
@@ -195,6 +199,36 @@ internal sealed class PurgeTable
         if (number > NumberOf(token)) Adopt(PartitionAround(token), number);
     }
 
+    /// <summary>
+    /// Adopts a number if the disk accepts it. Keeping the older number is safe, because other replicas reject records that carry it.
+    /// </summary>
+    public void AdoptIfPossible(Token token, ulong number)
+    {
+        if (_failure is not null) return;
+        try
+        {
+            Adopt(token, number);
+        }
+        catch (IOException)
+        {
+            // The node reports it through Failure.
+        }
+    }
+
+    /// <summary>After a <see cref="Failure"/>, tests whether the table can be written again.</summary>
+    public void TryRecover()
+    {
+        if (_failure is null) return;
+        try
+        {
+            lock (_gate) Write(_ranges);
+        }
+        catch (IOException)
+        {
+            // The failure stays.
+        }
+    }
+
     /// <summary>Adopts another member's numbers where they are higher. A new member does this before accepting any record.</summary>
     public void TakeAll(ReadOnlyMemory<byte> encoded)
     {
@@ -219,8 +253,22 @@ internal sealed class PurgeTable
     private void Persist(TokenMap<PurgeState> changed)
     {
         if (changed.Parts.SequenceEqual(_ranges.Parts)) return;
-        _persist(Encode(changed));
+        Write(changed);
         _ranges = changed;
+    }
+
+    private void Write(TokenMap<PurgeState> ranges)
+    {
+        try
+        {
+            _persist(Encode(ranges));
+            _failure = null;
+        }
+        catch (IOException e)
+        {
+            _failure ??= $"it cannot store its purge numbers: {e.Message}";
+            throw;
+        }
     }
 
     private static ImmutableSortedDictionary<ulong, ImmutableArray<VersionActor>> PrunedIn(PurgeState state) =>

@@ -43,7 +43,8 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
     public void Add(object caller, ulong number, ReplicaRead read)
     {
         var row = RowId.Of(read.Key);
-        if (read.PurgeNumber > 0) Adopt(row.Token, read.PurgeNumber);
+        // Every replica would reject a record that was read under an older purge number than the coordinator's.
+        if (read.PurgeNumber > 0) purges.AdoptIfPossible(row.Token, read.PurgeNumber);
         cache.PrefetchBucket(row.Token);
         _group[_count++] = (number, read, row);
         if (_count == GroupLimit) Flush(caller);
@@ -89,21 +90,6 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
         new(hash, hash == read.KnownHash ? ReadOnlyMemory<byte>.Empty : record) { PurgeNumber = purgeNumber };
 
     private bool IsCommitting(RowId row) => Committing?.Contains(row) == true;
-
-    /// <summary>
-    /// Adopts the coordinator's purge number if it is newer, because every replica would reject a record read under the older one.
-    /// </summary>
-    private void Adopt(Token token, ulong purgeNumber)
-    {
-        try
-        {
-            purges.Adopt(token, purgeNumber);
-        }
-        catch (IOException e)
-        {
-            port.Report($"Failed to persist purge number {purgeNumber}", e);
-        }
-    }
 
     private void LookUp(object caller, Span<(ulong Number, ReplicaRead Read, RowId Row)> reads, TokenMap<PurgeState> purgeStates)
     {

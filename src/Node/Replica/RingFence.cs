@@ -80,6 +80,14 @@ internal sealed class RingFence
 internal sealed class RingTaken(int stores)
 {
     private readonly long[] _epochs = new long[stores];
+    private long _limit = long.MaxValue;
+
+    /// <summary>Caps <see cref="Epoch"/>. A ring that is not on disk does not count, because a restart would undo it.</summary>
+    public long Limit
+    {
+        get => Volatile.Read(ref _limit);
+        set => Volatile.Write(ref _limit, value);
+    }
 
     /// <summary>The ring's epoch; 0 until every store has adopted a ring.</summary>
     public long Epoch
@@ -88,7 +96,7 @@ internal sealed class RingTaken(int stores)
         {
             var least = long.MaxValue;
             for (var store = 0; store < _epochs.Length; store++) least = Math.Min(least, Volatile.Read(ref _epochs[store]));
-            return least;
+            return Math.Min(least, Limit);
         }
     }
 

@@ -33,8 +33,8 @@ internal sealed class PeerMemories
 {
     public const string FileName = "peers";
 
-    /// <summary>The file is written at most this often.</summary>
-    public static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(5);
+    /// <summary>The file is written at most this often. Each peer reports new progress only every two seconds.</summary>
+    public static readonly TimeSpan SaveInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The maximum number of retired store IDs per peer. Beyond it, the lowest IDs are dropped.</summary>
     private const int GoneLimit = 64;
@@ -71,7 +71,7 @@ internal sealed class PeerMemories
                 };
             }
         }
-        catch (Exception e) when (e is InvalidDataException or InvalidProtocolBufferException)
+        catch (Exception e) when (CheckedFile.IsDamage(e))
         {
             _isChanged = true;
         }

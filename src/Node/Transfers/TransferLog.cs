@@ -16,13 +16,23 @@ internal sealed class TransferLog
     private readonly Lock _gate = new();
     private readonly Dictionary<(int Partition, long Epoch), PullProgress> _pulls = [];
 
-    /// <summary>Reads the file if it exists; throws <see cref="InvalidDataException"/> if it is corrupt.</summary>
+    /// <summary>Reads the file if it exists. A damaged file is discarded, because transfers can be repeated.</summary>
     public TransferLog(IFileSystem files, string path)
     {
         _files = files;
         _path = path;
-        if (CheckedFile.Read(files, path) is not { } bytes) return;
-        foreach (var pull in Wire.TransferState.Parser.ParseFrom(bytes).Pulls)
+        var state = new Wire.TransferState();
+        try
+        {
+            if (CheckedFile.Read(files, path) is { } bytes) state = Wire.TransferState.Parser.ParseFrom(bytes);
+        }
+        catch (Exception damage) when (CheckedFile.IsDamage(damage))
+        {
+            Damage = damage is InvalidDataException ? damage.Message : $"The file {path} cannot be read: {damage.Message}.";
+            files.Delete(path);
+        }
+
+        foreach (var pull in state.Pulls)
         {
             _pulls[((int)pull.Partition, (long)pull.Epoch)] = new PullProgress(
                 (int)pull.Partition, (long)pull.Epoch, [.. pull.Done.Select(replica => new ReplicaId(replica))], new ReplicaId(pull.Source),
@@ -32,6 +42,9 @@ internal sealed class TransferLog
             };
         }
     }
+
+    /// <summary>Why the file was discarded, as a sentence; null if it was not.</summary>
+    public string? Damage { get; }
 
     /// <summary>All transfers with saved progress.</summary>
     public IReadOnlyList<PullProgress> Pulls
@@ -58,7 +71,7 @@ internal sealed class TransferLog
         }
     }
 
-    /// <summary>Discards the progress of all other moves, which have ended. Durable when it returns.</summary>
+    /// <summary>Discards the progress of all other moves, which have ended.</summary>
     public void KeepOnly(IReadOnlySet<(int Partition, long Epoch)> moves)
     {
         lock (_gate)
@@ -66,7 +79,14 @@ internal sealed class TransferLog
             var over = _pulls.Keys.Where(move => !moves.Contains(move)).ToList();
             if (over.Count == 0) return;
             foreach (var move in over) _pulls.Remove(move);
-            Write();
+            try
+            {
+                Write();
+            }
+            catch (IOException)
+            {
+                // A move that has ended never starts again with the same epoch, so its entry may stay in the file.
+            }
         }
     }
 

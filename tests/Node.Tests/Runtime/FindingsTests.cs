@@ -9,7 +9,7 @@ public sealed class FindingsTests
 
     private readonly FakeTimeProvider _time = new(Noon);
 
-    private readonly ClusterView _healthy = new("n1", new Ring(Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)))) { FailuresSurvivable = 1, FreeShare = 0.5, Now = Noon };
+    private readonly ClusterView _healthy = new("n1", new Ring(Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)))) { FailuresSurvivable = 1, Disks = [("n1", Free(500))], Now = Noon };
 
     [Fact]
     public void Cluster_that_is_healthy_should_have_no_findings() => Assert.Empty(Findings.Of(_healthy));
@@ -36,8 +36,7 @@ public sealed class FindingsTests
             Waiting = [new WaitingNode(CardOf("n4"), hour)],
             Absent = [new AbsentMember("n2", IsDown: true, hour, ["n1", "n3"]) { Reason = "it is silent" }, new AbsentMember("n3", IsDown: false, hour, ["n1"])],
             ClockLeadMilliseconds = -2500,
-            WhyReadOnly = "the disk is full",
-            LostRanges = 2,
+            Disks = [("n1", new SpaceInfo { ReadOnlyBecause = "the disk is full", LostRanges = 2 })],
             Hints = [("n3", new HintTotals(new ReplicaId(3), 7, 100, 0, 1), hour), ("n2", new HintTotals(new ReplicaId(2), 1, 10, 0, 1), Noon)],
             FailuresSurvivable = 0,
         }).ToList();
@@ -59,12 +58,14 @@ public sealed class FindingsTests
     [Fact]
     public void Clock_of_a_peer_and_a_disk_that_is_nearly_full_should_be_findings()
     {
-        var findings = Findings.Of(_healthy with { ClocksOff = [("n2", 61_000)], FreeShare = 0.031, PartitionsWithoutWriteQuorum = 4, FailuresSurvivable = 0 });
+        var findings = Findings.Of(_healthy with { ClocksOff = [("n2", 61_000)], Disks = [("n1", Free(500)), ("n3", Free(31))], PartitionsWithoutWriteQuorum = 4, FailuresSurvivable = 0 });
 
         Assert.Equal(["no-write-quorum", "disk-space", "clock"], findings.Select(finding => finding.Kind));
         Assert.Contains(findings, finding => finding.What == "The clock on n2 is 61.0 s ahead of the other nodes.");
-        Assert.Contains(findings, finding => finding.What == "The disk on n1 is nearly full: 3.1% free.");
+        Assert.Contains(findings, finding => finding.What == "The disk on n3 is nearly full: 3.1% free.");
     }
+
+    private static SpaceInfo Free(long bytes) => new() { FreeBytes = bytes, CapacityBytes = 1000 };
 
     /// <summary>A node chooses its own name, and an operator pastes the command into a shell.</summary>
     [Theory]

@@ -152,6 +152,9 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
             return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {_disk.Identity.WaitingFor}");
         if (_disk.Gate.WhyUnverified(request) is { } unverified) return unverified;
         if (_node.Ring is not { } ring) return new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
+        // These responses promise to reject purges under older rings, which only a stored ring guarantees across a restart.
+        if (request is PurgeNumbersQuery or PurgeRequest && _disk.Ring.Failure is { } failure)
+            return new ReplicaRefusal(RefusalReason.ReadOnly, failure);
         if (request is PurgeNumbersQuery query)
         {
             return ring.Document.Epoch >= query.RingEpoch

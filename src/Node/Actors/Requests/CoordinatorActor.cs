@@ -30,7 +30,6 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
 
     private readonly ulong _mark;
     private readonly NodeContext _node;
-    private readonly NodeDisk _disk;
     private readonly Traffic _traffic;
     private readonly RequestPath _path;
     private readonly Coordinator _coordinator;
@@ -56,7 +55,6 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     {
         _mark = traffic.NewMark(sender);
         _node = node;
-        _disk = disk;
         _traffic = traffic;
         _path = path;
         _self = Self;
@@ -79,7 +77,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 IsBehind = replica => disk.Hints.HoldsFor(replica) || peers.IsSilent(replica),
                 HasKeyIndex = replica => peers.Features.Knows(replica, NodeFeature.KeyIndex),
                 PurgeOf = token => disk.Directory.Purges.Current.ValueOf(token),
-                AdoptPurge = AdoptPurge,
+                AdoptPurge = disk.Directory.Purges.AdoptIfPossible,
                 SpeedChanged = slow => peers.NoteSlow(sender, slow),
             },
             this)
@@ -225,19 +223,6 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         if (warning.Length == 0 || _coordinator.Now - _lastWarning < WarningInterval.TotalMilliseconds) return;
         _lastWarning = _coordinator.Now;
         _log.Warning(warning);
-    }
-
-    private void AdoptPurge(Token token, ulong number)
-    {
-        try
-        {
-            _disk.Directory.Purges.Adopt(token, number);
-        }
-        catch (IOException e)
-        {
-            // The request is resent with the old number and rejected again, until the disk recovers or the deadline passes.
-            _log.Warning("Failed to write purge number {0} to disk: {1}", number, e.Message);
-        }
     }
 
     private void OnResponse(WorkResponse response)

@@ -11,12 +11,13 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <para>Any node may propose at any time, because the votes decide exactly one ring per epoch (<see cref="EpochProposer"/>). Competing
-/// proposers only delay each other. To avoid that, one node leads the moves: the first reachable member in the ring's list, as each node
-/// sees it. This needs neither a cluster singleton nor Akka membership.</para>
+/// proposers only delay each other. To avoid that, one node leads the moves: the first reachable member in the ring's list that can vote
+/// (<see cref="MoveLeadership"/>). This needs neither a cluster singleton nor Akka membership.</para>
 /// <code>
 /// RingProposal    a change                       -> completes the proposal's task once the change is decided
 /// RingForced      a ring forced by an operator   -> the other members
 /// EpochPromise, EpochAccepted, EpochReject       the votes
+/// VoteWithheld    from the local ring keeper     -> fails the change
 /// RingDecided     from a voter with a newer ring -> the local ring keeper
 /// RingChanged     ends the attempt; starts the next change, or retries this one against the new ring
 /// MoveReportQuery                                -> this node's MoveReport
@@ -45,6 +46,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Queue<(RingProposal Proposal, long Deadline)> _waiting = new();
     private readonly MoveReports _reports = new();
+    private readonly MoveLeadership _leadership = new();
     private EpochProposer? _attempt;
 
     /// <summary>The ring that the latest attempt replaces. Its members are the voters.</summary>
@@ -73,10 +75,15 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         Receive<EpochPromise>(OnVote);
         Receive<EpochAccepted>(OnVote);
         Receive<EpochReject>(OnVote);
+        Receive<VoteWithheld>(OnVoteWithheld);
         Receive<RingDecided>(decided => Keeper(Context.Self.Path.Address).Tell(decided));
         Receive<RingForced>(forced => OnForced(forced.Ring));
         Receive<RingChanged>(changed => OnRing(changed.Ring));
-        Receive<MoveReportQuery>(_ => Sender.Tell(OwnReport()));
+        Receive<MoveReportQuery>(_ =>
+        {
+            _leadership.ExpectLeader(Now);
+            Sender.Tell(OwnReport());
+        });
         Receive<MoveReport>(report => _reports.Take(report, Now));
         Receive<JoinRequest>(request => OnJoin(request.Card));
         Receive<Step>(_ => OnStep());
@@ -127,7 +134,9 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     /// <summary>Starts the timer. It stops itself once no change is queued and the ring is settled.</summary>
     private void StartSteps()
     {
-        if (!Timers.IsTimerActive(nameof(Step))) Timers.StartPeriodicTimer(nameof(Step), Step.Instance, StepInterval);
+        if (Timers.IsTimerActive(nameof(Step))) return;
+        _leadership.ExpectLeader(Now);
+        Timers.StartPeriodicTimer(nameof(Step), Step.Instance, StepInterval);
     }
 
     /// <summary>Starts an attempt for the first queued change that is valid and still needed, and completes the ones before it.</summary>
@@ -140,6 +149,12 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             if (_node.Ring is not { } ring || ring.MemberOf(_node.Self) is null)
             {
                 decided.TrySetException(new RingChangeException("This node has no ring, or is not a member of it."));
+            }
+            else if (_disk.Ring.Failure is { } failure)
+            {
+                decided.TrySetException(new RingChangeException(
+                    $"{_node.Settings.Name} cannot confirm the change, because {failure}. Check its disk, and repeat the change on " +
+                    "another node."));
             }
             else if (Now >= first.Deadline)
             {
@@ -214,6 +229,17 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         if (attempt.Beaten is { } beaten) _round = Math.Max(_round, beaten.Round);
     }
 
+    private void OnVoteWithheld(VoteWithheld withheld)
+    {
+        _leadership.StepDown(Now);
+        // Once the other members have been asked, they can decide the change without this node.
+        if (_attempt is null || _isPrepared) return;
+        _waiting.Dequeue().Proposal.Decided.TrySetException(new RingChangeException(
+            $"{_node.Settings.Name} cannot propose the change, because {withheld.Reason}. Check its disk, and repeat the change on " +
+            "another node."));
+        Begin();
+    }
+
     private void OnRing(Ring ring)
     {
         StartSteps();
@@ -221,7 +247,9 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         _lacksReplicas = !RingCopies.IsComplete(ring.Document) || RingCopies.Lowered(ring.Document) is not null;
         if (_attempt is null || ring.Epoch < _attempt.Epoch) return;
         // Each epoch has one ring. If it is not the one proposed here, another proposer won, and this change is retried.
-        if (_waiting.TryPeek(out var first) && RingCodec.Encode(ring.Document).AsSpan().SequenceEqual(_proposed))
+        // A change succeeds only if its ring is on this node's disk. Otherwise a restart of all nodes could undo it.
+        if (_disk.Ring.Failure is null && _waiting.TryPeek(out var first)
+            && RingCodec.Encode(ring.Document).AsSpan().SequenceEqual(_proposed))
         {
             first.Proposal.Decided.TrySetResult(ring.Document);
             _waiting.Dequeue();
@@ -289,13 +317,15 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         || ring.PartitionsWanted != 0
         || ring.Members.Any(member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
 
-    /// <summary>True if this node cannot reach any member that precedes it in the ring's list.</summary>
-    private bool LeadsMoves(Ring ring) =>
-        ring.Members.First(member => _peers.IsReachable(member.ReplicaId) || member.ReplicaId == _node.Self).ReplicaId == _node.Self;
+    private bool MayPropose => _disk.Ring.Failure is null && !_leadership.HasSteppedDown(Now);
+
+    private bool LeadsMoves(Ring ring) => MayPropose && _leadership.IsDue(
+        ring.Members.TakeWhile(member => member.ReplicaId != _node.Self).Count(member => _peers.IsReachable(member.ReplicaId)), Now);
 
     private void OnJoin(MemberCard card)
     {
         _peers.Waiting.Note(card);
+        if (!MayPropose) return;
         if (_node.Ring is not { } ring || ring.StateOf(new ReplicaId(card.Replica)) is not null || _waiting.Count > 0) return;
         // A node that has lost its disk replaces its old replica without an operator.
         var edit = (RingEdit?)Successor.EditFor(ring, card, IsConnected)

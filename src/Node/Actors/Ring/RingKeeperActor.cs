@@ -6,8 +6,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/ring</c>: stores this node's ring and its vote on the next one, and polls the other nodes for newer rings. The ring and
-/// the vote are on disk before any other node learns of them.
+/// <c>/user/akkakv/ring</c>: stores this node's ring and its vote on the next one, and polls the other nodes for newer rings. A vote is
+/// on disk before any other node learns of it. A ring is too, unless the disk refuses it (<see cref="RingStorage"/>).
 /// </summary>
 /// <remarks>
 /// <para>A node that has a ring starts with it, even alone, and never helps to create another. Two clusters never mix: a node stops with an
@@ -18,6 +18,7 @@ namespace AkkaKv.Node;
 /// RingPrepare, RingAccept    -> the vote on the first ring, or RingDecided if a ring exists
 /// EpochPrepare, EpochAccept  -> the vote on the next ring, or RingDecided if this node already has that ring
 /// RingDecided                writes the ring to disk, then uses it
+/// RetrySave                  writes a ring that the disk has refused
 /// LaneHello                  from a node without a ring: the features of its release
 /// RingBehind                 fetches a newer ring from the peer that has it
 /// Tick                       polls the other nodes; more often without a ring, or while members are unreachable after startup
@@ -57,6 +58,12 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>A decided ring that does not contain this node. While it is set, the node does not help to create another.</summary>
     private RingDocument? _ringOfOthers;
 
+    /// <summary>Set while the node has no ring because its stored one is outdated.</summary>
+    private OutdatedRingWait? _outdated;
+
+    /// <summary>The latest failure of each kind that was logged, so that a lasting failure is logged once.</summary>
+    private (string? Vote, string? Correction) _logged;
+
     /// <summary>The nodes that have responded since the last tick.</summary>
     private readonly HashSet<Address> _responded = [];
     private readonly SilentNodes<Address> _silent = new();
@@ -74,7 +81,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _administration = administration;
         _vote = disk.Directory.ReadVote();
         _startedAt = Monotonic.Milliseconds(node.Time);
+        if (node.Ring is null && disk.Ring.Outdated is { } outdated) _outdated = new(node.Self, outdated, disk.Ring.RequiredEpoch);
         Receive<Tick>(_ => OnTick());
+        Receive<RetrySave>(_ => OnRetrySave());
         Receive<RingQuery>(OnQuery);
         Receive<RingAnswer>(OnResponse);
         Receive<RingPrepare>(prepare => Vote(() => _vote.Prepare(prepare)));
@@ -92,6 +101,11 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         public static Tick Instance { get; } = new();
     }
 
+    private sealed class RetrySave
+    {
+        public static RetrySave Instance { get; } = new();
+    }
+
     /// <summary>The result of updating this node's address in the ring.</summary>
     /// <param name="Failure">Why it was not decided; null if it was.</param>
     private sealed record CorrectionEnded(string? Failure) : INoSerializationVerificationNeeded;
@@ -106,8 +120,24 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         if (_node.Ring is { } stored) Publish(stored);
+        else if (_outdated is not null) AwaitCurrentRing();
         else _life.WaitingFor = $"{_node.Settings.Cluster.Expect} nodes to form the first ring";
+        if (_disk.Ring.Unsaved is not null) ScheduleSave();
         Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero);
+    }
+
+    private void AwaitCurrentRing()
+    {
+        _life.WaitingFor = "the current ring from another member: its disk could not store the latest change to users and rights";
+        _log.Warning("This node serves no keys while it is waiting for {0}", _life.WaitingFor);
+        UseOutdatedIfNewest();
+    }
+
+    private void UseOutdatedIfNewest()
+    {
+        if (_outdated is not { HaveAllResponded: true, Newest: var newest }) return;
+        _outdated = null;
+        OnRing(newest, "this node's disk");
     }
 
     private void OnTick()
@@ -118,7 +148,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         var query = new RingQuery(_life.Card());
         // The Akka cluster may be split or not formed yet, so also query the members at their known addresses.
         var peers = _node.Ring?.Members.Where(member => member.ReplicaId != _node.Self).ToList() ?? [];
-        var members = peers.SelectMany(member => new[] { _peers.Addresses.Of(member), NodeAddress.InRing(member) }).Select(At);
+        var members = peers.SelectMany(member => new[] { _peers.Addresses.Of(member), NodeAddress.InRing(member) })
+            .Concat(_outdated?.Newest.Members.Where(member => member.IsPresent).Select(NodeAddress.InRing) ?? []).Select(At);
         var others = _cluster.State.Members.Select(member => member.Address).Concat(seeds).Concat(members)
             .Where(address => address != self).Distinct().ToList();
         // Once there is a ring, LivenessActor closes dead connections.
@@ -165,8 +196,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _isCorrecting = false;
         if (ended.Failure is null)
             _log.Info("Updated this node's address in the ring to {0}:{1}", _node.Settings.PublicHost, _life.PublicPort);
-        else
+        else if (ended.Failure != _logged.Correction)
             _log.Warning("Failed to update this node's address in the ring; will retry: {0}", ended.Failure);
+        _logged.Correction = ended.Failure;
     }
 
     /// <summary>Records another node and its address.</summary>
@@ -205,7 +237,13 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     {
         _responded.Add(Sender.Path.Address);
         RecordNode(response.Card);
-        if (response.Ring.Length == 0 || response.Ring.AsSpan().SequenceEqual(Encoded())) return;
+        if (response.Ring.Length > 0 && !response.Ring.AsSpan().SequenceEqual(Encoded())) OnOtherRing(response);
+        _outdated?.Responded(new ReplicaId(response.Card.Replica));
+        UseOutdatedIfNewest();
+    }
+
+    private void OnOtherRing(RingAnswer response)
+    {
         var theirs = RingCodec.Decode(response.Ring);
         if (_node.Ring is { } own && own.Document.ClusterId != theirs.ClusterId && response.ConnectedMembers > _peers.ConnectedMembers)
         {
@@ -233,20 +271,50 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         // This node belongs to a cluster and has only lost its ring, so it must not help to create another cluster.
         if (_disk.Directory.ClusterId is not null) return;
         var response = vote();
-        _disk.Directory.WriteVote(_vote);
-        Sender.Tell(response);
+        if (TryStoreVote(_vote, DataDirectory.FirstEpoch) is null) Sender.Tell(response);
+        else _life.WaitingFor = $"its disk: {_logged.Vote}";
     }
 
     private void OnEpoch(IControlMessage request)
     {
-        // A node that has lost its vote does not know what it has promised, so it may not vote.
-        if (_node.Ring is not { } ring || _disk.Directory.IsVoteLost) return;
+        if (_node.Ring is not { } ring) return;
+        // A node that has lost its vote does not know what it has promised. A node whose ring is not on disk must keep its vote on that
+        // ring, which a vote on the next one would replace.
+        if ((_disk.Directory.IsVoteLost ? "its previous vote was lost to a corrupt file" : _disk.Ring.Failure) is { } obstacle)
+        {
+            Abstain(obstacle);
+            return;
+        }
+
         _next ??= new EpochVote(_node.Self, ring.Epoch + 1, _disk.Directory.ReadVote(ring.Epoch + 1));
         var response = _next.Handle(request, ring.Document, out var isChanged);
-        if (isChanged) _disk.Directory.WriteVote(_next.Acceptor, _next.Epoch);
-        if (response is not null) Sender.Tell(response);
+        if (isChanged && TryStoreVote(_next.Acceptor, _next.Epoch) is { } failure) Abstain(failure);
+        else if (response is not null) Sender.Tell(response);
         // The proposer has a newer ring, which this node must fetch before it can vote. The proposer will retry.
         else Context.ActorSelection(new RootActorPath(Sender.Path.Address) + Path).Tell(new RingQuery(_life.Card()));
+    }
+
+    /// <summary>Returns null once the vote is durable; otherwise the failure, as a clause.</summary>
+    private string? TryStoreVote(RingAcceptor vote, long epoch)
+    {
+        try
+        {
+            _disk.Directory.WriteVote(vote, epoch);
+            return _logged.Vote = null;
+        }
+        catch (IOException e)
+        {
+            // The vote may stay in memory: no node has seen it, and the next one is stored together with it.
+            var failure = $"it cannot store its vote: {e.Message}";
+            if (_logged.Vote is null) _log.Error("This node does not vote on ring changes, because {0}", failure);
+            return _logged.Vote = failure;
+        }
+    }
+
+    /// <summary>Other proposers can succeed without this node. The local one cannot, so it is told why.</summary>
+    private void Abstain(string reason)
+    {
+        if (Sender.Path.Address.HasLocalScope) Sender.Tell(new VoteWithheld(reason));
     }
 
     private void OnRing(RingDocument document, string source)
@@ -258,6 +326,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             return;
         }
 
+        if (_outdated?.Offer(document) == false) return;
+        _outdated = null;
         if (NodeFeatures.Obstacle(document, _node.Settings.Security) is { } obstacle)
         {
             _log.Error("{0} (ring received from {1})", obstacle, source);
@@ -272,11 +342,34 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _disk.Directory.WriteRing(document);
+        if (!_disk.Ring.TrySave(document))
+        {
+            ScheduleSave();
+            // A new member has no rows to serve, and must record that it has joined before it acts as a member.
+            if (_disk.Directory.ClusterId is null)
+            {
+                _life.WaitingFor = $"its disk: {_disk.Ring.Failure}";
+                return;
+            }
+        }
+
         _log.Info(
             "Using ring {0} of cluster {1} with {2} members, received from {3}",
             document.Epoch, document.ClusterId, ring.Members.Count(), source);
         Publish(ring);
+    }
+
+    private void ScheduleSave()
+    {
+        if (!Timers.IsTimerActive(nameof(RetrySave)))
+            Timers.StartPeriodicTimer(nameof(RetrySave), RetrySave.Instance, _node.Settings.Disks.LookInterval);
+    }
+
+    private void OnRetrySave()
+    {
+        if (_disk.Ring.Unsaved is not { } unsaved) Timers.Cancel(nameof(RetrySave));
+        else if (_node.Ring is null) OnRing(unsaved, "another member");
+        else if (_disk.Ring.TrySave(unsaved)) _log.Info("Stored ring {0}", unsaved.Epoch);
     }
 
     private void OnRingOfOthers(Ring ring, string source)
@@ -324,3 +417,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         return _encoded.Bytes;
     }
 }
+
+/// <summary>Tells the local proposer that this node cannot vote.</summary>
+/// <param name="Reason">The reason, as a clause.</param>
+internal sealed record VoteWithheld(string Reason) : INoSerializationVerificationNeeded;

@@ -207,7 +207,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
 
     private void BeginPulls(Ring ring)
     {
-        if (_moves.IsPaused || !_disk.Identity.IsConfirmed) return;
+        if (_moves.IsPaused || !_disk.Identity.IsConfirmed || _disk.Ring.Failure is not null) return;
         // Retries go last, so that a source that is down does not hold up the partitions of the others.
         var retries = _failedPulls.Where(failed => Now >= failed.Value.NotBefore).OrderBy(failed => failed.Value.NotBefore);
         foreach (var move in Arriving(ring).Where(move => !_failedPulls.ContainsKey(move)).Concat(retries.Select(failed => failed.Key)))

@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <code>
 /// Tick      every akkakv.disks.look-interval: starts a check on the thread pool, unless one is running
-/// Checked   the check has finished (RangeRebuild, DiskSpace)
+/// Checked   the check has finished (RangeRebuild, DiskSpace, ReservedPrefixKeys)
 /// </code>
 /// </remarks>
 internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
@@ -27,6 +27,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private readonly long _startedAt;
     private long _rangesLogged;
     private bool _isChecking;
+    private bool _hasLoggedReservedKeys;
     private string? _loggedOutage;
 
     public DiskActor(
@@ -80,7 +81,9 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
             try
             {
                 RestartIfRecovered();
+                _disk.Directory.Purges.TryRecover();
                 waitingFor = await _rebuild.RunAsync(stopping).ConfigureAwait(false);
+                _disk.ReservedPrefixKeys.Refresh(_disk.KeyIndexes);
             }
             catch (Exception e)
             {
@@ -113,12 +116,22 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
         var outage = _disk.WhyReadOnly;
         if (outage == _loggedOutage) return;
         _loggedOutage = outage;
-        if (outage is not null) _log.Error("{0}. Reads are still served", string.Concat(outage[..1].ToUpperInvariant(), outage.AsSpan(1)));
+        if (outage is null) _log.Info("This node accepts writes again");
+        else _log.Error("This node is read-only, because {0}. Reads are still served", outage);
+    }
+
+    private void LogReservedKeys()
+    {
+        if (_hasLoggedReservedKeys || DiskFindings.ReservedKeys(_node.Settings.Name, _disk.ReservedPrefixKeys.Count) is not { } keys)
+            return;
+        _hasLoggedReservedKeys = true;
+        _log.Warning("{0} {1}", keys.What, keys.NextStep);
     }
 
     private void OnChecked(Checked result)
     {
         _isChecking = false;
+        LogReservedKeys();
         foreach (var damage in _disk.Rebuild.TakeDamage()) _log.Error("{0}. Rebuilding its rows from the other owners", damage);
         var waitingFor = result.WaitingFor ?? "";
         if (waitingFor != _disk.Rebuild.WaitingFor && waitingFor.Length > 0)

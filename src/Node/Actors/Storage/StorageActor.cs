@@ -198,7 +198,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     {
         // Read the purge number before the rows, so that the response never claims a purge that the rows do not reflect.
         var first = RowKey.TokenAt(scan.From.Span);
-        _purges.Adopt(first, scan.PurgeNumber);
+        _purges.AdoptIfPossible(first, scan.PurgeNumber);
         var purge = _purges.NumberOf(first);
         return StoreScan.Page(_stores, scan) with { PurgeNumber = purge };
     });

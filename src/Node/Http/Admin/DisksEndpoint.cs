@@ -15,7 +15,7 @@ internal static class DisksEndpoint
             Node = node.Context.Settings.Name,
             ReplicaId = node.Context.Self.ToString(),
             Directory = node.Context.Settings.DataDirectory,
-            IsHealthy = isConfirmed && disk.Stores.All(store => store.State.AcceptsCommits) && disk.Lost.All(lost => lost.IsEmpty),
+            IsHealthy = isConfirmed && disk.AcceptsWrites && disk.Lost.All(lost => lost.IsEmpty),
             IsConfirmed = isConfirmed,
             WaitingFor = isConfirmed ? null : disk.Identity.WaitingFor,
             Notices = [.. disk.Directory.Notices],

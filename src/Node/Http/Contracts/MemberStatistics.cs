@@ -173,6 +173,18 @@ internal sealed record SpaceInfo
     [Description("Free space on the data volume.")]
     public long? FreeBytes { get; set; }
 
+    [Description("The size of the data volume.")]
+    public long? CapacityBytes { get; set; }
+
+    [Description("Ranges whose rows were lost and are being rebuilt from the other replicas. Absent if there are none.")]
+    public int? LostRanges { get; set; }
+
+    [Description("True while too few members have confirmed that the disk is not an old copy. Absent otherwise.")]
+    public bool? Unverified { get; set; }
+
+    [Description("Keys that an earlier release stored under the reserved prefix, counted up to 1,000. Absent if there are none.")]
+    public int? ReservedPrefixKeys { get; set; }
+
     public int ReadOnlyStores { get; set; }
 
     public string? ReadOnlyBecause { get; set; }

@@ -20,20 +20,14 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The peers with skewed clocks, and how far ahead each one is. Only set while the node's own clock is correct.</summary>
     public ImmutableArray<(string Name, long LeadMilliseconds)> ClocksOff { get; init; } = [];
 
-    /// <summary>Why the node is read-only, as a clause; null if all stores accept writes.</summary>
-    public string? WhyReadOnly { get; init; }
+    /// <summary>The disk of this node, and of each reachable member as of its latest report.</summary>
+    public ImmutableArray<(string Name, SpaceInfo Info)> Disks { get; init; } = [];
+
+    /// <summary>True if this node rejects writes.</summary>
+    public bool IsReadOnly => Disks.Any(disk => disk.Name == Name && disk.Info.ReadOnlyBecause is not null);
 
     /// <summary>The condition of the node's key indexes; null if it is unknown.</summary>
     public KeyIndexStatus? KeyIndexStatus { get; init; }
-
-    /// <summary>The fraction of the disk that is free; null if the operating system does not report it.</summary>
-    public double? FreeShare { get; init; }
-
-    /// <summary>The number of lost token ranges that have not been rebuilt yet.</summary>
-    public int LostRanges { get; init; }
-
-    /// <summary>True if the node serves ordinary keys from a disk that its peers have not verified.</summary>
-    public bool IsDiskUnverified { get; init; }
 
     /// <summary>The peers whose disks the node has rejected.</summary>
     public ImmutableArray<OutdatedDisk> OutdatedDisks { get; init; } = [];
@@ -80,13 +74,10 @@ internal sealed record ClusterView(string Name, Ring Ring)
             ],
             ClockLeadMilliseconds = context.Clocks.LeadMilliseconds,
             ClocksOff = [.. context.Clocks.SkewedPeers().Select(peer => (ring.NameOf(peer.Peer), peer.LeadMilliseconds))],
-            WhyReadOnly = disk.WhyReadOnly,
+            Disks = [.. DisksOf(node, ring)],
             KeyIndexStatus = KeyIndexStatus.Of(disk.KeyIndexes),
-            FreeShare = DiskSpace.Of(context.Settings.DataDirectory) is (var free, > 0 and var size) ? (double)free / size : null,
-            IsDiskUnverified = disk.Identity is { IsConfirmed: true, IsVerified: false },
             OutdatedDisks =
                 [.. peers.OutdatedDisks.Values.OrderByDescending(outdated => outdated.RejectedAt).DistinctBy(outdated => outdated.Name)],
-            LostRanges = disk.Lost.Sum(lost => lost.All.Length),
             Hints =
             [
                 .. disk.Hints.Totals.Where(held => held.OldestAt > 0 && peers.IsReachable(held.Target))
@@ -103,6 +94,17 @@ internal sealed record ClusterView(string Name, Ring Ring)
             PartitionsWithoutWriteQuorum = RingHealth.PartitionsWithoutWriteQuorum(context, peers),
             PartitionsWithoutMajority = RingHealth.PartitionsWithoutMajority(context, peers),
         };
+    }
+
+    private static IEnumerable<(string Name, SpaceInfo Info)> DisksOf(NodeParts node, Ring ring)
+    {
+        foreach (var member in ring.Members)
+        {
+            var info = member.ReplicaId == node.Context.Self ? SelfReport.Disk(node)
+                : node.Peers.IsReachable(member.ReplicaId) ? node.Administration.Reports?.LastSpaceOf(member.ReplicaId)
+                : null;
+            if (info is not null) yield return (member.Name, info);
+        }
     }
 
     private static IEnumerable<(string Name, SecurityInfo Info)> SecurityOf(NodeParts node, Ring ring)

@@ -7,9 +7,6 @@ namespace AkkaKv.Node;
 /// <summary>Derives findings from a node's view of the cluster, most urgent first. Has no side effects.</summary>
 internal static class Findings
 {
-    /// <summary>Free disk space below this fraction is reported, because compaction needs space for the SSTables that it writes.</summary>
-    public const double MinimumFreeShare = 0.05;
-
     /// <summary>Hints for a reachable member are normally replayed within seconds. Hints older than this are reported.</summary>
     public static readonly TimeSpan StalledHintThreshold = TimeSpan.FromMinutes(10);
 
@@ -24,7 +21,7 @@ internal static class Findings
 
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
-        .. Keys(view), .. Members(view), .. Disk(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document),
+        .. Keys(view), .. Members(view), .. Disks(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document),
         .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view), .. Waiting(view), .. KeyIndexes(view),
     ];
 
@@ -83,47 +80,15 @@ internal static class Findings
             Since = member.Since,
         });
 
-    private static IEnumerable<Finding> Disk(ClusterView view)
-    {
-        if (view.WhyReadOnly is { } outage)
-        {
-            yield return new Finding(
-                "disk", view.Name, $"{view.Name} is read-only: {outage}.", "Reads continue, and the other replicas accept writes.");
-        }
-        else if (view.FreeShare < MinimumFreeShare)
-        {
-            yield return new Finding(
-                "disk-space", view.Name, Text($"The disk on {view.Name} is nearly full: {100 * view.FreeShare:0.#}% free."),
-                "Free some space, enlarge the disk, or add nodes. A node with a full disk rejects writes.");
-        }
-
-        if (view.IsDiskUnverified && view.Ring.Conflicts.HasStrong)
-        {
-            yield return new Finding(
-                "disk-unverified", view.Name,
-                $"{view.Name} does not vote on strong keys: too few members have confirmed that its disk is not an old copy.",
-                "Start the members that are down. If they are permanently lost, use 'akkakv cluster recover'.");
-        }
-
-        foreach (var disk in view.OutdatedDisks.Where(disk => view.Now - disk.RejectedAt < OutdatedDiskRetention))
-        {
-            yield return new Finding(
-                "disk-outdated", disk.Name, $"{disk.Name} started with an outdated disk and was rejected: {disk.Reason}.",
-                "It is rebuilt from the other replicas once a majority of members is up. If you did not restore a backup, check the disk.");
-        }
-
-        if (view.LostRanges > 0)
-        {
-            yield return new Finding(
-                "lost-rows", view.Name,
-                Text($"{view.Name} has lost rows in {view.LostRanges} ranges and is restoring them from other replicas."),
-                "Keep the other nodes running until the rebuild finishes. If this happens again, replace the disk.");
-        }
-    }
+    private static IEnumerable<Finding> Disks(ClusterView view) => DiskFindings.Of(view).Concat(view.OutdatedDisks
+        .Where(disk => view.Now - disk.RejectedAt < OutdatedDiskRetention)
+        .Select(disk => new Finding(
+            "disk-outdated", disk.Name, $"{disk.Name} started with an outdated disk and was rejected: {disk.Reason}.",
+            "It is rebuilt from the other replicas once a majority of members is up. If you did not restore a backup, check the disk.")));
 
     private static IEnumerable<Finding> KeyIndexes(ClusterView view)
     {
-        if (view.KeyIndexStatus is { Failure: not null } failed && view.WhyReadOnly is null)
+        if (view.KeyIndexStatus is { Failure: not null } failed && !view.IsReadOnly)
         {
             yield return new Finding(
                 "key-index-failed", view.Name, $"The key index of {view.Name} {failed.Describe()}.",

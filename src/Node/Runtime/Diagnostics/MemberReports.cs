@@ -22,12 +22,16 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
     private readonly Lock _gate = new();
     private readonly Dictionary<bool, (long At, Task<ImmutableDictionary<ReplicaId, JsonElement>> Reports)> _latest = [];
     private ImmutableDictionary<ReplicaId, SecurityInfo> _security = [];
+    private ImmutableDictionary<ReplicaId, SpaceInfo> _space = [];
 
     /// <summary>
     /// The certificates and listeners in a member's latest report; null if it has not reported any. They are kept while the member is
     /// unreachable, because an expired certificate may be the cause.
     /// </summary>
     public SecurityInfo? LastSecurityOf(ReplicaId member) => Volatile.Read(ref _security).GetValueOrDefault(member);
+
+    /// <summary>The state of a member's disk in its latest report; null if it has not reported any.</summary>
+    public SpaceInfo? LastSpaceOf(ReplicaId member) => Volatile.Read(ref _space).GetValueOrDefault(member);
 
     /// <summary>Returns the reports of the members that respond.</summary>
     /// <param name="ring">The current ring.</param>
@@ -54,19 +58,26 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
         var reports = responses.Select(response => (response.ReplicaId, Json: response.Report is { } report ? Parsed(report.Json) : null))
             .Where(response => response.Json is not null)
             .ToImmutableDictionary(response => response.ReplicaId, response => response.Json!.Value);
-        ImmutableInterlocked.Update(ref _security, known => ring.Members.Select(member => member.ReplicaId)
-            .Select(id => (Id: id, Info: reports.TryGetValue(id, out var report) ? SecurityIn(report) : known.GetValueOrDefault(id)))
-            .Where(member => member.Info is not null)
-            .ToImmutableDictionary(member => member.Id, member => member.Info!));
+        ImmutableInterlocked.Update(ref _security, known => Sections("security", ring, reports, known));
+        ImmutableInterlocked.Update(ref _space, known => Sections("space", ring, reports, known));
         return reports;
     }
 
+    /// <summary>One section of each member's report. A member that has not responded keeps its previous section.</summary>
+    private static ImmutableDictionary<ReplicaId, T> Sections<T>(
+        string name, Ring ring, ImmutableDictionary<ReplicaId, JsonElement> reports, ImmutableDictionary<ReplicaId, T> known)
+        where T : class => ring.Members.Select(member => member.ReplicaId)
+        .Select(id => (Id: id, Info: reports.TryGetValue(id, out var report) ? SectionOf<T>(report, name) : known.GetValueOrDefault(id)))
+        .Where(member => member.Info is not null)
+        .ToImmutableDictionary(member => member.Id, member => member.Info!);
+
     /// <summary>Returns null if the member's release does not report the section, or if it is malformed.</summary>
-    private static SecurityInfo? SecurityIn(JsonElement report)
+    private static T? SectionOf<T>(JsonElement report, string name)
+        where T : class
     {
         try
         {
-            return report.TryGetProperty("security", out var section) ? section.Deserialize(ApiJson.TypeInfo<SecurityInfo>()) : null;
+            return report.TryGetProperty(name, out var section) ? section.Deserialize(ApiJson.TypeInfo<T>()) : null;
         }
         catch (JsonException)
         {

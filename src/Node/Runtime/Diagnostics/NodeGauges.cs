@@ -19,6 +19,7 @@ internal static class NodeGauges
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
             "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
         ShowMemory(meter, parts.Disk);
+        ShowDisk(meter, parts);
         ShowSpace(meter, parts);
         ShowCertificates(meter, parts);
     }
@@ -115,6 +116,18 @@ internal static class NodeGauges
             "By", "The memory budget by consumer");
         meter.CreateObservableGauge(
             "akkakv.memory.cache_used", () => disk.Cache.UsedBytes, "By", "Size of the cached data blocks, indexes and filters");
+    }
+
+    private static void ShowDisk(Meter meter, NodeParts parts)
+    {
+        meter.CreateObservableGauge("akkakv.disk.free", () => Measure(volume => volume.Free), "By", "Free space on the data volume");
+        meter.CreateObservableGauge("akkakv.disk.capacity", () => Measure(volume => volume.Size), "By", "Size of the data volume");
+        meter.CreateObservableGauge(
+            "akkakv.disk.read_only", () => parts.Disk.AcceptsWrites ? 0 : 1,
+            "1", "1 while the node rejects writes because it cannot write to its disk, otherwise 0");
+
+        Measurement<long>[] Measure(Func<(long Free, long Size), long> value) =>
+            DiskSpace.Of(parts.Context.Settings.DataDirectory) is { } volume ? [new(value(volume))] : [];
     }
 
     private static void ShowSpace(Meter meter, NodeParts parts)

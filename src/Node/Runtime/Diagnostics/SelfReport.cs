@@ -107,6 +107,22 @@ internal static class SelfReport
         ],
     };
 
+    /// <summary>The part of the space report that <see cref="DiskFindings"/> needs. It starts no estimate.</summary>
+    public static SpaceInfo Disk(NodeParts node)
+    {
+        var (disk, volume) = (node.Disk, DiskSpace.Of(node.Context.Settings.DataDirectory));
+        return new SpaceInfo
+        {
+            FreeBytes = volume?.Free,
+            CapacityBytes = volume?.Size,
+            LostRanges = disk.Lost.Sum(lost => lost.All.Length) is > 0 and var ranges ? ranges : null,
+            Unverified = disk.Identity is { IsConfirmed: true, IsVerified: false } ? true : null,
+            ReservedPrefixKeys = disk.ReservedPrefixKeys.Count is > 0 and var keys ? keys : null,
+            ReadOnlyStores = disk.Stores.Count(store => disk.MetadataFailure is not null || !store.State.AcceptsCommits),
+            ReadOnlyBecause = disk.WhyReadOnly,
+        };
+    }
+
     private static ProcessInfo Process(NodeParts node) => new()
     {
         Version = Version,
@@ -153,13 +169,10 @@ internal static class SelfReport
         _ = node.Space.RefreshAsync();
         var estimate = node.Space.Latest;
         var statistics = node.Disk.Stores.Select(store => store.Statistics).ToList();
-        return new SpaceInfo
+        return Disk(node) with
         {
             TableBytes = statistics.Sum(store => store.Tables.BytesPerLevel.Sum()),
             MemtableBytes = statistics.Sum(store => store.Tables.MemtableBytes + store.Tables.ClosedMemtableBytes),
-            FreeBytes = DiskSpace.Of(node.Context.Settings.DataDirectory)?.Free,
-            ReadOnlyStores = node.Disk.Stores.Count(store => !store.State.AcceptsCommits),
-            ReadOnlyBecause = node.Disk.WhyReadOnly,
             StalledStores = statistics.Count(store => store.Commits.IsStalled),
             LiveKeys = estimate?.LiveRows,
             Tombstones = estimate?.TombstoneRows,

@@ -19,19 +19,22 @@ internal sealed class NodeDisk : IAsyncDisposable
     private KeyIndexWorker? _keyIndexWorker;
 
     private NodeDisk(
-        NodeSettings settings, DataDirectory directory, ImmutableArray<IStorageEngine> stores, IFileSystem files, TimeProvider time)
+        NodeSettings settings, DataDirectory directory, RingDocument? ring, ImmutableArray<IStorageEngine> stores, IFileSystem files,
+        TimeProvider time)
     {
         _settings = settings;
         _space = new DiskSpace(files, settings.DataDirectory);
         Directory = directory;
         Stores = stores;
         RingTaken = new RingTaken(stores.Length);
+        Ring = new RingStorage(files, directory, ring, RingTaken);
         Lost = [.. stores.Select((_, index) => new LostRanges(files, directory.StorePath(index)))];
         if (directory.IsRestart)
             _unverified = new UnverifiedProgress(files, directory.PathOf(UnverifiedProgress.FileName), directory.Starts, SyncedProgress);
         Identity = new IdentityCheck(time, isNeeded: directory.IsRestart, settings.Disks.ConfirmWithin, _unverified);
-        Gate = new ReplicaGate(Identity, Lost);
+        Gate = new ReplicaGate(Identity, Lost) { MetadataFailure = () => MetadataFailure };
         Transfers = new TransferLog(files, directory.PathOf("transfers"));
+        if (Transfers.Damage is { } damage) directory.AddNotice($"{damage} Unfinished partition transfers start over");
         foreach (var store in stores) Hints.Load(store);
     }
 
@@ -56,6 +59,9 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <summary>The hints that this node holds for other nodes.</summary>
     public HintIndex Hints { get; } = new();
 
+    /// <summary>Stores the ring.</summary>
+    public RingStorage Ring { get; }
+
     /// <summary>The ring epoch that every store has reached.</summary>
     public RingTaken RingTaken { get; }
 
@@ -64,6 +70,9 @@ internal sealed class NodeDisk : IAsyncDisposable
 
     /// <summary>Each store's lost ranges, which must still be fetched from other replicas.</summary>
     public ImmutableArray<LostRanges> Lost { get; }
+
+    /// <summary>Counts the keys that an earlier release stored under the reserved prefix.</summary>
+    public ReservedPrefixKeys ReservedPrefixKeys { get; } = new();
 
     /// <summary>The progress of fetching lost rows.</summary>
     public RebuildProgress Rebuild { get; } = new();
@@ -83,8 +92,14 @@ internal sealed class NodeDisk : IAsyncDisposable
     private ImmutableArray<StoreProgress> SyncedProgress =>
         [.. Stores.Select((store, index) => new StoreProgress(Directory.StoreIds[index], store.SyncedSequence))];
 
-    /// <summary>True if all stores accept writes.</summary>
-    public bool AcceptsWrites => Stores.All(store => store.State.AcceptsCommits);
+    /// <summary>
+    /// Why the ring or the purge numbers on disk are behind the cluster's, as a clause; null if they are not. The node is then read-only,
+    /// even if its commit logs still have preallocated space.
+    /// </summary>
+    public string? MetadataFailure => Ring.Failure ?? Directory.Purges.Failure;
+
+    /// <summary>False if the node is read-only.</summary>
+    public bool AcceptsWrites => MetadataFailure is null && Stores.All(store => store.State.AcceptsCommits);
 
     /// <summary>
     /// The free space required to resume writes after the disk was full: twice the total memtable size. With less, the disk would soon fill
@@ -92,9 +107,10 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// </summary>
     public long NeededBytes => 2L * Memory.MemtableBytes * Stores.Length;
 
-    /// <summary>Why this node is read-only and how to fix it, as a clause; null if all stores accept writes.</summary>
+    /// <summary>Why this node is read-only and how to fix it, as a clause; null if it accepts writes.</summary>
     public string? WhyReadOnly => Stores.FirstOrDefault(store => !store.State.AcceptsCommits) is { } store
         ? StoreOutage.Describe(store.State, _settings.DataDirectory, NeededBytes)
+        : MetadataFailure is { } failure ? $"{failure}. It will accept writes again when it can write to {_settings.DataDirectory}"
         : null;
 
     /// <summary>Opens the stores of a data directory.</summary>
@@ -150,7 +166,12 @@ internal sealed class NodeDisk : IAsyncDisposable
                 }));
             }
 
-            var disk = new NodeDisk(settings, directory, [.. stores], files, time) { Memory = budget, Cache = cache, Leaves = [.. leaves] };
+            var disk = new NodeDisk(settings, directory, ring, [.. stores], files, time)
+            {
+                Memory = budget,
+                Cache = cache,
+                Leaves = [.. leaves],
+            };
             disk.StartKeyIndexes([.. keyIndexes.OfType<KeyIndex>()]);
             return disk;
         }
@@ -192,8 +213,18 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// </summary>
     public async ValueTask DisposeAsync()
     {
-        if (await CloseStoresAsync().ConfigureAwait(false)) Directory.MarkCleanlyStopped();
-        Directory.Dispose();
+        try
+        {
+            if (await CloseStoresAsync().ConfigureAwait(false)) Directory.MarkCleanlyStopped();
+        }
+        catch (IOException)
+        {
+            // The next start treats the shutdown as unclean, which is always safe.
+        }
+        finally
+        {
+            Directory.Dispose();
+        }
     }
 
     /// <summary>Closes the stores and their key indexes. Returns true if all stores were still writable.</summary>

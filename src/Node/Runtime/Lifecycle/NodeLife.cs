@@ -96,7 +96,7 @@ internal sealed class NodeLife
             settings.Name, _context.Self.Value, settings.PublicHost, PublicPort, settings.DataCenter, settings.Rack, settings.Weight);
     }
 
-    /// <summary>Switches to a committed ring. The caller must have written the ring to disk first.</summary>
+    /// <summary>Switches to a committed ring. The caller must have passed it to <see cref="RingStorage.TrySave"/> first.</summary>
     public void Use(Ring ring)
     {
         // Update the clocks and peers before publishing the ring, because a thread that sees the ring may look up its members in them.
@@ -104,9 +104,6 @@ internal sealed class NodeLife
         List<ReplicaId> others = [.. ring.Members.Select(member => member.ReplicaId).Where(member => member != _context.Self)];
         _context.Clocks.Use([.. others, _context.Self]);
         _peers.Use(before, ring);
-        // A higher generation means that the cluster was restored from a backup. Dots assigned since that backup may survive only in client
-        // contexts. A new dot epoch prevents reusing them for other writes.
-        if (before is not null && ring.Document.Generation > before.Document.Generation) _disk.Directory.Epochs.RaiseAll();
         _disk.Identity.LacksPurgeNumbers = _disk.Directory.LacksPurgeNumbers && others.Count > 0;
         _context.Access.Use(ring.Document.Access);
         _context.Ring = ring;

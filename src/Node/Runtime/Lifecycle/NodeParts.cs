@@ -79,7 +79,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             RequireDescriptors(node.Traffic.Descriptors);
             // Read the vote now, so that a corrupt one fails startup instead of crashing an actor later.
             _ = directory.ReadVote();
-            if (ring is not null) node.Life.Use(StoredRing(ring, directory, settings));
+            if (ring is not null && StoredRing(ring, directory, settings) is var stored && disk.Ring.Outdated is null)
+                node.Life.Use(stored);
             return node;
         }
         catch (Exception e) when (e is IOException or StorageException or InvalidDataException or NodeStartException)
@@ -116,6 +117,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     private static Ring StoredRing(RingDocument document, DataDirectory directory, NodeSettings settings)
     {
         var ring = new Ring(document);
+        // The previous process stored its first ring, but failed before it recorded the cluster in its identity.
+        if (directory.ClusterId is null && ring.MemberOf(directory.ReplicaId) is not null) directory.WriteRing(document);
         if (document.ClusterId != directory.ClusterId || ring.MemberOf(directory.ReplicaId) is null)
         {
             throw new NodeStartException(
