@@ -105,8 +105,8 @@ public sealed class ContextSeal
         return buffer[..Seal(entries.AsSpan(), context.KeyToken, context.PurgeNumber, buffer, context.OwnDot)].ToArray();
     }
 
-    /// <summary>True if a token is too short to cover any version. Does not verify it.</summary>
-    internal static bool CoversNothing(ReadOnlyMemory<byte> token) => token.Length <= MinimumBytes;
+    /// <summary>True if there is no token, or if it has the length of a missing key's. Does not verify it.</summary>
+    internal static bool CoversNothing(ReadOnlyMemory<byte> token) => token.Length is 0 or MinimumBytes;
 
     /// <summary>The space needed to create the token for a vector with this many entries.</summary>
     internal static int BufferBytesFor(int entries) => HeadBytes + (entries * EntryBytes) + HMACSHA256.HashSizeInBytes;

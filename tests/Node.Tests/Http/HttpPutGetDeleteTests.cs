@@ -57,13 +57,13 @@ public sealed class HttpPutGetDeleteTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Get_of_an_unknown_key_should_return_404_without_a_context()
+    public async Task Get_of_an_unknown_key_should_return_404_with_a_context_and_no_etag()
     {
         var get = await Http.GetAsync("/kv/nobody-knows");
 
         Assert.Equal(HttpStatusCode.NotFound, get.Status);
         Assert.Equal("NotFound", get.Error);
-        Assert.Null(get.Header("X-AkkaKv-Context"));
+        Assert.NotEmpty(get.Context);
         Assert.Null(get.Header("ETag"));
     }
 

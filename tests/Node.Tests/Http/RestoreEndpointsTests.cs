@@ -17,6 +17,7 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     [Fact]
     public async Task Restored_keys_should_be_superseded_with_or_without_a_context_and_then_purged()
     {
+        var missing = (await Http.GetAsync("/kv/life/gone?r=all")).Context;
         var id = await BeginAsync(Request(prefix: "life/"));
         await WriteAsync(id, Chunk(("life/merged", RecordOf("a", "b")), ("life/blind", RecordOf("a", "b")), ("life/gone", RecordOf("a"))));
 
@@ -27,12 +28,12 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
         await Http.DeleteAsync("/kv/life/gone?w=all");
         Assert.Equal(["ab", "c"], await ValuesAsync("life/merged", "life/blind"));
 
-        Assert.NotNull((await Http.GetAsync("/kv/life/gone?r=all")).Header("X-AkkaKv-Context"));
+        Assert.NotEqual(missing, (await Http.GetAsync("/kv/life/gone?r=all")).Context);
         await Http.PostAsync("/cluster/compact", "");
         await Eventually.HoldsAsync(
             async () => !(await Http.GetAsync("/cluster/compact")).Json.GetProperty("isRunning").GetBoolean(), "the purge ends");
         var purged = await Http.GetAsync("/kv/life/gone?r=all");
-        Assert.Equal((HttpStatusCode.NotFound, null), (purged.Status, purged.Header("X-AkkaKv-Context")));
+        Assert.Equal((HttpStatusCode.NotFound, missing), (purged.Status, purged.Context));
     }
 
     [Fact]

@@ -37,7 +37,8 @@ public class CheckedWriteTests
         var held = _merge.AssignDot(null, dotRequest).Record!;
         var again = _merge.AssignDot(held, dotRequest with { Write = dotRequest.Write with { WriteId = dotRequest.Write.WriteId!.Value.AsRetry() } });
         Assert.Null(again.Refusal);
-        Assert.Equal(held, again.Record);
+        Assert.Equal(held.Vector, again.Record!.Vector);
+        Assert.Equal(held.Siblings.Single(), Assert.Single(again.Record.Siblings));
     }
 
     private AssignDotRequest AssignDot(Protocol.Record? seen) => new()
