@@ -12,5 +12,6 @@ record Cart(ImmutableSortedSet<string> Items) : IMergeable<Cart>
 {
     public Cart Add(string item) => new(Items.Add(item));
 
+    // A union suffices because items are only added. It would bring back an item that one version removed.
     public Cart Merge(Cart other) => new(Items.Union(other.Items));
 }

@@ -6,18 +6,18 @@ namespace AkkaKv;
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class AkkaKvEntry<T>
 {
-    private static readonly T[] None = [];
+    private static readonly Lazy<Decoded> None = new(new Decoded([], default));
+
+    private readonly Lazy<Decoded> _values = None;
 
     /// <summary>An entry without a value.</summary>
-    internal AkkaKvEntry(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> context) =>
-        (KeyBytes, Context, Siblings, ETag) = (key, context, None, "");
+    internal AkkaKvEntry(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> context) => (KeyBytes, Context, ETag) = (key, context, "");
 
-    /// <summary>An entry with a value.</summary>
-    internal AkkaKvEntry(ReadOnlyMemory<byte> key, Found found, AkkaKvSerializer serializer)
+    /// <summary>An entry with a value. A stream decodes it on first use, so that one invalid value does not end the stream.</summary>
+    internal AkkaKvEntry(ReadOnlyMemory<byte> key, Found found, AkkaKvSerializer serializer, bool decodesOnUse = false)
     {
-        var siblings = SiblingOrder.Values<T>(found, key, serializer);
-        (KeyBytes, Context, ETag, Siblings) = (key, found.Context, found.ETag, siblings);
-        Value = SiblingOrder.Merged(siblings);
+        (KeyBytes, Context, ETag, Exists) = (key, found.Context, found.ETag, found.Versions.Any(version => !version.IsDeleted));
+        _values = decodesOnUse ? new(() => Decode(key, found, serializer)) : new(Decode(key, found, serializer));
         if (SiblingOrder.LastToExpire(found)?.ExpiresAtUnixMilliseconds is { } end)
             ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(end);
     }
@@ -32,16 +32,18 @@ public sealed class AkkaKvEntry<T>
     public ReadOnlyMemory<byte> KeyBytes { get; }
 
     /// <summary>True if the key has a value.</summary>
-    public bool Exists => Siblings.Count > 0;
+    public bool Exists { get; }
 
     /// <summary>
     /// The value, or the default if there is none. Siblings are merged if the type implements <see cref="IMergeable{T}"/>; otherwise the
     /// last write wins.
     /// </summary>
-    public T? Value { get; }
+    /// <exception cref="AkkaKvException">The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.</exception>
+    public T? Value => _values.Value.Merged;
 
     /// <summary>The concurrent values, oldest first. Usually there is only one.</summary>
-    public IReadOnlyList<T> Siblings { get; }
+    /// <exception cref="AkkaKvException">The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.</exception>
+    public IReadOnlyList<T> Siblings => _values.Value.Siblings;
 
     /// <summary>Changes with every write; empty if the key has no value. Pass it as <see cref="AkkaKvWriteOptions.IfMatch"/>.</summary>
     public string ETag { get; }
@@ -54,4 +56,12 @@ public sealed class AkkaKvEntry<T>
 
     /// <summary>When the value expires; null if never.</summary>
     public DateTimeOffset? ExpiresAt { get; }
+
+    private static Decoded Decode(ReadOnlyMemory<byte> key, Found found, AkkaKvSerializer serializer)
+    {
+        var siblings = SiblingOrder.Values<T>(found, key, serializer);
+        return new Decoded(siblings, SiblingOrder.Merged(siblings));
+    }
+
+    private readonly record struct Decoded(T[] Siblings, T? Merged);
 }

@@ -24,7 +24,8 @@ public static class AkkaKvListExtensions
         public IAsyncEnumerable<AkkaKvEntry<T>> ListAsync<T>(
             string prefix, AkkaKvListOptions? options, CancellationToken cancellationToken = default) =>
             ReadAsync(
-                client, RequestOf(prefix, options), options?.Limit, row => new AkkaKvEntry<T>(row.Key, row.Row, client.Options.Serializer),
+                client, RequestOf(prefix, options), options?.Limit,
+                row => new AkkaKvEntry<T>(row.Key, row.Row, client.Options.Serializer, decodesOnUse: true),
                 cancellationToken);
 
         /// <summary>Returns the keys with a prefix, in key order, without their values. An empty prefix matches all keys.</summary>

@@ -15,9 +15,9 @@ public static class AkkaKvWatchExtensions
     {
         /// <summary>
         /// Returns the current state of a key, and then each new state. <see cref="AkkaKvEntry{T}.Exists"/> is false while the key has no
-        /// value.
+        /// value. A value is decoded on first use, so an invalid one does not end the watch.
         /// </summary>
-        /// <exception cref="AkkaKvException">The watch failed, or a value is not a valid <typeparamref name="T"/>.</exception>
+        /// <exception cref="AkkaKvException">The watch failed.</exception>
         public IAsyncEnumerable<AkkaKvEntry<T>> WatchAsync<T>(string key, CancellationToken cancellationToken = default) =>
             ReadEntriesAsync<T>(client, new WatchKeys(KeyText.ToBytes(key)) { IncludesExisting = true }, cancellationToken);
 
@@ -57,7 +57,7 @@ public static class AkkaKvWatchExtensions
                 var state = (row?.ETag ?? "", row?.Versions.Count(version => !version.IsDeleted) ?? 0);
                 if (item is WatchReset || state == reported) continue;
                 reported = state;
-                yield return row is null ? new(request.Key, default) : new(request.Key, row, client.Options.Serializer);
+                yield return row is null ? new(request.Key, default) : new(request.Key, row, client.Options.Serializer, decodesOnUse: true);
             }
         }
     }

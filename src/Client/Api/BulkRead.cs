@@ -43,7 +43,8 @@ internal static class BulkRead
             foreach (var row in page.Rows)
             {
                 // Nodes of earlier releases ignore the prefix.
-                if (row.Key.Span.StartsWith(scan.Prefix.Span)) yield return new AkkaKvEntry<T>(row.Key, row.Row, client.Options.Serializer);
+                if (row.Key.Span.StartsWith(scan.Prefix.Span))
+                    yield return new AkkaKvEntry<T>(row.Key, row.Row, client.Options.Serializer, decodesOnUse: true);
             }
 
             scan = scan with { Cursor = page.Cursor };

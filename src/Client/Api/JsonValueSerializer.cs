@@ -6,9 +6,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv;
 
 /// <summary>Values as JSON.</summary>
-internal sealed class JsonValueSerializer(JsonSerializerOptions options) : AkkaKvSerializer
+internal sealed class JsonValueSerializer(JsonSerializerOptions options, bool isPlain) : AkkaKvSerializer
 {
-    private readonly LosslessJson _json = new(options);
+    private readonly StoredJson _json = new(options, isPlain);
+
+    /// <summary>True if the serializer follows only System.Text.Json's own rules.</summary>
+    public bool IsPlain => isPlain;
 
     /// <inheritdoc/>
     public override string ContentType => "application/json";
@@ -19,11 +22,16 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options) : AkkaK
         var write = _json.WriteOptions;
         using var json = new Utf8JsonWriter(
             target, new JsonWriterOptions { Encoder = write.Encoder, Indented = write.WriteIndented, SkipValidation = true });
+        using var scope = BackReferences.Enter();
         JsonSerializer.Serialize(json, value, InfoOf<T>(write));
     }
 
     /// <inheritdoc/>
-    public override T Deserialize<T>(ReadOnlySpan<byte> source) => JsonSerializer.Deserialize(source, InfoOf<T>(_json.ReadOptions))!;
+    public override T Deserialize<T>(ReadOnlySpan<byte> source)
+    {
+        var contract = InfoOf<T>(_json.ReadOptions);
+        return JsonSerializer.Deserialize(_json.AlignNames(source, contract), contract)!;
+    }
 
     /// <summary>Reads a Redis hash.</summary>
     public T DeserializeHash<T>(ReadOnlyMemory<byte> hash) => Deserialize<T>(HashMapping.ToJson(hash, InfoOf<T>(_json.ReadOptions)).Span);

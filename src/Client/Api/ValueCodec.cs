@@ -26,6 +26,10 @@ internal static class ValueCodec
                 return (bytes, "");
             case ReadOnlyMemory<byte> bytes:
                 return (bytes, "");
+            case Memory<byte> bytes when StoresBuffersUnchanged<T>(serializer):
+                return (bytes, "");
+            case ArraySegment<byte> bytes when StoresBuffersUnchanged<T>(serializer):
+                return (bytes.AsMemory(), "");
             default:
                 var buffer = new ArrayBufferWriter<byte>();
                 serializer.Serialize(buffer, value);
@@ -35,7 +39,7 @@ internal static class ValueCodec
 
     /// <summary>Encodes the new value of a Redis hash.</summary>
     public static ReadOnlyMemory<byte> EncodeHash<T>(AkkaKvSerializer serializer, T value, ReadOnlyMemory<byte> hash) =>
-        value is null or Task or ValueTask or string or byte[] or ReadOnlyMemory<byte>
+        value is null or Task or ValueTask or string or byte[] or ReadOnlyMemory<byte> or Memory<byte> or ArraySegment<byte>
             ? Encode(serializer, value).Bytes
             : JsonOf(serializer).SerializeHash(value, hash);
 
@@ -47,7 +51,8 @@ internal static class ValueCodec
         {
             if (typeof(T) == typeof(string)) return (T)(object)Strict.GetString(bytes.Span);
             if (typeof(T) == typeof(byte[])) return (T)(object)bytes.ToArray();
-            if (typeof(T) == typeof(ReadOnlyMemory<byte>)) return (T)(object)bytes;
+            if (Is<T, ReadOnlyMemory<byte>>()) return (T)(object)bytes;
+            if (IsBuffer<T>()) return DecodeBuffer<T>(serializer, bytes, contentType);
             return HashValue.IsHash(contentType) ? JsonOf(serializer).DeserializeHash<T>(bytes) : serializer.Deserialize<T>(bytes.Span);
         }
         catch (Exception e) when (e is JsonException or DecoderFallbackException or FormatException or InvalidDataException)
@@ -58,6 +63,37 @@ internal static class ValueCodec
                 e);
         }
     }
+
+    /// <summary>Earlier releases passed these types to the serializer. The content type distinguishes such values from raw bytes.</summary>
+    private static T DecodeBuffer<T>(AkkaKvSerializer serializer, ReadOnlyMemory<byte> bytes, string contentType)
+    {
+        var isJson = contentType.Split(';')[0].Trim().Equals(JsonOf(serializer).ContentType, StringComparison.OrdinalIgnoreCase);
+        if (!isJson && contentType != serializer.ContentType) return Wrap(bytes.ToArray());
+        try
+        {
+            return (contentType == serializer.ContentType ? serializer : JsonOf(serializer)).Deserialize<T>(bytes.Span);
+        }
+        catch (NotSupportedException) when (isJson)
+        {
+            // System.Text.Json writes an ArraySegment as an array of numbers, but cannot read one.
+            using var json = JsonDocument.Parse(bytes);
+            return json.RootElement is { ValueKind: JsonValueKind.Array } array
+                && array.EnumerateArray().All(item => item.ValueKind == JsonValueKind.Number)
+                ? Wrap([.. array.EnumerateArray().Select(item => item.GetByte())])
+                : throw new JsonException("The JSON is not an array of bytes.");
+        }
+
+        static T Wrap(byte[] copy) => Is<T, Memory<byte>>() ? (T)(object)copy.AsMemory() : (T)(object)new ArraySegment<byte>(copy);
+    }
+
+    /// <summary>Without a content type, a serializer's earlier output could not be distinguished from raw bytes.</summary>
+    private static bool StoresBuffersUnchanged<T>(AkkaKvSerializer serializer) =>
+        IsBuffer<T>() && serializer is not ({ ContentType: "" } or JsonValueSerializer { IsPlain: true });
+
+    private static bool IsBuffer<T>() => Is<T, Memory<byte>>() || Is<T, ArraySegment<byte>>();
+
+    private static bool Is<T, TStruct>()
+        where TStruct : struct => typeof(T) == typeof(TStruct) || typeof(T) == typeof(TStruct?);
 
     /// <summary>A hash is JSON, whichever serializer the client uses for its own values.</summary>
     private static JsonValueSerializer JsonOf(AkkaKvSerializer serializer) =>

@@ -35,6 +35,8 @@ internal sealed class LossyTypeConverter : JsonConverter<object>
         if (collection == typeof(NameValueCollection)) return "loses its values as JSON. Use a dictionary";
         if (Stacks.Contains(collection.IsGenericType ? collection.GetGenericTypeDefinition() : collection))
             return "loses its order as JSON. Use a list";
+        if (TypeMembers.AreHidden && type != collection)
+            return "loses any properties of its own as JSON, which NativeAOT cannot check. Use its base type";
         return TypeMembers.DataMembers(type).FirstOrDefault(member => member.DeclaringType!.IsSubclassOf(collection)) is { } extra
             ? $"loses '{extra.Name}' as JSON, because only a collection's items are stored. Keep the items in a property"
             : null;

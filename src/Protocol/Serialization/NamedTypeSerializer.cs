@@ -17,8 +17,12 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     /// <summary>The serializer's name in the configuration.</summary>
     public const string Alias = "akkakv-types";
 
+    /// <summary>The setting that selects System.Text.Json's own rules.</summary>
+    public const string PlainJsonPath = "akka.persistence.akkakv.plain-json";
+
     private readonly NamedTypes _types;
-    private readonly LosslessJson _json;
+    private readonly bool _isPlain;
+    private readonly StoredJson _json;
     private readonly ConcurrentDictionary<Type, bool> _readableTypes = [];
 
     /// <summary>Called by Akka.</summary>
@@ -26,7 +30,10 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         : base(system)
     {
         _types = NamedTypes.From(system.Settings.Config);
-        _json = new LosslessJson(new JsonSerializerOptions { Converters = { new ActorRefConverter(system) } });
+        _isPlain = StoredJson.IsPlainByDefault || system.Settings.Config.GetBoolean(PlainJsonPath);
+        // Named types have always included their fields.
+        var options = new JsonSerializerOptions { IncludeFields = _isPlain, Converters = { new ActorRefConverter(system) } };
+        _json = new StoredJson(options, _isPlain);
     }
 
     /// <summary>The ID is in every stored row and message, so it must never be given to another serializer.</summary>
@@ -39,20 +46,14 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
     public override byte[] ToBinary(object obj)
     {
         var entry = EntryOf(obj);
-        byte[] bytes;
-        try
-        {
-            bytes = JsonSerializer.SerializeToUtf8Bytes(obj, entry.Type, _json.WriteOptions);
-        }
-        catch (NotSupportedException e)
-        {
-            throw new SerializationException(e.Message, e);
-        }
-
+        var bytes = Serialize(obj, entry);
         if (!_readableTypes.ContainsKey(obj.GetType()))
         {
             // A type that cannot be deserialized must fail now, not during a recovery.
-            FromBinary(bytes, entry.Name);
+            var copy = FromBinary(bytes, entry.Name);
+            // Plain JSON has no other check. An object whose JSON changes by itself, for example with the time, cannot be compared.
+            if (_isPlain && !bytes.SequenceEqual(Serialize(copy, entry)) && bytes.SequenceEqual(Serialize(obj, entry)))
+                throw new SerializationException($"{obj.GetType()} loses content as JSON. Add a setter or a constructor parameter.");
             _readableTypes[obj.GetType()] = true;
         }
 
@@ -72,6 +73,19 @@ internal sealed class NamedTypeSerializer : SerializerWithStringManifest
         catch (Exception e) when (e is JsonException or NotSupportedException)
         {
             throw new SerializationException($"The data stored or sent as '{manifest}' cannot be read as {entry.Type}: {e.Message}", e);
+        }
+    }
+
+    private byte[] Serialize(object obj, NamedType entry)
+    {
+        using var scope = BackReferences.Enter();
+        try
+        {
+            return JsonSerializer.SerializeToUtf8Bytes(obj, entry.Type, _json.WriteOptions);
+        }
+        catch (NotSupportedException e)
+        {
+            throw new SerializationException(e.Message, e);
         }
     }
 

@@ -16,6 +16,36 @@ public sealed class WatchExtensionsTests
         Assert.Equal([[1, 2], [1]], entries.Select(entry => entry.Siblings.Order().ToArray()));
     }
 
+    [Fact]
+    public async Task Invalid_value_should_not_end_the_watch_of_a_key()
+    {
+        var invalid = Changed(First with { Value = "1,"u8.ToArray() });
+        await using IAkkaKvClient client = new ScriptedClient([invalid, Changed(First, Second)]);
+
+        var entries = await client.WatchAsync<int>("a").ToListAsync();
+
+        Assert.True(entries[0].Exists);
+        Assert.Throws<AkkaKvException>(() => entries[0].Value);
+        Assert.Equal([1, 2], entries[1].Siblings.Order());
+    }
+
+    [Fact]
+    public async Task Invalid_value_should_not_end_a_listing_or_a_scan()
+    {
+        await using var kv = new Testing.InMemoryAkkaKv();
+        await kv.PutAsync("n/a", "1,");
+        await kv.PutAsync("n/b", 2);
+
+        foreach (var stream in new[] { kv.ListAsync<int>("n/"), kv.ScanAsync<int>("n/") })
+        {
+            var entries = await stream.ToDictionaryAsync(entry => entry.Key);
+            Assert.Throws<AkkaKvException>(() => entries["n/a"].Value);
+            Assert.Equal(2, entries["n/b"].Value);
+        }
+
+        await Assert.ThrowsAsync<AkkaKvException>(() => kv.GetEntryAsync<int>("n/a"));
+    }
+
     private static KeyChanged Changed(params VersionedValue[] versions) =>
         new("a"u8.ToArray(), new Found([.. versions], default, "same ETag", "a:1,b:1", IsSloppy: false));
 

@@ -14,6 +14,7 @@ public sealed class NamedTypeTests : IDisposable
         akka.persistence.akkakv.types {
           moved = "AkkaKv.Protocol.Tests.NamedTypeTests+Moved, AkkaKv.Protocol.Tests"
           "shop.event" = "AkkaKv.Protocol.Tests.NamedTypeTests+ShopEvent, AkkaKv.Protocol.Tests"
+          adopted = "AkkaKv.Protocol.Tests.NamedTypeTests+Adopted, AkkaKv.Protocol.Tests"
           lossy = "AkkaKv.Protocol.Tests.NamedTypeTests+Lossy, AkkaKv.Protocol.Tests"
           timed = "AkkaKv.Protocol.Tests.NamedTypeTests+Timed, AkkaKv.Protocol.Tests"
         }
@@ -60,6 +61,19 @@ public sealed class NamedTypeTests : IDisposable
     }
 
     [Fact]
+    public void Plain_JSON_should_store_a_member_as_its_declared_type()
+    {
+        using var system = ActorSystem.Create(
+            "plain", ConfigurationFactory.ParseString($"{NamedTypeSerializer.PlainJsonPath} = on").WithFallback(_system.Settings.Config));
+        var plain = new NamedTypeSerializer((ExtendedActorSystem)system);
+        var adopted = new Adopted(new Dog("Rex", "collie"), (1, 2));
+
+        Assert.Throws<SerializationException>(() => _serializer.ToBinary(adopted));
+        Assert.Equal(adopted with { Pet = new Pet("Rex") }, plain.FromBinary(plain.ToBinary(adopted), "adopted"));
+        Assert.Throws<SerializationException>(() => plain.ToBinary(Lossy.With(3)));
+    }
+
+    [Fact]
     public void Clr_type_name_should_not_be_deserialized()
     {
         foreach (var name in (string[])["", "nobody", typeof(Moved).AssemblyQualifiedName!, "System.IO.FileInfo"])
@@ -82,6 +96,12 @@ public sealed class NamedTypeTests : IDisposable
     public sealed record Paid(int Amount) : ShopEvent;
 
     public sealed record Undeclared : ShopEvent;
+
+    public record Pet(string Name);
+
+    public sealed record Dog(string Name, string Breed) : Pet(Name);
+
+    public sealed record Adopted(Pet Pet, (int, int) Place);
 
     public sealed class Lossy
     {
