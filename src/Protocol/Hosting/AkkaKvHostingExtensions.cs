@@ -30,14 +30,24 @@ public static class AkkaKvHostingExtensions
     /// <param name="snapshots">Configures the snapshot store.</param>
     public static AkkaConfigurationBuilder WithAkkaKvPersistence(
         this AkkaConfigurationBuilder builder, Action<AkkaKvJournalOptions>? journal = null,
-        Action<AkkaKvSnapshotOptions>? snapshots = null)
+        Action<AkkaKvSnapshotOptions>? snapshots = null) =>
+        builder.WithAkkaKvPersistence(journal, snapshots, journalBuilder: null);
+
+    /// <summary>Stores the events and snapshots of persistent actors in AkkaKv, with event adapters or health checks.</summary>
+    /// <param name="builder">The actor system builder.</param>
+    /// <param name="journal">Configures the journal and registers event types.</param>
+    /// <param name="snapshots">Configures the snapshot store.</param>
+    /// <param name="journalBuilder">Adds event adapters and health checks to the journal.</param>
+    /// <param name="snapshotBuilder">Adds health checks to the snapshot store.</param>
+    public static AkkaConfigurationBuilder WithAkkaKvPersistence(
+        this AkkaConfigurationBuilder builder, Action<AkkaKvJournalOptions>? journal, Action<AkkaKvSnapshotOptions>? snapshots,
+        Action<AkkaPersistenceJournalBuilder>? journalBuilder, Action<AkkaPersistenceSnapshotBuilder>? snapshotBuilder = null)
     {
         var (events, states) = (new AkkaKvJournalOptions(), new AkkaKvSnapshotOptions());
         journal?.Invoke(events);
         snapshots?.Invoke(states);
         return builder
-            .AddHocon(events.SharedHocon(), HoconAddMode.Prepend)
-            .WithJournalAndSnapshot(events, states)
+            .WithJournalAndSnapshot(events, states, journalBuilder, snapshotBuilder)
             .AddHocon(AkkaKvPersistence.DefaultConfig(), HoconAddMode.Append);
     }
 

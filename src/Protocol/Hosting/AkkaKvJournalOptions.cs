@@ -28,7 +28,10 @@ public sealed class AkkaKvJournalOptions : JournalOptions
     /// <inheritdoc/>
     public override string Identifier { get; set; } = "akkakv";
 
-    /// <summary>The prefix for all keys. Its conflict policy must be <c>siblings</c>. The default is "akka-persistence/".</summary>
+    /// <summary>
+    /// The prefix for the keys of events and, unless the snapshot store has its own, of snapshots. Its conflict policy must be
+    /// <c>siblings</c>. The default is "akka-persistence/".
+    /// </summary>
     public string? KeyPrefix { get; set; }
 
     /// <summary>
@@ -69,6 +72,9 @@ public sealed class AkkaKvJournalOptions : JournalOptions
     /// <summary>How often a live query polls for new persistence IDs. The default is 30 seconds.</summary>
     public TimeSpan? IdsRefreshInterval { get; set; }
 
+    /// <summary>True to store named types as version 0.1.0 did, with only System.Text.Json's own rules. The default is false.</summary>
+    public bool? PlainJson { get; set; }
+
     /// <inheritdoc/>
     protected override Config InternalDefaultConfig => AkkaKvPersistence.DefaultConfig().GetConfig(AkkaKvPersistence.JournalId);
 
@@ -92,7 +98,7 @@ public sealed class AkkaKvJournalOptions : JournalOptions
     }
 
     /// <summary>The settings that live outside the journal's section: the named types and the read journal.</summary>
-    internal string SharedHocon()
+    private string SharedHocon()
     {
         var types = new HoconText();
         foreach (var (name, type, tag) in _events)
@@ -101,11 +107,16 @@ public sealed class AkkaKvJournalOptions : JournalOptions
             types.Add($"{HoconText.Quote(name)}.tag", tag);
         }
 
+        var query = new HoconText().Add("refresh-interval", RefreshInterval).Add("ids-refresh-interval", IdsRefreshInterval);
+        if (IsDefaultPlugin && PluginId != AkkaKvPersistence.JournalId) query.Add("write-plugin", PluginId);
         return $$"""
+
+            {{new HoconText().Add(NamedTypeSerializer.PlainJsonPath, PlainJson switch { true => "on", false => "off", null => null })}}
             {{NamedTypes.Path}} {
             {{types}}}
             {{AkkaKvReadJournal.Identifier}} {
-            {{new HoconText().Add("refresh-interval", RefreshInterval).Add("ids-refresh-interval", IdsRefreshInterval)}}}
+            {{query}}}
+
             """;
     }
 
@@ -121,5 +132,5 @@ public sealed class AkkaKvJournalOptions : JournalOptions
         .Add("read-ahead", ReadAhead)
         .Add("head-interval", HeadInterval)
         .Add("claims", Claims)
-        .Add("plugin-dispatcher", PluginDispatcher)));
+        .Add("plugin-dispatcher", PluginDispatcher))).Append(SharedHocon());
 }

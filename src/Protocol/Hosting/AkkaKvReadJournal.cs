@@ -60,6 +60,9 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
         _ids = new IdReader(requests, settings);
     }
 
+    /// <summary>The reference configuration. Akka.Persistence.Query calls this method, so the application need not add it.</summary>
+    public static Config DefaultConfiguration() => AkkaKvPersistence.DefaultConfig();
+
     /// <summary>
     /// Streams the IDs of all actors that have persisted events, in no particular order, followed by new IDs as they appear. Watches
     /// all journal keys, scans the whole cluster after <c>ids-refresh-interval</c> without a new ID, and keeps all IDs in memory.

@@ -26,7 +26,7 @@ public sealed class AkkaKvSnapshotOptions : SnapshotOptions
     /// <inheritdoc/>
     public override string Identifier { get; set; } = "akkakv";
 
-    /// <inheritdoc cref="AkkaKvJournalOptions.KeyPrefix"/>
+    /// <summary>The prefix for the keys of snapshots. The default is the prefix of the default journal.</summary>
     public string? KeyPrefix { get; set; }
 
     /// <inheritdoc cref="AkkaKvJournalOptions.WriteConsistency"/>

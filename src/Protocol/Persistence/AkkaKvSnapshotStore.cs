@@ -17,6 +17,9 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
     private readonly IKeyValueStore _store;
     private readonly SnapshotLog _log;
 
+    /// <summary>Null unless the store takes its key prefix from the journal.</summary>
+    private readonly SharedSnapshots? _shared;
+
     /// <summary>
     /// The metadata of the most recent failed save. Akka requests deletion of that snapshot before it notifies the actor, and the store
     /// must ignore the request: either nothing was written, or the new snapshot replaced an older one with the same sequence number and is
@@ -29,9 +32,19 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
     {
         var settings = PersistenceSettings.From(config, Context.System.Settings.Config);
         _payloads = new PayloadCodec((ExtendedActorSystem)Context.System);
-        _store = AkkaKvPersistence.Of(Context.System).StoreFor(settings);
-        _log = new SnapshotLog(
-            new PersistenceRequests(_store, settings, new WriteIdSource(), TimeProvider.System, Random.Shared.NextDouble), settings);
+        var persistence = AkkaKvPersistence.Of(Context.System);
+        _store = persistence.StoreFor(settings);
+        if (!config.HasPath("key-prefix") && SharedSnapshots.JournalsOf(Context.System.Settings.Config) is [var main, ..] journals
+            && main.KeyPrefix != settings.KeyPrefix)
+        {
+            _shared = new SharedSnapshots(settings, journals, RequestsFor);
+            settings = settings with { KeyPrefix = main.KeyPrefix };
+        }
+
+        _log = new SnapshotLog(RequestsFor(settings), settings);
+
+        PersistenceRequests RequestsFor(PersistenceSettings plugin) =>
+            new(persistence.StoreFor(plugin), plugin, new WriteIdSource(), TimeProvider.System, Random.Shared.NextDouble);
     }
 
     /// <inheritdoc/>
@@ -39,7 +52,15 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
         await _store.WhenServing.WaitAsync(cancellationToken).ConfigureAwait(false);
-        var row = await _log.LoadAsync(persistenceId, RangeOf(criteria), cancellationToken).ConfigureAwait(false);
+        var range = RangeOf(criteria);
+        var row = await _log.LoadAsync(persistenceId, range, cancellationToken).ConfigureAwait(false);
+        if (_shared is not null)
+        {
+            // During a rolling upgrade, an earlier release may have saved a later snapshot.
+            if (row is not null) range = range with { Least = row.SequenceNr + 1 };
+            row = await _shared.LoadAsync(persistenceId, range, cancellationToken).ConfigureAwait(false) ?? row;
+        }
+
         return row is null
             ? null!
             : new SelectedSnapshot(
@@ -66,13 +87,13 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
         var range = metadata.Timestamp == DateTime.MinValue
             ? SnapshotRange.All
             : SnapshotRange.All with { LeastTime = metadata.Timestamp.Ticks, GreatestTime = metadata.Timestamp.Ticks };
-        return _log.DeleteAsync(
+        return DeleteAsync(
             metadata.PersistenceId, range with { Least = metadata.SequenceNr, Greatest = metadata.SequenceNr }, cancellationToken);
     }
 
     /// <inheritdoc/>
     protected override Task DeleteAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
-        _log.DeleteAsync(persistenceId, RangeOf(criteria), cancellationToken);
+        DeleteAsync(persistenceId, RangeOf(criteria), cancellationToken);
 
     /// <inheritdoc/>
     protected override bool ReceivePluginInternal(object message)
@@ -80,6 +101,12 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
         if (message is not SaveSnapshotFailure failure) return base.ReceivePluginInternal(message);
         _failed = failure.Metadata;
         return true;
+    }
+
+    private async Task DeleteAsync(string persistenceId, SnapshotRange range, CancellationToken cancellationToken)
+    {
+        if (_shared is not null) await _shared.DeleteAsync(persistenceId, range, cancellationToken).ConfigureAwait(false);
+        await _log.DeleteAsync(persistenceId, range, cancellationToken).ConfigureAwait(false);
     }
 
     private static SnapshotRange RangeOf(SnapshotSelectionCriteria criteria) => new(

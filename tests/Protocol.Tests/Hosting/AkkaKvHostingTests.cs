@@ -3,6 +3,8 @@ using System.Text;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Persistence;
+using Akka.Persistence.Hosting;
+using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
@@ -86,6 +88,57 @@ public sealed class AkkaKvHostingTests : IDisposable
         await second.StopAsync();
     }
 
+    [Theory]
+    [InlineData("akkakv")]
+    [InlineData("orders")]
+    public async Task Standard_hosting_methods_should_apply_names_and_tags(string identifier)
+    {
+        var journal = new AkkaKvJournalOptions { Identifier = identifier, KeyPrefix = "shop/" }.AddEvent<ItemAdded>("item-added", "order");
+        using var host = await StartAsync(akka => akka.WithJournalAndSnapshot(journal, new AkkaKvSnapshotOptions()));
+        await SystemOf(host).ActorOf(Props.Create(() => new Order("order-7"))).Ask<int>("apple", Limit);
+
+        Assert.Equal([new ItemAdded("apple")], await EventsAsync(host, "order"));
+        Assert.Contains("item-added", Encoding.Latin1.GetString((await _kv.GetAsync<byte[]>("shop/journal/order-7/1"))!), StringComparison.Ordinal);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Event_adapters_should_be_applied()
+    {
+        using var host = await StartAsync(akka => akka.WithAkkaKvPersistence(
+            journal => journal.AddEvent<ItemAdded>("item-added"), snapshots: null,
+            journal => journal.AddWriteEventAdapter<Tagger>("tagger", [typeof(ItemAdded)])));
+        await SystemOf(host).ActorOf(Props.Create(() => new Order("order-7"))).Ask<int>("apple", Limit);
+
+        Assert.Equal([new ItemAdded("apple")], await EventsAsync(host, "adapted"));
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Key_prefix_of_the_journal_should_separate_snapshots()
+    {
+        await RunDiaryAsync("shop/", null, "a", "snapshot");
+
+        Assert.Equal("", await RunDiaryAsync("billing/", null));
+        Assert.Equal("[a]", await RunDiaryAsync("shop/", null));
+        Assert.Empty(await _kv.ListKeysAsync("akka-persistence/").ToListAsync());
+    }
+
+    [Fact]
+    public async Task Snapshots_under_the_shared_prefix_should_be_found_only_by_their_application()
+    {
+        await RunDiaryAsync("earlier/", null, "x", "y", "z");
+        await RunDiaryAsync("shop/", "akka-persistence/", "a", "b", "snapshot", "c");
+        await RunDiaryAsync("later/", null, "p", "q");
+
+        Assert.Equal("", await RunDiaryAsync("empty/", null));
+        Assert.Equal("xyz", await RunDiaryAsync("earlier/", null, "delete snapshots"));
+        Assert.Equal("pq", await RunDiaryAsync("later/", null, "delete snapshots"));
+        Assert.Equal("[ab]c", await RunDiaryAsync("shop/", null, "delete two events"));
+        Assert.Equal("[ab]c", await RunDiaryAsync("shop/", null, "delete snapshots"));
+        Assert.Equal("c", await RunDiaryAsync("shop/", null));
+    }
+
     [Fact]
     public void Duplicate_names_and_types_should_be_rejected()
     {
@@ -108,6 +161,7 @@ public sealed class AkkaKvHostingTests : IDisposable
                 var text when text == typeof(string) => "x \"y\" {",
                 var time when time == typeof(TimeSpan?) => TimeSpan.FromMilliseconds(1234),
                 var number when number == typeof(int?) => 1234,
+                var flag when flag == typeof(bool?) => true,
                 _ => Consistency.EachQuorum,
             });
         }
@@ -118,10 +172,28 @@ public sealed class AkkaKvHostingTests : IDisposable
         var keys = reference.GetConfig(plugin).AsEnumerable().Concat(reference.GetConfig("akka.persistence.akkakv").AsEnumerable())
             .Select(pair => pair.Key);
         // The client is a host service, and types are registered through a separate method.
-        Assert.Empty(keys.Except(written).Except(["class", "circuit-breaker", "router", "contacts", "types"]));
+        Assert.Empty(keys.Except(written).Except(["class", "circuit-breaker", "router", "contacts", "types", "plain-json"]));
+        Assert.Equal(options is AkkaKvJournalOptions, config.GetBoolean(NamedTypeSerializer.PlainJsonPath));
         Assert.Equal("x \"y\" {", config.GetString($"{plugin}.key-prefix"));
         Assert.Equal(TimeSpan.FromMilliseconds(1234), config.GetTimeSpan($"{plugin}.timeout"));
         Assert.Equal("each-quorum", config.GetString($"{plugin}.write-consistency"));
+    }
+
+    private static async Task<IEnumerable<object>> EventsAsync(IHost host, string tag) =>
+        await PersistenceQuery.Get(SystemOf(host)).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier)
+            .CurrentEventsByTag(tag, Offset.NoOffset()).Select(one => one.Event)
+            .RunWith(Sink.Seq<object>(), SystemOf(host).Materializer()).WaitAsync(Limit);
+
+    /// <summary>Starts an application, sends it commands, and returns the state that it recovered.</summary>
+    private async Task<string> RunDiaryAsync(string journalPrefix, string? snapshotPrefix, params string[] commands)
+    {
+        using var host = await StartAsync(akka =>
+            akka.WithAkkaKvPersistence(journal => journal.KeyPrefix = journalPrefix, snapshots => snapshots.KeyPrefix = snapshotPrefix));
+        var diary = SystemOf(host).ActorOf(Props.Create(() => new Diary()));
+        var recovered = await diary.Ask<string>("state", Limit);
+        foreach (var command in commands) await diary.Ask<string>(command, Limit);
+        await host.StopAsync();
+        return recovered;
     }
 
     private static ActorSystem SystemOf(IHost host) => host.Services.GetRequiredService<ActorSystem>();
@@ -145,6 +217,38 @@ public sealed class AkkaKvHostingTests : IDisposable
 
     /// <summary>The same event after its class was renamed.</summary>
     public sealed record ItemPutIn(string Item);
+
+    public sealed class Tagger : IWriteEventAdapter
+    {
+        public string Manifest(object evt) => "";
+
+        public object ToJournal(object evt) => new Tagged(evt, ["adapted"]);
+    }
+
+    /// <summary>Concatenates its events, and shows a recovered snapshot in brackets.</summary>
+    private sealed class Diary : ReceivePersistentActor
+    {
+        private string _state = "";
+        private IActorRef _caller = ActorRefs.Nobody;
+
+        public Diary()
+        {
+            Recover<SnapshotOffer>(offer => _state = $"[{offer.Snapshot}]");
+            Recover<string>(entry => _state += entry);
+            Command<string>(command =>
+            {
+                _caller = Sender;
+                if (command == "state") Sender.Tell(_state);
+                else if (command == "snapshot") SaveSnapshot(_state);
+                else if (command == "delete snapshots") DeleteSnapshots(SnapshotSelectionCriteria.Latest);
+                else if (command == "delete two events") DeleteMessages(2);
+                else Persist(command, entry => Sender.Tell(_state += entry));
+            });
+            Command<object>(result => result is SaveSnapshotSuccess or DeleteSnapshotsSuccess or DeleteMessagesSuccess, _ => _caller.Tell(""));
+        }
+
+        public override string PersistenceId => "diary";
+    }
 
     private sealed class Order : ReceivePersistentActor
     {
