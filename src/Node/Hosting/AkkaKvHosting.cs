@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
+using Akka.DependencyInjection;
 using Akka.Hosting;
 using Akka.Hosting.Logging;
 using Akka.Remote.Hosting;
@@ -26,6 +27,7 @@ public static class AkkaKvHosting
     public const string SystemName = AkkaConfig.SystemName;
 
     private const string Role = "akkakv";
+    private const string RolesPath = "akka.cluster.roles";
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
 
@@ -96,6 +98,9 @@ public static class AkkaKvHosting
         {
             var setup = system.Settings.Setup.Get<LoggerFactorySetup>();
             var loggers = setup.HasValue ? setup.Value.LoggerFactory : NullLoggerFactory.Instance;
+            // The application may start more actors until the host has started.
+            var started = DependencyResolver.For(system).Resolver.GetService<IHostApplicationLifetime>()?.ApplicationStarted;
+            (started ?? new CancellationToken(canceled: true)).Register(() => ApplicationSingletons.Check(system, loggers));
             if (await RedisListener.StartAsync(node, loggers).ConfigureAwait(false) is not { } redis) return;
             system.RegisterOnTermination(redis.Abort);
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "akkakv-redis", async () =>
@@ -148,7 +153,10 @@ public static class AkkaKvHosting
                 .WithExtension<TlsFailureGuardProvider>();
         }
 
+        var roles = (builder.Configuration.HasValue ? builder.Configuration.Value.GetStringList(RolesPath, []) : [])
+            .Concat(settings.Config.GetStringList(RolesPath, [])).Append(Role).Distinct().ToList();
         builder
+            .AddHocon(new HoconText().Add(RolesPath, roles).ToString(), HoconAddMode.Prepend)
             .ConfigureLoggers(loggers =>
             {
                 loggers.AddLoggerFactory();
@@ -163,7 +171,6 @@ public static class AkkaKvHosting
             .WithRemoting(remote)
             .WithClustering(new ClusterOptions
             {
-                Roles = [Role],
                 SeedNodes = [.. seeds.Select(seed => $"{settings.AkkaScheme}://{SystemName}@{seed}")],
             })
             .WithSingleton<FounderActor>(
@@ -194,6 +201,13 @@ public static class AkkaKvHosting
 
     private static async Task StartAsync(ActorSystem system, IActorRegistry registry, NodeParts node)
     {
+        if (!system.Settings.Config.GetStringList(RolesPath, []).Contains(Role))
+        {
+            throw new InvalidOperationException(
+                $"The node's cluster role '{Role}' is missing, because later configuration replaced {RolesPath}. Set the application's "
+                + $"roles before calling {nameof(WithAkkaKvNode)}, or add '{Role}' to them.");
+        }
+
         node.Life.PublicPort = ((ExtendedActorSystem)system).Provider.DefaultAddress.Port ?? node.Context.Settings.RemotePort;
         node.Peers.Addresses.Note(node.Context.Self, new NodeAddress(node.Context.Settings.PublicHost, node.Life.PublicPort));
         node.Administration.System = system;

@@ -45,3 +45,6 @@ void Stop(PosixSignalContext signal)
     signal.Cancel = true;
     stopping.Cancel();
 }
+
+/// <summary>The web SDK would make this class public, and it would then conflict with the one of an embedding application.</summary>
+internal sealed partial class Program;

@@ -43,11 +43,13 @@ public sealed partial class PublicSurfaceTests
         var assemblies = Directory.GetFiles(released, "AkkaKv.*.dll").Select(context.LoadFromAssemblyPath).ToList();
         var before = assemblies.SelectMany(assembly => MembersOf(SurfaceOf(assembly))).ToList();
         Assert.Contains(" namespace AkkaKv.Protocol class Found: public bool IsSloppy { get; init; }", before);
-        var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))));
+        // The web SDK exported the node's empty Program class, which conflicted with the one of an embedding application.
+        var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))))
+            .Except([" class Program", " class Program: public Program() { }"]);
         Assert.True(!gone.Any(), string.Join('\n', gone));
 
         // Compiled programs look for each type in the assembly that had it, so a moved type must be forwarded.
-        var unresolved = assemblies.SelectMany(assembly => assembly.GetExportedTypes())
+        var unresolved = assemblies.SelectMany(assembly => assembly.GetExportedTypes()).Where(type => type.FullName != "Program")
             .Where(type => Assembly.Load(type.Assembly.GetName().Name!).GetType(type.FullName!) is null);
         Assert.Empty(unresolved);
     }

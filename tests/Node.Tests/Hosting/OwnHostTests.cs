@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using AkkaKv.Hosting;
 using AkkaKv.Protocol;
@@ -57,6 +60,41 @@ public sealed class OwnHostTests
     }
 
     [Fact]
+    public async Task Application_should_keep_its_roles_and_be_warned_about_its_singletons_and_shards()
+    {
+        using var directory = new TempDirectory();
+        var log = new Warnings();
+        using var host = HostOf(services => services.AddSingleton<ILoggerFactory>(_ => new LoggerFactory([log])).AddAkka("akkakv", akka => akka
+            .WithClustering(new ClusterOptions { Roles = ["app"] })
+            .WithAkkaKvNode(Alone(directory))
+            .WithSingleton<OwnHostTests>("billing", Props.Empty, createProxyToo: false)
+            .WithShardRegion<Warnings>("orders", _ => Props.Empty, HashCodeMessageExtractor.Create(1, _ => "a"), new ShardOptions())));
+        await host.StartAsync();
+
+        Assert.Equal(["akkakv", "app"], Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).SelfRoles.Order());
+        var warning = Assert.Single(log.Lines, line => line.Contains("can run twice", StringComparison.Ordinal));
+        Assert.Matches(": billing[^,]*, orders\\.", warning);
+        var actor = host.Services.GetRequiredService<IRequiredActor<AkkaKvActor>>().ActorRef;
+        await Eventually.HoldsAsync(async () => await actor.Ask<ClientReply>(new Get("k"), Eventually.Limit) is NotFound, "the node serves");
+        await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Roles_that_replace_the_role_of_the_node_should_be_rejected()
+    {
+        using var directory = new TempDirectory();
+        using var host = HostOf(services => services.AddAkka(
+            "akkakv", akka => akka.WithAkkaKvNode(Alone(directory)).WithClustering(new ClusterOptions { Roles = ["app"] })));
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync());
+        Assert.Contains("role 'akkakv' is missing", failure.ToString(), StringComparison.Ordinal);
+        await host.Services.GetRequiredService<ActorSystem>().Terminate();
+    }
+
+    [Fact]
+    public void Package_should_export_no_type_outside_a_namespace() =>
+        Assert.DoesNotContain(typeof(AkkaKvHosting).Assembly.GetExportedTypes(), type => type.Namespace is null);
+
+    [Fact]
     public void Hocon_should_override_properties_and_invalid_values_be_reported()
     {
         var settings = new AkkaKvNodeOptions { Name = "n1", Replicas = 2, SeedNodes = ["a:1", "b:2"], Hocon = "akkakv.cluster.replicas = 3" }.ToSettings();
@@ -81,5 +119,25 @@ public sealed class OwnHostTests
         builder.Logging.SetMinimumLevel(LogLevel.None);
         services(builder.Services);
         return builder.Build();
+    }
+
+    private sealed class Warnings : ILoggerProvider, ILogger
+    {
+        public ConcurrentQueue<string> Lines { get; } = new();
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            Lines.Enqueue(formatter(state, exception));
+
+        public void Dispose()
+        {
+        }
     }
 }
