@@ -128,6 +128,17 @@ export async function read(key) {
   return { versions: found.status === 404 ? [] : found.siblings ?? [found], context: found.context };
 }
 
+/** True if a key is a held lock. A read shows a lock as plain text, and only a listing marks it. False if listing is unavailable. */
+export async function isLock(key) {
+  try {
+    const response = await send('GET', 'kv', { query: { order: 'key', prefix: encoded(key), limit: 1 } });
+    const row = JSON.parse((await response.text()).split('\n')[0]);
+    return idOf(keyOf(row)) === idOf(key) && row.contentType === 'text/vnd.akkakv.lease';
+  } catch {
+    return false;
+  }
+}
+
 /** Replaces the versions that were read and returns the new version. Takes bytes, because fetch adds a content type for a string. */
 export async function write(key, value, { context, contentType, ttl }) {
   const headers = { ...contentType && { 'Content-Type': contentType }, ...context && { 'X-AkkaKv-Context': context } };

@@ -12,6 +12,16 @@ export function isJson(text) {
   }
 }
 
+/** Throws if the content type is JSON and the text is not, because applications could no longer read the value. */
+export function checkJson(text, contentType) {
+  if (!/^[^;]*[/+]json\s*(;|$)/i.test(contentType ?? '')) return;
+  try {
+    JSON.parse(text);
+  } catch (error) {
+    throw new Error(`Not saved: the content type is ${contentType}, but the value is not valid JSON. ${error.message}`);
+  }
+}
+
 /** True for an object or array, which is displayed as JSON regardless of its content type. */
 export const isStructure = text => /^\s*[[{]/.test(text) && isJson(text);
 

@@ -12,7 +12,6 @@ const PAGES_AT_ONCE = 10;
 
 /** In key order, the rest of a folder with this many keys is skipped, so that it cannot hide the entries after it. */
 const FOLDER_KEYS = 1000;
-const ROWS = 500;
 const SEPARATOR = /[/:]/;
 
 export class KeyList {
@@ -39,6 +38,7 @@ export class KeyList {
   #crumb = h('div', { class: 'crumb' });
   #list = h('ul');
   #more = h('button', { type: 'button', hidden: true, onclick: () => this.#read() }, 'Load more keys');
+  #refresh = h('button', { type: 'button', onclick: () => this.#reload() }, 'Refresh list');
 
   constructor() {
     const open = event => {
@@ -46,7 +46,7 @@ export class KeyList {
       if (this.#input.value !== '') location.hash = linkTo('keys', { prefix: this.#input.value, key: this.#input.value });
     };
     this.element = h('section', { class: 'key-list', 'aria-label': 'Keys' },
-      h('form', { onsubmit: open }, this.#input), this.#crumb, this.#list, this.#more);
+      h('form', { onsubmit: open }, this.#input), this.#crumb, this.#list, h('div', { class: 'row after' }, this.#more, this.#refresh));
   }
 
   /** Lists the keys with a prefix and highlights the selected key. @param chosen The selected key's ID. */
@@ -65,8 +65,7 @@ export class KeyList {
       this.#rows = this.#rows.filter(({ key }) => key.text?.startsWith(prefix));
       this.#draw();
     } else {
-      this.#restart('key');
-      this.#read();
+      this.#reload();
     }
   }
 
@@ -80,6 +79,11 @@ export class KeyList {
   #type() {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => location.replace(linkTo('keys', { prefix: this.#input.value })), PAUSE);
+  }
+
+  #reload() {
+    this.#restart('key');
+    this.#read();
   }
 
   #restart(order) {
@@ -166,13 +170,11 @@ export class KeyList {
     patch(this.#list,
       folders.map(([name, { total, toMerge }]) => entry(linkTo('keys', { prefix: name }), name, false,
         toMerge > 0 && `${tally(toMerge, isWhole(name))} to merge`, tally(total, isWhole(name)))),
-      keys.slice(0, ROWS).map(({ key, versions }) => {
+      keys.map(({ key, versions }) => {
         const address = linkTo('keys', { prefix: this.#prefix, key: key.text, base64: key.base64 });
         return entry(address, api.nameOf(key), api.idOf(key) === this.#chosen, versions > 1 && `${versions} versions`);
       }),
-      this.#isEmpty && h('li', { class: 'dim' }, this.#prefix === '' ? 'No keys yet.' : 'No keys match this prefix.'),
-      keys.length > ROWS
-        && h('li', { class: 'dim' }, `${tally(keys.length - ROWS, this.#isAtEnd)} more. Type a longer prefix to narrow the list.`));
+      this.#isEmpty && h('li', { class: 'dim' }, this.#prefix === '' ? 'No keys yet.' : 'No keys match this prefix.'));
     this.#more.hidden = this.#next === null || this.#isReading;
   }
 

@@ -4,6 +4,7 @@ import * as api from './api.js';
 import { confirmed, h, patch, announce, show } from './dom.js';
 import { bytes, time } from './format.js';
 import { guardedWrite } from './guard.js';
+import { checkJson } from './json-text.js';
 import { downMembers, live } from './live.js';
 import { MergeView } from './merge-view.js';
 import { RingView } from './ring-view.js';
@@ -23,6 +24,7 @@ export class KeyView {
   #key;
   #onChange;
   #found = null;
+  #isLock = false;
 
   /** The explain response, or the reason that it is unavailable. */
   #explained = null;
@@ -38,12 +40,14 @@ export class KeyView {
   constructor(key, onChange) {
     [this.#key, this.#onChange] = [key, onChange];
     show(this.#title, api.nameOf(key));
+    const refresh = h('button', { type: 'button', onclick: () => this.#load() }, 'Refresh key');
     this.element = h('div', {},
-      h('header', { class: 'key-head' }, this.#title, this.#actions), this.#error,
+      h('header', { class: 'key-head' }, this.#title, h('div', { class: 'row' }, this.#actions, refresh)), this.#error,
       h('div', { class: 'key-grid' }, this.#body, this.#side));
     this.#load();
   }
 
+  /** Reads the key again. An unsaved edit is kept. */
   async #load() {
     if (!live.identity.canRead(this.#key)) {
       show(this.#error, 'You do not have read access to this key.');
@@ -63,6 +67,8 @@ export class KeyView {
       return;
     }
 
+    const { versions } = this.#found;
+    this.#isLock = versions.length === 1 && !versions[0].contentType && await api.isLock(this.#key);
     this.#explained = await explaining;
     this.#draw();
   }
@@ -71,7 +77,7 @@ export class KeyView {
     const { versions } = this.#found;
     show(this.#error);
     if (versions.length > 1) this.#merge();
-    else if (drafts.has(api.idOf(this.#key)) || versions.length === 0) this.#edit();
+    else if (!this.#isLock && (drafts.has(api.idOf(this.#key)) || versions.length === 0)) this.#edit();
     else this.#showValue();
     this.#showSide();
   }
@@ -84,7 +90,8 @@ export class KeyView {
       show(value, text);
       target.remove();
     };
-    const obstacle = draftOf(version) ? '' : version.value64 === undefined
+    const obstacle = this.#isLock ? 'This key is a held lock, and its value names the holder. Editing it would make the lock unusable.'
+      : draftOf(version) ? '' : version.value64 === undefined
       ? 'This value cannot be edited here, because the editor would change its line endings.'
       : 'Binary values cannot be edited here.';
     show(this.#actions, guardedWrite(this.#key, h('div', { class: 'row' },
@@ -120,6 +127,7 @@ export class KeyView {
       oninput: () => drafts.set(id, { found, typed: field.value }),
     });
     const save = () => this.#change(async () => {
+      checkJson(field.value, version?.contentType);
       const value = new TextEncoder().encode(restore(field.value));
       const options = { ...found, contentType: version?.contentType, ttl: secondsUntil(version?.expiresAt) };
       const written = await api.write(this.#key, value, options);
@@ -165,7 +173,10 @@ export class KeyView {
 
   async #delete() {
     const name = api.nameOf(this.#key);
-    if (!await confirmed(`Delete ${name}?`, 'The value will be deleted from all replicas. This cannot be undone.', 'Delete')) return;
+    const effect = this.#isLock
+      ? 'This breaks the lock. Its holder only notices at the next renewal, and may run alongside the next holder until then.'
+      : 'The value will be deleted from all replicas. This cannot be undone.';
+    if (!await confirmed(`Delete ${name}?`, effect, 'Delete')) return;
     await this.#change(async () => {
       await api.remove(this.#key, this.#found);
       return `Deleted ${name}.`;
@@ -174,7 +185,7 @@ export class KeyView {
 
   /** Applies a change with the buttons disabled, then reloads the key to pick up concurrent writes. */
   async #change(make) {
-    const buttons = this.element.querySelectorAll('button');
+    const buttons = [...this.#actions.querySelectorAll('button'), ...this.#body.querySelectorAll('button')];
     for (const button of buttons) button.disabled = true;
     try {
       announce(await make());

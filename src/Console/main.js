@@ -86,7 +86,7 @@ function connection() {
     return [
       status.clusterId && h('span', { class: 'wide' }, `Cluster ${status.clusterId.slice(0, 8)}`),
       h('span', { class: 'roomy' }, `Connected to ${status.node}`),
-      h('span', { class: 'beat' }, h('i'), `live ${time(live.respondedAt)}`),
+      h('span', { class: 'beat' }, h('i'), `status as of ${time(live.respondedAt)}`),
     ];
   }
 

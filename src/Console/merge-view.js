@@ -2,7 +2,7 @@
 
 import { h, patch } from './dom.js';
 import { some, time } from './format.js';
-import { fieldsOf, isStructure, itemsOf, objectOf } from './json-text.js';
+import { checkJson, fieldsOf, isStructure, itemsOf, objectOf } from './json-text.js';
 import { bytesOf, draftOf, readable } from './value.js';
 import { letter, writtenAt } from './versions.js';
 
@@ -51,10 +51,11 @@ export class MergeView {
     this.#show();
   }
 
-  /** The merged value with its content type and expiry, or a delete. */
+  /** The merged value with its content type and expiry, or a delete. Throws if the value is invalid JSON. */
   get result() {
     const taken = this.#wholeTaken ? [this.#wholeTaken] : this.#versions.filter(version => !version.deleted);
     if (taken[0].deleted) return { deleted: true };
+    if (this.#draft) checkJson(this.#text.value, taken[0].contentType);
     const value = this.#draft ? new TextEncoder().encode(this.#draft.restore(this.#text.value)) : bytesOf(taken[0]);
     // The result expires with the last of its sources, and never if any source has no TTL.
     const ends = taken.map(({ expiresAt }) => expiresAt);
