@@ -83,6 +83,24 @@ public partial class TidyTests
         Violations.AssertNone(sleeps);
     }
 
+    /// <summary>On Unix, the runtime's own methods report success when fsync fails.</summary>
+    [Fact]
+    public void Files_should_be_synced_only_through_DiskSync()
+    {
+        var syncs = Repository.Files("src", ".cs")
+            .Where(path => Repository.Relative(path) != "src/Storage/IO/DiskSync.cs")
+            .SelectMany(path => File.ReadLines(path).Select((line, at) => (Where: $"{Repository.Relative(path)}:{at + 1}", line)))
+            .Where(line => UncheckedSync().IsMatch(line.line));
+        Violations.AssertNone(syncs);
+    }
+
+    [Theory]
+    [InlineData("file.Flush(true);", true)]
+    [InlineData("file.Flush(flushToDisk: isDurable);", true)]
+    [InlineData("RandomAccess.FlushToDisk(handle);", true)]
+    [InlineData("file.Flush();", false)]
+    public void Unchecked_sync_should_be_found_in_each_form(string line, bool isFound) => Assert.Equal(isFound, UncheckedSync().IsMatch(line));
+
     [Fact]
     public void Files_should_contain_no_absolute_paths()
     {
@@ -111,6 +129,9 @@ public partial class TidyTests
 
     [GeneratedRegex(@"Thread\.Sleep|Task\.Delay\((?!Timeout\.Infinite)")]
     private static partial Regex Sleep();
+
+    [GeneratedRegex(@"\bFlush\(\s*true\b|\b[Ff]lushToDisk\b")]
+    private static partial Regex UncheckedSync();
 
     [GeneratedRegex(@"/(work|root|home)/[a-z]")]
     private static partial Regex MachinePath();

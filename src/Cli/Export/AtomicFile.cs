@@ -1,18 +1,25 @@
+using AkkaKv.Storage;
+
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Replaces a file atomically by writing a temporary file in the same directory, fsyncing it and renaming it. The new file keeps the old
-/// one's permissions. For a symbolic link, the target is replaced.
+/// Replaces a file atomically by writing a temporary file in the same directory, syncing it, renaming it and syncing the directory. The
+/// new file keeps the old one's permissions. For a symbolic link, the target is replaced.
 /// </summary>
 internal sealed class AtomicFile : ExportTarget
 {
+    /// <summary>EACCES.</summary>
+    private const int AccessDenied = 13;
+
+    private readonly IFileSync _sync;
     private readonly string _path;
     private readonly string _temporaryPath;
     private readonly FileStream _stream;
     private bool _isComplete;
 
-    public AtomicFile(string path)
+    public AtomicFile(string path, IFileSync sync)
     {
+        _sync = sync;
         _path = new FileInfo(path) is { LinkTarget: not null } link
             ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName
             : Path.GetFullPath(path);
@@ -40,16 +47,36 @@ internal sealed class AtomicFile : ExportTarget
 
     public override async Task CompleteAsync()
     {
-        _stream.Flush(flushToDisk: true);
+        _sync.SyncFile(_stream);
         await _stream.DisposeAsync();
         File.Move(_temporaryPath, _path, overwrite: true);
         _isComplete = true;
+        try
+        {
+            _sync.SyncDirectory(Path.GetDirectoryName(_path)!);
+        }
+        catch (IOException error) when (error.HResult == AccessDenied || DiskSync.IsUnsupported(error.HResult))
+        {
+            // A write-only directory cannot be opened, and some shared folders cannot sync one. Neither means that a write has failed.
+        }
+        catch (IOException error)
+        {
+            throw new CliException(
+                ExitCode.Failed, $"{_path} was written, but may not survive a power failure: {error.Message}",
+                "Check the disk, and export again.", "InputOutput");
+        }
     }
 
     public override async ValueTask DisposeAsync()
     {
-        await _stream.DisposeAsync();
-        if (!_isComplete)
-            File.Delete(_temporaryPath);
+        try
+        {
+            await _stream.DisposeAsync();
+        }
+        finally
+        {
+            if (!_isComplete)
+                File.Delete(_temporaryPath);
+        }
     }
 }

@@ -16,7 +16,7 @@ internal abstract class ExportTarget : IAsyncDisposable
         if (IsStandardOutput(path))
             return new StreamTarget(output, isBuffered, isOwned: false);
         if (!FileKind.IsSpecial(path!))
-            return new AtomicFile(path!);
+            return new AtomicFile(path!, FileSync.Instance);
         var special = new FileStream(path!, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
         return new StreamTarget(special, isBuffered, isOwned: true);
     }

@@ -65,11 +65,7 @@ public sealed class LocalFileSystem : IFileSystem
     public void Delete(string path) => TranslateAccessDenied(() => File.Delete(path));
 
     /// <inheritdoc/>
-    public void SyncDirectory(string directory)
-    {
-        if (!OperatingSystem.IsWindows())
-            PosixSync.Directory(directory);
-    }
+    public void SyncDirectory(string directory) => DiskSync.Directory(directory);
 
     /// <inheritdoc/>
     public IDisposable Lock(string path) => Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
@@ -145,13 +141,7 @@ public sealed class LocalFileSystem : IFileSystem
 
         public void Truncate() => RandomAccess.SetLength(handle, Length);
 
-        public void Sync()
-        {
-            if (OperatingSystem.IsLinux())
-                PosixSync.FileData(handle, path);
-            else
-                RandomAccess.FlushToDisk(handle);
-        }
+        public void Sync() => DiskSync.FileData(handle, path);
 
         public void Dispose()
         {

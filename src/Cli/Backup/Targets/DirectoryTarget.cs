@@ -1,10 +1,9 @@
-using AkkaKv.Storage;
-
 namespace AkkaKv.Cli;
 
 /// <summary>A local or mounted directory. Files and folders are accessible only to their owner, because they contain all data.</summary>
 /// <param name="path">The directory, which the first write creates.</param>
-internal sealed class DirectoryTarget(string path) : IBackupTarget
+/// <param name="sync">Makes writes durable; null for the operating system.</param>
+internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBackupTarget
 {
     /// <summary>The suffix of a file that is being written.</summary>
     public const string TemporarySuffix = ".new";
@@ -14,10 +13,13 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
 
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
 
-    /// <summary>Serializes deletions, because the last one in a folder also removes the folder.</summary>
-    private readonly Lock _deletion = new();
+    private readonly IFileSync _sync = sync ?? FileSync.Instance;
 
-    public string Location => path;
+    /// <summary>Serializes the creation and removal of folders, so that no write uses a folder before it is durable.</summary>
+    private readonly Lock _folders = new();
+
+    /// <summary>The absolute path, which shows the user where a relative one has led.</summary>
+    public string Location => _root;
 
     public Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellation) => Task.FromResult(Run(() =>
     {
@@ -48,17 +50,23 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
     {
         var (final, temporary) = (PathOf(name), PathOf(name + TemporarySuffix));
         var folder = Path.GetDirectoryName(final)!;
-        CreateFolder(folder);
+        lock (_folders) CreateFolder(folder);
         // Never write through a link that is left in place of the temporary file.
         File.Delete(temporary);
-        using (var file = new FileStream(temporary, Private(FileMode.CreateNew)))
+        try
         {
+            using var file = new FileStream(temporary, Private(FileMode.CreateNew));
             file.Write(content.Span);
-            file.Flush(flushToDisk: true);
+            _sync.SyncFile(file);
+        }
+        catch (IOException)
+        {
+            Undo(() => File.Delete(temporary));
+            throw;
         }
 
         File.Move(temporary, final, overwrite: true);
-        LocalFileSystem.Instance.SyncDirectory(folder);
+        _sync.SyncDirectory(folder);
         return true;
     }), cancellation);
 
@@ -66,11 +74,11 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
     {
         var file = new FileInfo(PathOf(name));
         var folder = file.DirectoryName!;
-        lock (_deletion)
+        lock (_folders)
         {
             if (!file.Exists) return false;
             file.Delete();
-            LocalFileSystem.Instance.SyncDirectory(folder);
+            _sync.SyncDirectory(folder);
             if (folder != _root && new DirectoryInfo(folder).LinkTarget is null && !Directory.EnumerateFileSystemEntries(folder).Any())
                 Directory.Delete(folder);
             return true;
@@ -80,14 +88,15 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
     /// <summary>The operating system releases the lock when the process exits, so a killed backup can be resumed immediately.</summary>
     public Task<IBackupLock> LockAsync(CancellationToken cancellation) => Task.FromResult(Run<IBackupLock>(() =>
     {
-        CreateFolder(_root);
+        lock (_folders) CreateFolder(_root);
         try
         {
             return new FileLock(new FileStream(PathOf("lock"), Private(FileMode.OpenOrCreate)));
         }
         catch (IOException e) when (IsSharingViolation(e))
         {
-            throw new CliException(ExitCode.Unavailable, $"Another backup is writing to {path}.", "Wait for it to finish.", "TargetLocked");
+            throw new CliException(
+                ExitCode.Unavailable, $"Another backup is writing to {_root}.", "Wait for it to finish.", "TargetLocked");
         }
     }));
 
@@ -105,13 +114,35 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
         return options;
     }
 
+    /// <summary>Cleans up after a failure, without hiding that failure behind another one.</summary>
+    private static void Undo(Action step)
+    {
+        try
+        {
+            step();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The caller reports the first failure.
+        }
+    }
+
     /// <summary>Creates one level at a time, so that each is private and durable.</summary>
-    private static void CreateFolder(string folder)
+    private void CreateFolder(string folder)
     {
         if (Directory.Exists(folder) || Path.GetDirectoryName(folder) is not { } parent) return;
         CreateFolder(parent);
         PrivateFile.CreateFolder(folder);
-        LocalFileSystem.Instance.SyncDirectory(parent);
+        try
+        {
+            _sync.SyncDirectory(parent);
+        }
+        catch (IOException)
+        {
+            // Later writes would assume that an existing folder is durable.
+            Undo(() => Directory.Delete(folder));
+            throw;
+        }
     }
 
     private StoredObject Describe(FileInfo file) =>
@@ -130,8 +161,8 @@ internal sealed class DirectoryTarget(string path) : IBackupTarget
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
-                ExitCode.Failed, $"Cannot use the backup directory {path}: {e.Message}", "Check its permissions and free space.",
-                "TargetFailed");
+                ExitCode.Failed, $"Cannot use the backup directory {_root}: {e.Message}",
+                "Check its permissions, its free space and its disk.", "TargetFailed");
         }
     }
 
