@@ -51,6 +51,9 @@ public sealed class BackupTargetTests
         var setting = new CliRun.Setting { Environment = server.Environment };
         Assert.Equal(ExitCode.Success, (await CliRun.In(setting, "backup", "verify", location)).ExitCode);
         Assert.Contains("Create the bucket", (await CliRun.In(setting, "backup", "list", "s3://absent")).Error, StringComparison.Ordinal);
+        var withBucket = new CliRun.Setting { Environment = new(server.Environment) };
+        withBucket.Environment["AWS_ENDPOINT_URL"] += $"/{SeaweedServer.Bucket}";
+        Assert.Contains("includes the bucket", (await CliRun.In(withBucket, "backup", "list", "s3://prod")).Error, StringComparison.Ordinal);
         server.Environment["AWS_SECRET_ACCESS_KEY"] = "wrong-secret";
         var denied = await CliRun.In(setting, "backup", "list", location);
         Assert.Contains("Check AWS_ACCESS_KEY_ID", denied.Error, StringComparison.Ordinal);

@@ -4,6 +4,7 @@ using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -33,11 +34,11 @@ internal sealed class FakeServer : IAsyncDisposable
     /// <summary>Handles a request instead of the store by returning true.</summary>
     public Func<SeenRequest, HttpContext, Task<bool>> Script { get; set; } = (_, _) => Task.FromResult(false);
 
-    public static async Task<FakeServer> OpenAsync(FakeStore? store = null)
+    public static async Task<FakeServer> OpenAsync(FakeStore? store = null, Action<ListenOptions>? listen = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, options => listen?.Invoke(options)));
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         var server = new FakeServer(builder.Build(), store ?? new FakeStore());
         server._app.Run(server.HandleAsync);

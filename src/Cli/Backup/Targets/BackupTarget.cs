@@ -15,6 +15,6 @@ internal static class BackupTarget
         // A mistyped URL must not become a local directory, where the backup would appear to succeed.
         return location.Contains("://", StringComparison.Ordinal) || location.StartsWith("s3:", StringComparison.OrdinalIgnoreCase)
             ? throw CliException.Usage("The backup target is not a supported URL.", Hint)
-            : new DirectoryTarget(location);
+            : new DirectoryTarget(DirectoryAddress.Resolve(location, environment));
     }
 }

@@ -1,5 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Xml;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -21,22 +24,38 @@ internal sealed class S3Target : IBackupTarget
     private readonly TimeProvider _time;
     private readonly AmazonS3Client _client;
 
-    public S3Target(S3Address address, TimeProvider time)
+    /// <param name="address">The bucket, prefix and service.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="transport">Sends the requests, and is owned by this object; null for the network.</param>
+    public S3Target(S3Address address, TimeProvider time, HttpMessageHandler? transport = null)
     {
         (_address, _time) = (address, time);
+        if (address.Authorities is { } authorities)
+        {
+            var tls = new Access { Authorities = authorities }.ToTls();
+            transport ??= new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = tls };
+        }
+
         var config = new AmazonS3Config
         {
             DefaultConfigurationMode = DefaultConfigurationMode.Standard,
             RetryMode = RequestRetryMode.Standard,
             MaxErrorRetry = Retries,
-            // Many compatible services reject the SDK's trailing checksums. Every file has its own.
+            // Many compatible services reject the SDK's trailing checksums, so uploads carry Content-MD5 instead.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
+            HttpClientFactory = transport is null ? null : new ClientFactory(transport),
         };
         if (address.Endpoint is { } endpoint)
-            (config.ServiceURL, config.AuthenticationRegion, config.ForcePathStyle) = (endpoint.AbsoluteUri, address.Region, true);
+        {
+            (config.ServiceURL, config.AuthenticationRegion) = (endpoint.AbsoluteUri, address.Region);
+            config.ForcePathStyle = address.UsesPathStyle;
+        }
         else
+        {
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(address.Region);
+        }
+
         _client = new AmazonS3Client(address.Credentials, config);
     }
 
@@ -48,7 +67,7 @@ internal sealed class S3Target : IBackupTarget
         var request = new ListObjectsV2Request { BucketName = _address.Bucket, Prefix = $"{_address.Prefix}{folder}/" };
         do
         {
-            var page = await RunAsync("list", folder, token => _client.ListObjectsV2Async(request, token), cancellation);
+            var page = await RunAsync("list", folder, token => ListPageAsync(request, token), cancellation);
             objects.AddRange((page.S3Objects ?? []).Select(listed => new StoredObject(
                 listed.Key[_address.Prefix.Length..], listed.Size ?? 0,
                 listed.LastModified?.ToUniversalTime() ?? DateTimeOffset.MinValue)));
@@ -72,7 +91,7 @@ internal sealed class S3Target : IBackupTarget
                 await response.ResponseStream.ReadExactlyAsync(content, token);
                 return (byte[]?)content;
             }
-            catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.NotFound && e.ErrorCode != "NoSuchBucket")
+            catch (AmazonS3Exception e) when (IsMissingObject(e))
             {
                 return null;
             }
@@ -92,17 +111,47 @@ internal sealed class S3Target : IBackupTarget
             Key = _address.Prefix + name,
             InputStream = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false),
             ContentType = "application/octet-stream",
+            MD5Digest = DigestOf(content.Span),
             UseChunkEncoding = false,
         };
         return RunAsync("write", name, token => _client.PutObjectAsync(request, token), cancellation);
     }
 
-    public Task DeleteAsync(string name, CancellationToken cancellation) =>
-        RunAsync("delete", name, token => _client.DeleteObjectAsync(_address.Bucket, _address.Prefix + name, token), cancellation);
+    public Task DeleteAsync(string name, CancellationToken cancellation) => RunAsync("delete", name, async token =>
+    {
+        try
+        {
+            await _client.DeleteObjectAsync(_address.Bucket, _address.Prefix + name, token);
+            return true;
+        }
+        catch (AmazonS3Exception e) when (IsMissingObject(e))
+        {
+            // Unlike Amazon S3, Google Cloud Storage reports a missing object, such as one that an earlier attempt has deleted.
+            return false;
+        }
+    }, cancellation);
 
     public Task<IBackupLock> LockAsync(CancellationToken cancellation) => LeaseLock.AcquireAsync(this, _time, cancellation);
 
     public void Dispose() => _client.Dispose();
+
+    private static bool IsMissingObject(AmazonS3Exception e) => e.StatusCode == HttpStatusCode.NotFound && e.ErrorCode != "NoSuchBucket";
+
+    /// <summary>A bucket with Object Lock rejects uploads that have no checksum.</summary>
+    [SuppressMessage("Security", "CA5351", Justification = "The S3 protocol requires MD5, which only detects corruption in transit.")]
+    private static string DigestOf(ReadOnlySpan<byte> content) => Convert.ToBase64String(MD5.HashData(content));
+
+    /// <summary>The SDK reads any successful response as a listing, which would make a wrong endpoint look like an empty target.</summary>
+    private async Task<ListObjectsV2Response> ListPageAsync(ListObjectsV2Request request, CancellationToken cancellation)
+    {
+        var page = await _client.ListObjectsV2Async(request, cancellation);
+        if (page is { Name: null, IsTruncated: null, KeyCount: null, S3Objects: null or [] }
+            || page.S3Objects?.Exists(listed => !listed.Key.StartsWith(request.Prefix, StringComparison.Ordinal)) == true)
+            throw new IOException("the response is not a listing of this prefix");
+        return page is { IsTruncated: true, NextContinuationToken: null or "" }
+            ? throw new IOException("the listing is incomplete, because the service does not support ListObjectsV2")
+            : page;
+    }
 
     private async Task<T> RunAsync<T>(string verb, string name, Func<CancellationToken, Task<T>> operation, CancellationToken cancellation)
     {
@@ -113,18 +162,24 @@ internal sealed class S3Target : IBackupTarget
             return await operation(either.Token);
         }
         catch (Exception e) when (e is AmazonServiceException or AmazonClientException or HttpRequestException or IOException
-            or TimeoutException or OperationCanceledException)
+            or XmlException or TimeoutException or OperationCanceledException)
         {
             cancellation.ThrowIfCancellationRequested();
-            var nextStep = e switch
-            {
-                AmazonS3Exception { ErrorCode: "NoSuchBucket" } => "Create the bucket first.",
-                AmazonS3Exception { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized } =>
-                    "Check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and their rights to list, read, write and delete objects.",
-                _ => "Check AWS_ENDPOINT_URL and AWS_REGION, and that the service is running.",
-            };
-            var cause = e is OperationCanceledException ? "the request timed out" : e.Message.TrimEnd('.');
-            throw new CliException(ExitCode.Failed, $"Cannot {verb} {Location}/{name}: {cause}.", nextStep, "TargetFailed");
+            throw new CliException(
+                ExitCode.Failed, $"Cannot {verb} {Location}/{name}: {S3Failure.CauseOf(e)}.", S3Failure.NextStepAfter(e, _address),
+                "TargetFailed");
         }
+    }
+
+    /// <summary>The SDK creates one client for each <see cref="AmazonS3Client"/>, and disposes it.</summary>
+    private sealed class ClientFactory(HttpMessageHandler transport) : HttpClientFactory
+    {
+        public override HttpClient CreateHttpClient(IClientConfig clientConfig) => new(transport) { Timeout = Timeout.InfiniteTimeSpan };
+
+        public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => true;
+
+        public override bool DisposeHttpClientsAfterUse(IClientConfig clientConfig) => false;
+
+        public override string? GetConfigUniqueString(IClientConfig clientConfig) => null;
     }
 }
