@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
@@ -15,10 +16,20 @@ internal sealed class KvClient : IDisposable
     /// <summary>Added to the timeout that the server enforces, so that its response has time to arrive.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a connection and its TLS handshake may take before the other servers get their turn.</summary>
+    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
+
     private readonly ServerSet _servers;
     private readonly RetryPolicy _policy;
     private readonly TimeProvider _time;
     private readonly HttpClient _http;
+
+    /// <summary>For the servers in <see cref="_slowServers"/>. Only the attempt's own timeout limits its connections.</summary>
+    private readonly Lazy<HttpClient> _slowHttp;
+
+    /// <summary>The servers that have exceeded <see cref="ConnectLimit"/>.</summary>
+    private readonly ConcurrentDictionary<Uri, bool> _slowServers = new();
+
     private readonly Access _access;
     private Action<string>? _notice;
 
@@ -34,38 +45,34 @@ internal sealed class KvClient : IDisposable
         _servers = servers;
         _policy = policy;
         _time = time;
-
-        // Redirects are off because status 300 reports siblings. The proxy is off because servers are usually on the same network.
-        _http = new HttpClient(new NodeAffinityHandler(new SocketsHttpHandler
-        {
-            SslOptions = _access.ToTls(),
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            UseProxy = false,
-            ConnectTimeout = TimeSpan.FromSeconds(2),
-        }))
-        {
-            Timeout = Timeout.InfiniteTimeSpan,
-        };
+        _http = CreateHttp(ConnectLimit);
+        _slowHttp = new(() => CreateHttp(Timeout.InfiniteTimeSpan));
     }
 
     public int ServerCount => _servers.Count;
 
+    private static string NoConnection =>
+        string.Create(CultureInfo.InvariantCulture, $"no connection within {ConnectLimit.TotalSeconds} s");
+
     /// <summary>
     /// Tries each server once, in order, until one succeeds. If none does, returns the first response. Use this for requests whose response
-    /// differs between nodes.
+    /// differs between nodes. A server that is slow to connect gets the rest of its time after the others.
     /// </summary>
     public async Task<KvResponse> TryEachServerAsync(KvRequest request, TimeSpan limit, CancellationToken cancellationToken)
     {
         var tried = Begin(limit * _servers.Count);
         KvResponse? firstError = null;
-        foreach (var server in _servers.Servers)
+        var turns = TurnsOf(limit);
+        while (turns.TryDequeue(out var turn))
         {
-            var attempt = await tried.AwaitAsync(server, TryAsync(request, server, limit, isRetry: false, cancellationToken));
+            var sent = TryAsync(request, turn.Server, turn.Limit, isRetry: false, cancellationToken);
+            var attempt = await tried.AwaitAsync(turn.Server, sent);
             if (attempt.Response is { IsSuccess: true } response)
                 return response;
             firstError ??= attempt.Response;
-            tried.Failed(server, attempt.Reason, hasResponded: attempt.Response is not null);
+            tried.Failed(turn.Server, attempt.HasTimedOut ? NoResponse(limit) : attempt.Reason, hasResponded: attempt.Response is not null);
+            if (attempt.IsSlowToConnect && limit > ConnectLimit)
+                turns.Enqueue((turn.Server, limit - ConnectLimit));
         }
 
         return firstError ?? throw Unavailable(tried, lastError: null);
@@ -116,13 +123,15 @@ internal sealed class KvClient : IDisposable
     public async Task TailAsync(KvRequest request, TimeSpan limit, Action<string> onLine, CancellationToken cancellationToken)
     {
         var tried = Begin(limit * _servers.Count);
-        foreach (var server in _servers.Servers)
+        var turns = TurnsOf(limit);
+        while (turns.TryDequeue(out var turn))
         {
+            var server = turn.Server;
             try
             {
-                using var message = CreateMessage(request, server, limit, isRetry: false);
-                var sent = _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-                using var response = await tried.AwaitAsync(server, sent.WaitAsync(limit, _time, cancellationToken));
+                using var message = CreateMessage(request, server, turn.Limit, isRetry: false);
+                var sent = HttpFor(server).SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+                using var response = await tried.AwaitAsync(server, sent.WaitAsync(turn.Limit, _time, cancellationToken));
                 if (!response.IsSuccessStatusCode)
                 {
                     var body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
@@ -134,6 +143,13 @@ internal sealed class KvClient : IDisposable
                     onLine(line);
                 return;
             }
+            catch (OperationCanceledException error) when (IsConnectTimeout(error))
+            {
+                _slowServers[server] = true;
+                tried.Failed(server, NoConnection);
+                if (limit > ConnectLimit)
+                    turns.Enqueue((server, limit - ConnectLimit));
+            }
             catch (Exception error) when (error is HttpRequestException or IOException or TimeoutException)
             {
                 tried.Failed(server, error.GetBaseException().Message);
@@ -143,7 +159,35 @@ internal sealed class KvClient : IDisposable
         throw Unavailable(tried, lastError: null);
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        if (_slowHttp.IsValueCreated)
+            _slowHttp.Value.Dispose();
+    }
+
+    /// <summary>Redirects are off because status 300 reports siblings. The proxy is off because servers are usually nearby.</summary>
+    private HttpClient CreateHttp(TimeSpan connectLimit) => new(new NodeAffinityHandler(new SocketsHttpHandler
+    {
+        SslOptions = _access.ToTls(),
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        UseProxy = false,
+        ConnectTimeout = connectLimit,
+    }))
+    {
+        Timeout = Timeout.InfiniteTimeSpan,
+    };
+
+    private HttpClient HttpFor(Uri server) => _slowServers.ContainsKey(server) ? _slowHttp.Value : _http;
+
+    private Queue<(Uri Server, TimeSpan Limit)> TurnsOf(TimeSpan limit) => new(_servers.Servers.Select(server => (server, limit)));
+
+    /// <summary>True if <see cref="ConnectLimit"/> has passed, in which case the request was not sent.</summary>
+    private static bool IsConnectTimeout(OperationCanceledException error) => error.InnerException is TimeoutException;
+
+    private static string NoResponse(TimeSpan limit) =>
+        string.Create(CultureInfo.InvariantCulture, $"no response within {limit.TotalSeconds:0.#} s");
 
     private TriedServers Begin(TimeSpan limit) =>
         new(_notice is null ? null : text => Interlocked.Exchange(ref _notice, null)?.Invoke(text), limit, _time);
@@ -155,13 +199,18 @@ internal sealed class KvClient : IDisposable
         try
         {
             using var message = CreateMessage(request, server, limit, isRetry);
-            using var response = await _http.SendAsync(message, HttpCompletionOption.ResponseContentRead, either.Token);
+            using var response = await HttpFor(server).SendAsync(message, HttpCompletionOption.ResponseContentRead, either.Token);
             var body = await response.Content.ReadAsByteArrayAsync(either.Token);
             return new Attempt(ReadResponse(response, server, body, isRetry));
         }
+        catch (OperationCanceledException error) when (IsConnectTimeout(error) && !either.IsCancellationRequested)
+        {
+            _slowServers[server] = true;
+            return new Attempt(null, NoConnection) { IsSlowToConnect = true };
+        }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new Attempt(null, string.Create(CultureInfo.InvariantCulture, $"no response within {limit.TotalSeconds:0.#} s"));
+            return new Attempt(null, NoResponse(limit)) { HasTimedOut = true };
         }
         catch (Exception error) when (error is HttpRequestException or IOException && !cancellationToken.IsCancellationRequested)
         {
@@ -245,6 +294,10 @@ internal sealed class KvClient : IDisposable
     /// <summary>The result of one attempt: a response, or the reason why there is none.</summary>
     private readonly record struct Attempt(KvResponse? Response, string? Failure = null, bool WasRefused = false)
     {
+        public bool IsSlowToConnect { get; init; }
+
+        public bool HasTimedOut { get; init; }
+
         public string Reason => Failure ?? Response!.Error.Error;
     }
 }
