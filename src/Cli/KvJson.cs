@@ -49,18 +49,9 @@ internal static class KvJson
     {
         var more = bytes.Length > limitBytes ? $"... ({bytes.Length:N0} bytes)" : "";
         if (IsPrintable(bytes))
-            return $"'{ReadableText.Of(EscapeSpace(Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, limitBytes)])))}{more}'";
-        return "base64:" + Convert.ToBase64String(bytes[..Math.Min(bytes.Length, limitBytes)]) + more;
+            return $"'{ReadableText.Of(FieldText.Escape(Encoding.UTF8.GetString(bytes[..Math.Min(bytes.Length, limitBytes)])))}{more}'";
+        return FieldText.Base64Of(bytes[..Math.Min(bytes.Length, limitBytes)]) + more;
     }
-
-    /// <summary>Formats bytes as one line of text. Binary data is shown as base64.</summary>
-    public static string Line(ReadOnlySpan<byte> bytes) =>
-        IsPrintable(bytes) ? EscapeSpace(Encoding.UTF8.GetString(bytes)) : "base64:" + Convert.ToBase64String(bytes);
-
-    private static string EscapeSpace(string text) => text
-        .Replace("\t", "\\t", StringComparison.Ordinal)
-        .Replace("\r", "\\r", StringComparison.Ordinal)
-        .Replace("\n", "\\n", StringComparison.Ordinal);
 
     public static bool IsPrintable(ReadOnlySpan<byte> bytes) =>
         Utf8.IsValid(bytes)

@@ -5,8 +5,8 @@ namespace AkkaKv.Cli;
 internal static class GetCommand
 {
     private const string Description =
-        "Read one or more values. Redirected output is not escaped, and text gets a trailing newline if it has none. With several keys, "
-        + "each line has the key, a tab and the value. If a key has siblings, all of them are shown.";
+        "Read one or more values. A single value is not escaped when redirected, and text gets a trailing newline if it has none. With "
+        + "several keys, each line has the key, a tab and the value, escaped as in list. If a key has siblings, all of them are shown.";
 
     public static Command Create(Terminal terminal)
     {

@@ -11,7 +11,7 @@ internal static class GrantText
     private static string Of(GrantInfo grant) => grant switch
     {
         { Prefix: "" } => $"{grant.Right} on all keys",
-        { Prefix: { } prefix } => $"{grant.Right} on '{prefix.Replace("\n", "\\n", StringComparison.Ordinal)}'",
+        { Prefix: { } prefix } => $"{grant.Right} on '{FieldText.Escape(prefix)}'",
         _ => $"{grant.Right} on {grant.Prefix64} (base64)",
     };
 }

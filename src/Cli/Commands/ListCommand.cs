@@ -51,7 +51,7 @@ internal static class ListCommand
                 if (client.IsJson(parsed))
                     terminal.WriteJsonLine(row.WriteTo);
                 else if (keys.Query.OmitsValues)
-                    terminal.WriteLine(KvJson.Line(row.Key));
+                    terminal.WriteLine(FieldText.Of(row.Key));
                 else
                     WriteValues(row, terminal);
                 if (++listed == left)
@@ -74,9 +74,9 @@ internal static class ListCommand
     /// <summary>Writes one line per value. A key has several values if it has unmerged siblings.</summary>
     private static void WriteValues(KvRow row, Terminal terminal)
     {
-        var key = KvJson.Line(row.Key);
+        var key = FieldText.Of(row.Key);
         foreach (var version in row.Versions.Where(version => version.Value is not null))
-            terminal.WriteLine($"{key}\t{KvJson.Line(version.Value!)}");
+            terminal.WriteLine($"{key}\t{FieldText.Of(version.Value!)}");
         if (row.HasSiblings)
             terminal.Warn($"{key} has {row.Versions.Count} concurrent versions.", $"`akkakv get {key}` shows how to merge them.");
     }

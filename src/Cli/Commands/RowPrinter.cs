@@ -5,6 +5,8 @@ namespace AkkaKv.Cli;
 /// <summary>Prints the result of a get: the value, all siblings, or a notice that the key does not exist.</summary>
 internal sealed class RowPrinter
 {
+    private const string Tombstone = "(deleted)";
+
     private readonly Terminal _terminal;
     private readonly CommandText _commands;
     private readonly bool _isRaw;
@@ -45,7 +47,7 @@ internal sealed class RowPrinter
         else if (row.HasSiblings)
             PrintSiblings(row, response);
         else if (_withKeys)
-            _terminal.WriteLine($"{TextOf(row.Key)}\t{TextOf(row.Versions[0].Value!)}");
+            _terminal.WriteLine($"{FieldText.Of(row.Key)}\t{FieldText.Of(row.Versions[0].Value!)}");
         else
             PrintValue(row.Versions[0]);
     }
@@ -106,13 +108,10 @@ internal sealed class RowPrinter
     {
         if (!_isRaw)
         {
-            var start = _withKeys ? TextOf(row.Key) + "\t" : "";
+            var start = _withKeys ? FieldText.Of(row.Key) + "\t" : "";
             var width = row.Versions.Max(version => version.Version?.Length ?? 1);
             foreach (var version in row.Versions)
-            {
-                var value = version.Value is null ? "(deleted)" : TextOf(version.Value);
-                _terminal.WriteLine($"{start}{(version.Version ?? "?").PadRight(width)}  {value}");
-            }
+                _terminal.WriteLine($"{start}{(version.Version ?? "?").PadRight(width)}  {SiblingText(version.Value)}");
         }
 
         var merge = response.Context is null
@@ -122,6 +121,9 @@ internal sealed class RowPrinter
             $"{KvJson.Display(row.Key)} has {row.Versions.Count} concurrent versions.",
             merge is null ? null : "Write the merged value with: " + merge);
     }
+
+    private static string SiblingText(byte[]? value) =>
+        value is null ? Tombstone : FieldText.Of(value) is not Tombstone and var text ? text : FieldText.Base64Of(value);
 
     /// <summary>Returns text unchanged and binary data as base64.</summary>
     private string TextOf(byte[] bytes)

@@ -64,9 +64,20 @@ internal static class UserCommand
         var isBase64 = new Option<bool>("--prefix64") { Description = "PREFIX is base64, for keys that are not text" };
         return Change(
             new Command(verb, description) { name, right, prefix, isBase64 }, terminal,
-            (parsed, _) => Task.FromResult(Post(
-                $"users:{verb}?name={Encode(parsed.GetRequiredValue(name))}&right={parsed.GetRequiredValue(right)}"
-                + $"&prefix={KvRequest.PercentEncode(PrefixOf(parsed.GetValue(prefix), parsed.GetValue(isBase64)))}")),
+            (parsed, _) =>
+            {
+                var bytes = PrefixOf(parsed.GetValue(prefix), parsed.GetValue(isBase64));
+                if (verb == "grant" && !parsed.GetValue(isBase64))
+                {
+                    Wildcards.Warn(
+                        bytes, terminal,
+                        "A grant covers every key that begins with PREFIX, or all keys without it. `akkakv user revoke` removes a grant.");
+                }
+
+                return Task.FromResult(Post(
+                    $"users:{verb}?name={Encode(parsed.GetRequiredValue(name))}&right={parsed.GetRequiredValue(right)}"
+                    + $"&prefix={KvRequest.PercentEncode(bytes)}"));
+            },
             (parsed, response) =>
             {
                 var user = parsed.GetRequiredValue(name);

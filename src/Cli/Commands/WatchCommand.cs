@@ -33,6 +33,8 @@ internal static class WatchCommand
                 OmitsValues = parsed.GetValue(keysOnly),
                 ResumeToken = parsed.GetValue(resume) ?? "",
             };
+            if (!key.IsBase64(parsed))
+                Wildcards.Warn(request.Key.Span, terminal, "--prefix TEXT watches the keys that begin with TEXT, and --prefix '' all.");
             var printer = new WatchPrinter(terminal, request, client.IsJson(parsed), parsed.GetValue(limit) ?? long.MaxValue);
             await using var connection = AkkaKvCluster.Connect(await client.ForLanesAsync(parsed, terminal, cancellationToken));
             var watch = WatchAsync(connection, request, printer, cancellationToken);

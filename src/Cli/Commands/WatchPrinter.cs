@@ -34,17 +34,17 @@ internal sealed class WatchPrinter(Terminal terminal, WatchKeys request, bool is
         switch (item)
         {
             case KeyChanged changed when request.OmitsValues:
-                terminal.WriteLine($"put\t{KvJson.Line(changed.Key.Span)}");
+                terminal.WriteLine($"put\t{FieldText.Of(changed.Key.Span)}");
                 break;
             case KeyChanged changed:
-                var key = KvJson.Line(changed.Key.Span);
+                var key = FieldText.Of(changed.Key.Span);
                 foreach (var version in changed.Row.Versions.Where(version => !version.IsDeleted))
-                    terminal.WriteLine($"put\t{key}\t{KvJson.Line(version.Value.Span)}");
+                    terminal.WriteLine($"put\t{key}\t{FieldText.Of(version.Value.Span)}");
                 if (changed.Row.Versions.Length > 1)
                     terminal.Warn($"{key} has {changed.Row.Versions.Length} concurrent versions.");
                 break;
             case KeyDeleted deleted:
-                terminal.WriteLine($"delete\t{KvJson.Line(deleted.Key.Span)}");
+                terminal.WriteLine($"delete\t{FieldText.Of(deleted.Key.Span)}");
                 break;
             case WatchReset:
                 terminal.WriteLine("reset");
@@ -52,6 +52,8 @@ internal sealed class WatchPrinter(Terminal terminal, WatchKeys request, bool is
                 break;
             case WatchCaughtUp when !_isAnnounced:
                 _isAnnounced = true;
+                if (request is { IsPrefix: true, IncludesExisting: true, ResumeToken: "", Key.IsEmpty: false } && _changes == 0)
+                    terminal.Warn("No keys match the prefix yet. Prefixes are case-sensitive and do not support wildcards.");
                 terminal.Error.WriteLine(
                     $"Watching the {(request.IsPrefix ? "prefix" : "key")} {KvJson.Display(request.Key.Span)}. Press Ctrl-C to stop.");
                 break;

@@ -1,6 +1,4 @@
 using System.Net;
-using System.Text;
-
 namespace AkkaKv.Cli;
 
 /// <summary>Prints the result of a put or delete.</summary>
@@ -26,7 +24,7 @@ internal static class WriteReport
             return;
         }
 
-        var prefix = key is null ? "" : KvJson.IsPrintable(key) ? Encoding.UTF8.GetString(key) + "\t" : Convert.ToBase64String(key) + "\t";
+        var prefix = key is null ? "" : FieldText.Of(key) + "\t";
         terminal.WriteLine(prefix + (response.Version is null ? "OK" : "OK  version " + response.Version));
         if (response.UnseenReplaced > 0)
         {

@@ -10,14 +10,16 @@ internal sealed class CsvRowWriter : RowWriter
     public static readonly string[] Columns = ["key", "value", "contentType", "expiresAt"];
 
     private readonly CsvWriter _table;
+    private readonly char _separator;
 
     public CsvRowWriter(Stream stream, RecordFormat format, bool takeFirst)
         : base(takeFirst)
     {
+        _separator = format.Separator?[0] ?? ',';
         // Some programs trim unquoted cells.
         var options = new CsvWriterOptions
         {
-            Separator = format.Separator?[0] ?? ',',
+            Separator = _separator,
             NewLine = "\n",
             Quoting = CsvQuoting.WhenNeededOrWhitespace,
         };
@@ -32,9 +34,9 @@ internal sealed class CsvRowWriter : RowWriter
         var (value, _, contentType, expiresAt) = OnlyVersion(row);
         if (!Utf8.IsValid(row.Key) || !Utf8.IsValid(value))
             throw Reject(row, "or its value is binary, and CSV supports only text", "Use --format json.");
-        _table.WriteField(FormulaGuard.Add(row.Key));
-        _table.WriteField(FormulaGuard.Add(value!));
-        _table.WriteField(FormulaGuard.Add(System.Text.Encoding.UTF8.GetBytes(contentType ?? "")));
+        _table.WriteField(FormulaGuard.Add(row.Key, _separator));
+        _table.WriteField(FormulaGuard.Add(value!, _separator));
+        _table.WriteField(FormulaGuard.Add(System.Text.Encoding.UTF8.GetBytes(contentType ?? ""), _separator));
         _table.WriteField(expiresAt is { } end ? end.UtcDateTime.ToString("O", CultureInfo.InvariantCulture) : "");
         _table.EndRecord();
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using AkkaKv.Node;
 using Spectre.Console;
 using Spectre.Console.Rendering;
@@ -90,7 +91,7 @@ internal static class TopScreen
     /// <summary>Sums the rates over all members, because a key can have more than one coordinator.</summary>
     private static string HotKeys(ClusterStatus status) => string.Join(", ", status.Members
         .SelectMany(member => member.Figures?.Load?.HotKeys ?? [])
-        .GroupBy(hot => hot.Key ?? $"base64:{hot.Key64}")
+        .GroupBy(hot => hot.Key is { } text ? FieldText.Of(Encoding.UTF8.GetBytes(text)) : $"base64:{hot.Key64}")
         .Select(key => (key.Key, PerSecond: key.Sum(hot => hot.PerSecond)))
         .OrderByDescending(key => key.PerSecond)
         .Take(MaximumKeys)

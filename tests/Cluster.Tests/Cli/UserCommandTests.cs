@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Node;
 using AkkaKv.Testing;
+using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -92,6 +93,24 @@ public sealed class UserCommandTests
 
         Assert.Equal((ExitCode.Usage, 0), (run.ExitCode, server.Seen.Count));
         Assert.Contains(error, run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("grant", "orders/*", true)]
+    [InlineData("grant", "*", true)]
+    [InlineData("grant", "orders/*/items", true)]
+    [InlineData("grant", "orders/%", true)]
+    [InlineData("grant", "orders/", false)]
+    [InlineData("revoke", "orders/*", false)]
+    public async Task Wildcard_in_a_new_grant_should_be_sent_with_a_warning(string verb, string prefix, bool isWarned)
+    {
+        await using var server = await FakeServer.OpenAsync();
+        server.FailFirst(context => context.Response.WriteAsync("""{"mode":"off","users":[]}"""));
+
+        var run = await CliRun.Of("user", verb, "app", "read", prefix, "--server", server.Address.ToString());
+
+        Assert.Equal((ExitCode.Success, isWarned), (run.ExitCode, run.Error.Contains("do not support wildcards", StringComparison.Ordinal)));
+        Assert.Equal(prefix, Uri.UnescapeDataString(server.Seen.Single().Parameter("prefix")!));
     }
 
     [Fact]

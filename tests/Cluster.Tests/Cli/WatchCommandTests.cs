@@ -51,6 +51,31 @@ public sealed class WatchCommandTests
         string? Field(string name) => put.GetProperty(name).GetString();
     }
 
+    [Fact]
+    public async Task Wildcard_should_be_matched_literally_with_a_warning()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1);
+        await cluster.PutAsync(("job*", "1"), ("job", "2"));
+
+        var run = await cluster.RunAsync("watch", "--prefix", "job*", "--existing", "--limit", "1");
+
+        Assert.Equal("put\tjob*\t1\n", run.Text);
+        Assert.Contains("The * in 'job*' is matched literally", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Prefix_without_existing_keys_should_be_reported()
+    {
+        using var error = new StringWriter();
+        using var stop = new StopSignals();
+        var terminal = new Terminal { Input = Stream.Null, Output = Stream.Null, Error = error, Stop = stop };
+        var printer = new WatchPrinter(terminal, new WatchKeys("Job") { IsPrefix = true, IncludesExisting = true }, isJson: false, limit: 1);
+
+        printer.Print(new WatchBatch([new WatchCaughtUp()], "token"));
+
+        Assert.Contains("No keys match the prefix yet", error.ToString(), StringComparison.Ordinal);
+    }
+
     [ProgramFact("bash", "head")]
     [Trait("Category", "Slow")]
     public async Task Command_should_exit_when_its_pipe_closes_even_if_nothing_changes()

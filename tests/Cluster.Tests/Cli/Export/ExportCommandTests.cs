@@ -197,7 +197,7 @@ public sealed class ExportCommandTests : IDisposable
     {
         await using var server = await FakeServer.OpenAsync();
         await using var other = await FakeServer.OpenAsync();
-        string[] values = ["=1+1", "+49 170 1234", "@SUM(A1)", "-5", "'=1+1", "'", "a=b", "\t=1"];
+        string[] values = ["=1+1", "+49 170 1234", "@SUM(A1)", "-5", "'=1+1", "'", "a=b", "\t=1", "x;=2*3", "x;'=2*3"];
         foreach (var value in values)
             server.Store.Put(Encoding.UTF8.GetBytes(value), Encoding.UTF8.GetBytes(value));
 
