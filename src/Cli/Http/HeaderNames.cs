@@ -5,6 +5,7 @@ internal static class HeaderNames
     public const string Context = "X-AkkaKv-Context";
     public const string Version = "X-AkkaKv-Version";
     public const string WriteId = "X-AkkaKv-Write-Id";
+    public const string Expiry = "X-AkkaKv-Expiry";
     public const string Cursor = "X-AkkaKv-Cursor";
     public const string UnseenReplaced = "X-AkkaKv-Unseen-Replaced";
     public const string Sloppy = "X-AkkaKv-Sloppy";

@@ -38,6 +38,10 @@ internal sealed record KvRequest
     /// </summary>
     public KvRequest Restamped(ulong above) => this with { WriteId = WriteIds.NextStamp(above) };
 
+    /// <summary>Gives a put with a TTL an exact expiration time. Nodes of earlier releases ignore it and use the TTL.</summary>
+    public KvRequest ExpiringAt(DateTimeOffset time) =>
+        this with { Headers = [.. Headers, (HeaderNames.Expiry, time.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture))] };
+
     public static KvRequest Put(
         ReadOnlySpan<byte> key,
         ReadOnlyMemory<byte> value,

@@ -7,6 +7,9 @@ internal sealed record KvVersion(byte[]? Value, string? Version, string? Content
 {
     /// <summary>True if the value was not requested. <see cref="Value"/> is then empty.</summary>
     public bool IsValueOmitted { get; init; }
+
+    /// <summary>True if <see cref="ExpiresAt"/> was computed from a TTL, so that it is valid only on this machine's clock.</summary>
+    public bool IsExpiryRelative { get; init; }
 }
 
 /// <summary>A key with one version or several siblings.</summary>

@@ -58,6 +58,8 @@ internal sealed class RecordWriter
         var request = version.Value is null
             ? KvRequest.Delete(key, quorum: null, conditions)
             : KvRequest.Put(key, version.Value, version.ContentType, conditions: conditions, timeToLive: version.ExpiresAt - now);
+        if (version is { Value: not null, ExpiresAt: { } end, IsExpiryRelative: false })
+            request = request.ExpiringAt(end);
         return _client.SendAsync(request, _timeout, cancellationToken);
     }
 }

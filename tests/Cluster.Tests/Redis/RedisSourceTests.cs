@@ -56,6 +56,29 @@ public sealed class RedisSourceTests
         Assert.Equal("""{"f":"v"}"""u8, Assert.IsType<RedisKeyState.Fetched>(state).Version.Value!);
     }
 
+    [ProgramTheory(ValkeyProcess.Program)]
+    [InlineData("--rename-command", "MEMORY", "")]
+    [InlineData("--rename-command", "MEMORY", "", "--rename-command", "LOLWUT", "MEMORY")]
+    [InlineData("--rename-command", "MEMORY", "", "--rename-command", "GET", "MEMORY")]
+    [InlineData("--user", "default", "on", "nopass", "~*", "&*", "+@all", "-memory")]
+    public async Task Hash_should_be_measured_without_MEMORY_USAGE(params string[] arguments)
+    {
+        await using var valkey = await ValkeyServer.StartAsync(arguments);
+        await using var server = await ConnectAsync(valkey);
+        var reader = new RedisKeyReader(server.Database(0), LimitBytes, TimeProvider.System);
+        await valkey.CallAsync("HSET k f v");
+        await valkey.CallAsync($"HSET large f {new string('v', LimitBytes)}");
+        await valkey.CallAsync("HSET wide " + string.Join(' ', Enumerable.Range(0, 300).Select(field => $"{field} v")));
+
+        var small = Assert.IsType<RedisKeyState.Fetched>(await reader.RetryAsync(Key));
+
+        Assert.Equal("""{"f":"v"}"""u8, small.Version.Value!);
+        Assert.IsType<RedisKeyState.Skipped>(await reader.MeasureAsync("large"u8.ToArray()));
+        Assert.All(
+            await Task.WhenAll(reader.RetryAsync("wide"u8.ToArray()), reader.RetryAsync("wide"u8.ToArray())),
+            state => Assert.IsType<RedisKeyState.Fetched>(state));
+    }
+
     [ProgramFact(ValkeyProcess.Program)]
     public async Task Connection_should_refuse_to_write()
     {

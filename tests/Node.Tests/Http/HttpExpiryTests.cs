@@ -27,6 +27,21 @@ public sealed class HttpExpiryTests(SharedCluster shared)
         Assert.False(get.Json.TryGetProperty("ttl", out _) || get.Json.TryGetProperty("expiresAt", out _));
     }
 
+    [Theory]
+    [InlineData("?ttl=60", "4102444800123", HttpStatusCode.NoContent)]
+    [InlineData("?ttl=60", "4102444800", HttpStatusCode.BadRequest)]
+    [InlineData("?ttl=60", "2100-01-01T00", HttpStatusCode.BadRequest)]
+    [InlineData("", "4102444800123", HttpStatusCode.BadRequest)]
+    public async Task Exact_expiry_should_override_the_time_to_live(string query, string expiry, HttpStatusCode status)
+    {
+        var path = $"/kv/exact-{Guid.NewGuid()}";
+
+        Assert.Equal(status, (await Http.PutAsync(path + query, "x", ("X-AkkaKv-Expiry", expiry))).Status);
+
+        Assert.Equal(
+            status == HttpStatusCode.NoContent ? "2100-01-01T00:00:00.123Z" : null, (await Http.GetAsync(path)).Header("X-AkkaKv-Expires-At"));
+    }
+
     [Fact]
     public async Task Expired_value_should_be_gone_at_every_node_and_like_one_that_never_was()
     {

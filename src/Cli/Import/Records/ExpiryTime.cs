@@ -36,21 +36,23 @@ internal static partial class ExpiryTime
     /// <param name="field">The remaining seconds. As in Redis, -1 means that the value does not expire.</param>
     /// <param name="now">The current time.</param>
     /// <param name="notices">Receives a notice if the number is a Unix time, as in DynamoDB, instead of a duration.</param>
-    /// <returns>The time; null if the value never expires.</returns>
+    /// <returns>The time, which is null if the value never expires, and whether it was counted from now.</returns>
     /// <exception cref="FormatException">The text is not a valid TTL.</exception>
-    public static DateTimeOffset? After(Field field, DateTimeOffset now, ImportNotices? notices)
+    public static (DateTimeOffset? Time, bool IsRelative) After(Field field, DateTimeOffset now, ImportNotices? notices)
     {
         if (FromUnix(field.Text.Trim()) is { } end)
         {
             notices?.Add($"\"{field.Name}\" values with 10 or 13 digits are read as Unix times, not as durations.");
-            return end - now > MaxTimeToLive ? null : end;
+            return (end - now > MaxTimeToLive ? null : end, false);
         }
 
         const NumberStyles Digits = NumberStyles.AllowDecimalPoint | NumberStyles.AllowLeadingSign;
         var isNumber = decimal.TryParse(field.Text.Trim(), Digits, CultureInfo.InvariantCulture, out var seconds);
         if (!isNumber || (seconds <= 0 && seconds != -1))
             throw new FormatException($"\"{field.Name}\" is not a number of seconds greater than 0; use -1 for no expiration");
-        return seconds == -1 || seconds > (decimal)MaxTimeToLive.TotalSeconds ? null : now + TimeSpan.FromSeconds((double)seconds);
+        return seconds == -1 || seconds > (decimal)MaxTimeToLive.TotalSeconds
+            ? (null, false)
+            : (now + TimeSpan.FromSeconds((double)seconds), true);
     }
 
     /// <summary>Ten digits are seconds and thirteen are milliseconds. Both cover the years 2001 to 2286.</summary>

@@ -116,14 +116,16 @@ internal sealed class RecordFields
 
         var contentType = Find(fields, "contentType") is { IsEmpty: false } type ? TextOf(type) : null;
         var isStructure = given is { Type: FieldType.Json, Bytes: [(byte)'{' or (byte)'[', ..] };
-        return new KvVersion(given.Bytes, null, contentType ?? (isStructure ? JsonType : null), ReadExpiry(fields, ref remark));
+        var (expiresAt, isRelative) = ReadExpiry(fields, ref remark);
+        contentType ??= isStructure ? JsonType : null;
+        return new KvVersion(given.Bytes, null, contentType, expiresAt) { IsExpiryRelative = isRelative };
     }
 
     /// <summary>Returns the expiration time. <c>expiresAt</c> takes precedence over <c>ttl</c>, which is relative to now.</summary>
-    private DateTimeOffset? ReadExpiry(IReadOnlyList<Field> fields, ref string? remark) =>
-        Find(fields, "expiresAt") is { IsEmpty: false } end ? ExpiryTime.At(end, _time.GetUtcNow(), ref remark)
+    private (DateTimeOffset? Time, bool IsRelative) ReadExpiry(IReadOnlyList<Field> fields, ref string? remark) =>
+        Find(fields, "expiresAt") is { IsEmpty: false } end ? (ExpiryTime.At(end, _time.GetUtcNow(), ref remark), false)
         : Find(fields, "ttl") is { IsEmpty: false } rest ? ExpiryTime.After(rest, _time.GetUtcNow(), Notices)
-        : null;
+        : (null, false);
 
     /// <summary>Returns the named field or its decoded base64 variant (suffix <c>64</c>), or null if neither exists.</summary>
     private Field? ReadBytes(IReadOnlyList<Field> fields, string name)

@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using AkkaKv.Protocol;
 using StackExchange.Redis;
 
@@ -40,11 +41,20 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
     /// <summary>More than Redis needs for a hash table entry and its share of the buckets.</summary>
     private const int FieldOverheadBytes = 192;
 
+    /// <summary>The number of fields of one hash that are measured together.</summary>
+    private const int FieldsPerBatch = 128;
+
     private const long NoExpiry = -1;
     private const long NotFound = -2;
 
     /// <summary>Cleared when the server turns out to be older than Redis 7.4 or Valkey 9.</summary>
     private volatile bool _hasFieldExpiry = true;
+
+    /// <summary>Cleared when MEMORY USAGE fails. Hosted and compatible servers often disable it or support only a part of it.</summary>
+    private volatile bool _hasMemoryUsage = true;
+
+    /// <summary>Hashes with more than one batch of fields take turns, so that only one long list of names is in memory.</summary>
+    private readonly Channel<bool> _largeHashTurn = Channel.CreateBounded<bool>(1);
 
     /// <summary>True if a time to live was dropped because it exceeds <see cref="ExpiryTime.MaxTimeToLive"/>.</summary>
     public bool HasDroppedExpiry { get; private set; }
@@ -95,14 +105,61 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
         var fields = await database.HashLengthAsync(key);
         if (fields * StoredFieldBytes > valueBytesLimit)
             return TooLarge($"the hash has {fields:N0} fields");
-        if ((long?)await database.ExecuteAsync("MEMORY", "USAGE", (RedisKey)key, "SAMPLES", 0) is not { } memory)
-            return new RedisKeyState.Missing();
+        if (await MemoryUsageAsync(key) is not { } memory)
+            return fields <= FieldsPerBatch ? await MeasureFieldsAsync(key) : await MeasureManyFieldsAsync(key);
 
         // The allocator and spare capacity inflate the figure, so it only rules out a hash that cannot fit. The fetch decides the rest.
         var overhead = GrowthBytes + (fields * FieldOverheadBytes);
         return memory > (4L * valueBytesLimit) + overhead
             ? TooLarge($"the hash uses {memory:N0} bytes in Redis")
             : new RedisKeyState.Measured(IsHash: true, memory + overhead);
+    }
+
+    /// <summary>Returns null if the server gives no estimate.</summary>
+    private async Task<long?> MemoryUsageAsync(byte[] key)
+    {
+        try
+        {
+            return _hasMemoryUsage
+                && await database.ExecuteAsync("MEMORY", "USAGE", (RedisKey)key, "SAMPLES", 0) is { Resp2Type: ResultType.Integer } bytes
+                    ? (long)bytes
+                    : null;
+        }
+        catch (RedisServerException)
+        {
+            _hasMemoryUsage = false;
+            return null;
+        }
+    }
+
+    private async Task<RedisKeyState> MeasureManyFieldsAsync(byte[] key)
+    {
+        await _largeHashTurn.Writer.WriteAsync(true);
+        try
+        {
+            return await MeasureFieldsAsync(key);
+        }
+        finally
+        {
+            _largeHashTurn.Reader.TryRead(out _);
+        }
+    }
+
+    /// <summary>Adds up the lengths of the fields. It transfers their names, but not their values.</summary>
+    private async Task<RedisKeyState> MeasureFieldsAsync(byte[] key)
+    {
+        var names = await database.HashKeysAsync(key);
+        if (names.Length == 0)
+            return new RedisKeyState.Missing();
+        var bytes = names.Sum(name => name.Length());
+        foreach (var batch in names.Chunk(FieldsPerBatch))
+        {
+            bytes += (await Task.WhenAll(batch.Select(name => database.HashStringLengthAsync(key, name)))).Sum();
+            if (bytes > valueBytesLimit)
+                return TooLarge($"the hash has at least {bytes:N0} bytes");
+        }
+
+        return new RedisKeyState.Measured(IsHash: true, bytes + GrowthBytes + ((long)names.Length * FieldOverheadBytes));
     }
 
     private async Task<RedisKeyState> FetchStringAsync(byte[] key, long limitBytes)
@@ -160,7 +217,7 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
         if (timeToLive > ExpiryTime.MaxTimeToLive.TotalMilliseconds)
             (timeToLive, HasDroppedExpiry) = (NoExpiry, true);
         DateTimeOffset? expiresAt = timeToLive == NoExpiry ? null : readAt + TimeSpan.FromMilliseconds(timeToLive);
-        return new RedisKeyState.Fetched(new KvVersion(value, Version: null, contentType, expiresAt));
+        return new RedisKeyState.Fetched(new KvVersion(value, Version: null, contentType, expiresAt) { IsExpiryRelative = true });
     }
 
     private RedisKeyState.Skipped TooLarge(string size) => new($"{size}; the limit for a value is {valueBytesLimit:N0} bytes");

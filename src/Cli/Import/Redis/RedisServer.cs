@@ -17,7 +17,7 @@ internal sealed class RedisServer : IAsyncDisposable
     private static readonly HashSet<string> AllowedCommands =
     [
         "AUTH", "ECHO", "PING", "QUIT", "SELECT", "INFO", "SCAN", "MULTI", "EXEC", "DISCARD",
-        "TYPE", "PTTL", "STRLEN", "GETRANGE", "HLEN", "HGETALL", "HPTTL", "MEMORY",
+        "TYPE", "PTTL", "STRLEN", "GETRANGE", "HKEYS", "HLEN", "HSTRLEN", "HGETALL", "HPTTL", "MEMORY",
     ];
 
     private readonly RedisAddress _address;

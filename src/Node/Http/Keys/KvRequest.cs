@@ -13,6 +13,11 @@ internal sealed class KvRequest
     /// <summary>Carries the causal context from a read to a later write, as a sealed base64url token.</summary>
     public const string ContextHeader = "X-AkkaKv-Context";
 
+    /// <summary>
+    /// The exact end of a put's TTL. It is a header because earlier releases reject unknown parameters, but can still use the TTL.
+    /// </summary>
+    public const string ExpiryHeader = "X-AkkaKv-Expiry";
+
     private const string WriteIdHeader = "X-AkkaKv-Write-Id";
 
     private static readonly string[] PutParameters = ["key", "value", "w", "strict", "timeout", "version", "replicas", "ttl"];
@@ -104,6 +109,7 @@ internal sealed class KvRequest
             WriteId = WriteIdOf(),
             Condition = Condition(),
             TimeToLive = TimeToLive(),
+            ExpiresAtUnixMilliseconds = Expiry(),
         };
     }
 
@@ -275,6 +281,16 @@ internal sealed class KvRequest
         : throw new BadHttpInput($"{name} is '{text}'; it must be {Consistency.Choices}.");
 
     private TimeSpan? TimeToLive() => TtlParameter.Parse(_target.TextOf("ttl"));
+
+    private long? Expiry()
+    {
+        if (HeaderOf(ExpiryHeader) is not { } text) return null;
+        if (_target.TextOf("ttl") is null) throw new BadHttpInput($"{ExpiryHeader} requires ttl, which nodes of earlier releases use.");
+        // A time in seconds would mean 1970, and delete the value at once.
+        return text.Length is 13 && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var time) && text[0] != '0'
+            ? time
+            : throw new BadHttpInput($"{ExpiryHeader} is '{text}'; it must be a Unix time in milliseconds, with 13 digits.");
+    }
 
     private WriteId? WriteIdOf() => HeaderOf(WriteIdHeader) is not { } text ? null
         : WriteId.TryParse(text, out var id) ? id

@@ -170,7 +170,10 @@ internal static class KeyOperations
 
     private static ApiOperation Put(string route, string id, ApiParameter key) => new(
         route, id, "Write a value",
-        [key, new("value", "The value, if the request has no body."), W, Strict, Replicas, Ttl, Deadline, .. Conditions],
+        [
+            key, new("value", "The value, if the request has no body."), W, Strict, Replicas, Ttl, Deadline, .. Conditions,
+            Header(KvRequest.ExpiryHeader, "The exact expiration time in Unix milliseconds. It requires and overrides ttl."),
+        ],
         [Written, .. WriteErrors, ApiResult.Error(415, "Content-Encoding is not supported.")])
     {
         Details = "The body is the value. Its Content-Type is stored with it.",
