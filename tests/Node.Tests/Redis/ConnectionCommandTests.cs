@@ -51,6 +51,23 @@ public sealed class ConnectionCommandTests(RedisCluster redis)
         Assert.Equal($"{reply}\r\n+OK\r\n", await client.ReadToEndAsync());
     }
 
+    [Theory]
+    [InlineData("MULTI; SET {t}a 1; SET {t}b 1; EXEC", "Hash tags do not help.")]
+    [InlineData("CONFIG SET notify-keyspace-events Ex", "AkkaKv has no keyspace notifications.")]
+    [InlineData("config set maxmemory 0 Notify-Keyspace-Events K", "AkkaKv has no keyspace notifications.")]
+    [InlineData("CONFIG SET maxmemory 0", "most Redis settings have no equivalent")]
+    [InlineData("MULTI; LPUSH l 1; GET; EXEC", "previous errors. The first was: The command 'lpush' is not supported.")]
+    [InlineData("WATCH a b; MULTI; EXEC", "previous errors. The first was: CROSSSLOT")]
+    public async Task Last_error_should_name_the_cause(string commands, string cause)
+    {
+        using var client = await redis.ConnectAsync();
+        var reply = "";
+
+        foreach (var command in commands.Split("; ")) reply = await client.TextAsync([.. command.Split(' ')]);
+
+        Assert.Contains(cause, reply, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Hello_should_switch_the_protocol_until_the_connection_is_reset()
     {

@@ -5,7 +5,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary><c>MULTI</c>, <c>WATCH</c>, and the scope that scripts run in.</summary>
 public sealed class TransactionTests : RedisScenario
 {
-    private const string Aborted = "Error EXECABORT Transaction discarded because of previous errors.";
+    private const string Aborted = "Error EXECABORT Transaction discarded because of previous errors. The first was: ";
 
     private static readonly string CrossSlot = RedisFailures.CrossSlot.ToString();
 
@@ -19,16 +19,19 @@ public sealed class TransactionTests : RedisScenario
     [InlineData("MULTI; MULTI", "Error ERR MULTI calls can not be nested")]
     [InlineData("MULTI; WATCH k", "Error ERR WATCH inside MULTI is not allowed")]
     [InlineData("MULTI; SET k v; DISCARD; GET k", "Null")]
-    [InlineData("MULTI; SET k v; GET; EXEC", Aborted)]
-    [InlineData("MULTI; SET k v; HELLO 3; EXEC", Aborted)]
+    [InlineData("MULTI; SET k v; GET; EXEC", Aborted + "invalid")]
+    [InlineData("MULTI; SET k v; HELLO 3; EXEC", Aborted + "Command not allowed inside a transaction")]
     [InlineData("MULTI; GET; EXEC; MULTI; GET k; EXEC", "Array [Null]")]
-    [InlineData("WATCH k other; MULTI; SET k v; EXEC", Aborted)]
     [InlineData("WATCH k k; MULTI; SET k v; EXEC", "Array [Status OK]")]
     [InlineData("WATCH k; SET k v; MULTI; EXEC", "NullArray")]
     [InlineData("WATCH k; SET k v; UNWATCH; MULTI; GET k; EXEC", "Array [Bulk v]")]
     [InlineData("MULTI; SELECT 1; SET k v; EXEC; GET k", "Bulk v")]
     [InlineData("MULTI; SELECT 1; SET k v; EXEC; SELECT 0; GET k", "Null")]
     public void Last_reply_should_be_as_in_Redis(string commands, string reply) => Assert.Equal(reply, Client.Run(commands).Split("; ")[^1]);
+
+    [Fact]
+    public void Failed_WATCH_should_abort_the_transaction() =>
+        Assert.StartsWith(Aborted + "CROSSSLOT", Client.Run("WATCH k other; MULTI; SET k v; EXEC").Split("; ")[^1], StringComparison.Ordinal);
 
     [Theory]
     [InlineData("MULTI; SET k v; SET other v; EXEC")]
@@ -83,7 +86,8 @@ public sealed class TransactionTests : RedisScenario
     {
         var set = $"SET k {new string('v', valueBytes)}";
         Assert.EndsWith("Status QUEUED", Client.Run($"MULTI; {string.Join("; ", Enumerable.Repeat(set, commands))}"), StringComparison.Ordinal);
-        Assert.Equal($"Error ERR The transaction has more than 10,000 commands or 8 MiB. Split it up.; {Aborted}", Client.Run($"{set}; EXEC"));
+        const string Reason = "The transaction has more than 10,000 commands or 8 MiB. Split it up.";
+        Assert.Equal($"Error ERR {Reason}; {Aborted}{Reason}", Client.Run($"{set}; EXEC"));
     }
 
     [Fact]

@@ -6,8 +6,8 @@ namespace AkkaKv.Node;
 /// </summary>
 internal static class HashFieldListCommands
 {
-    private static readonly RespValue NoFieldExpiry =
-        RespValue.Error("ERR expiry of hash fields is not supported. Use EXPIRE on the whole hash, or store the field as its own key.");
+    private static readonly RespValue NoFieldExpiry = RespValue.Unsupported(
+        "ERR expiry of hash fields is not supported. Use EXPIRE on the whole hash, or store the field as its own key.");
 
     public static IReadOnlyList<KeyCommand> All { get; } =
     [

@@ -47,7 +47,7 @@ internal static class HashSelectionCommands
         foreach (var field in hash.Fields)
         {
             if (pattern is null || Glob.IsMatch(pattern.Value.Span, field.Name.Span, ref steps)) matches.Add(field);
-            if (steps < 0) return RespValue.Error("ERR the pattern takes too long to match. Use a shorter pattern.");
+            if (steps < 0) return RespValue.Unsupported("ERR the pattern takes too long to match. Use a shorter pattern.");
         }
 
         return Page(withValues ? HashCommands.NamesAndValues(matches) : HashCommands.Names(matches));
@@ -69,7 +69,7 @@ internal static class HashSelectionCommands
         if (StoredHash.Read(key, out var hash) is { } error) return error;
         if (hash.Count == 0) return RespValue.Array();
         if (count < -MaximumRepeatedFields)
-            return RespValue.Error($"ERR value is out of range, the count must be at least -{MaximumRepeatedFields}");
+            return RespValue.Unsupported($"ERR value is out of range, the count must be at least -{MaximumRepeatedFields}");
 
         var fields = hash.Fields.ToArray();
         var picked = count < 0 ? Random.Shared.GetItems(fields, (int)-count)

@@ -21,7 +21,10 @@ internal static class Lcs
 
         if (wantsLength && wantsRanges) return RespValue.Error("ERR If you want both the length and indexes, please just use IDX.");
         if ((long)left.Length * right.Length > MaximumProduct)
-            return RespValue.Error($"ERR the strings are too long for LCS: the product of their lengths must not exceed {MaximumProduct}");
+        {
+            return RespValue.Unsupported(
+                $"ERR the strings are too long for LCS: the product of their lengths must not exceed {MaximumProduct}");
+        }
 
         var matches = FindMatches(left, right);
         var length = matches.Sum(match => match.Length);

@@ -13,10 +13,25 @@ internal static class ConfigCommand
         "CONFIG", new Subcommand("get", -3, "<pattern> ...", "Returns the settings whose names match a pattern.", Get))
     {
         Unsupported = ["resetstat", "rewrite", "set"],
-        Advice = "Change the akkakv.redis settings, and restart the node.",
+        Advice = "A node reads its settings only at startup, and most Redis settings have no equivalent. Run `akkakv config` to list them.",
     };
 
-    public static RespValue Run(RedisSession session, CommandArguments arguments) => _subcommands.Run(session, arguments);
+    private static readonly RespValue _noNotifications = RespValue.Unsupported(
+        "ERR The command 'config|set' is not supported. AkkaKv has no keyspace notifications. Use `akkakv watch` or a client's watch.");
+
+    public static RespValue Run(RedisSession session, CommandArguments arguments) =>
+        SetsNotifications(arguments) ? _noNotifications : _subcommands.Run(session, arguments);
+
+    private static bool SetsNotifications(CommandArguments arguments)
+    {
+        if (!arguments.Is(1, "SET"u8)) return false;
+        for (var name = 2; name < arguments.Count; name += 2)
+        {
+            if (arguments.Is(name, "NOTIFY-KEYSPACE-EVENTS"u8)) return true;
+        }
+
+        return false;
+    }
 
     private static RespValue Get(RedisSession session, CommandArguments arguments)
     {

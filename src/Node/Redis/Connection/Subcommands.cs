@@ -21,9 +21,9 @@ internal sealed class Subcommands(string command, params Subcommand[] subcommand
             return fits ? found.Run(session, arguments) : WrongArity(name);
         }
 
-        return RespValue.Error(Unsupported.Contains(name)
-            ? $"ERR The command '{command.ToLowerInvariant()}|{name}' is not supported. {Advice}"
-            : $"ERR unknown subcommand '{arguments.Excerpt(1)}'. Try {command} HELP.");
+        return Unsupported.Contains(name)
+            ? RespValue.Unsupported($"ERR The command '{command.ToLowerInvariant()}|{name}' is not supported. {Advice}")
+            : RespValue.Error($"ERR unknown subcommand '{arguments.Excerpt(1)}'. Try {command} HELP.");
     }
 
     private RespValue WrongArity(string name) => RedisErrors.WrongArity($"{command.ToLowerInvariant()}|{name}");

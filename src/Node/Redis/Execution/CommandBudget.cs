@@ -32,7 +32,7 @@ internal struct ReplyBudget
     private const int ItemOverheadBytes = 40;
 
     public static RespValue Exceeded { get; } =
-        RespValue.Error("ERR The command reads more than 64 MiB. Nothing was changed. Split it into several commands.");
+        RespValue.Unsupported("ERR The command reads more than 64 MiB. Nothing was changed. Split it into several commands.");
 
     public long Bytes { get; private set; }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -13,9 +14,7 @@ namespace AkkaKv.Node;
 internal sealed class KeyTransaction(
     TransactionPlan plan, TransactionKey? loaded = null, KeyState? state = null, RespValue? writeError = null) : IKeyScope
 {
-    private static readonly RespValue _unknown = RespValue.Error("ERR Unknown Redis command called from script");
     private static readonly RespValue _wrongArity = RespValue.Error("ERR Wrong number of args calling Redis command from script");
-    private static readonly RespValue _notAllowed = RespValue.Error("ERR This Redis command is not allowed from script");
     private static readonly RespValue _readOnly = RespValue.Error("ERR Write commands are not allowed from read-only scripts.");
 
     /// <summary>The commands that run after the commit, each with its place in the reply of <c>EXEC</c>, or with -1.</summary>
@@ -23,6 +22,12 @@ internal sealed class KeyTransaction(
 
     /// <summary>Bounds the messages that scripts publish.</summary>
     private CommandBudget _published;
+
+    /// <summary>The error of a script's first command that Redis would have run, but AkkaKv does not.</summary>
+    private RespValue? _unsupported;
+
+    /// <summary>True once a command may have changed the key, or has been deferred.</summary>
+    private bool _hasEffects;
 
     public RedisSession Session => plan.Session;
 
@@ -50,18 +55,21 @@ internal sealed class KeyTransaction(
     public RespValue Call(CommandArguments arguments)
     {
         var command = arguments.Count == 0 ? null : CommandTable.Find(arguments[0].Span);
-        return command switch
+        var reply = command switch
         {
             _ when Error is { } error => error,
-            null => (arguments.Count == 0 ? null : UnsupportedCommands.ErrorFor(arguments.Excerpt(0))) ?? _unknown,
+            null => ScriptCallErrors.Unknown(arguments.Count == 0 ? "" : arguments.Excerpt(0)),
             _ when !command.AcceptsCount(arguments.Count) => _wrongArity,
             KeyCommand or MultiKeyCommand when IsReadOnly && (command.Traits & CommandTraits.Write) != 0 => _readOnly,
             KeyCommand or MultiKeyCommand => Run(command, arguments),
             SessionCommand { Name: "ping" or "echo" or "time" } keyless => ResultOf(keyless.Run(Session, arguments)),
             SessionCommand { Name: "select" } => Select(arguments),
             SessionCommand { Name: "publish" or "spublish" } publish => IsReadOnly ? _readOnly : Publish(publish, arguments),
-            _ => _notAllowed,
+            _ => ScriptCallErrors.NotAllowed(command),
         };
+        if (reply.IsUnsupported) _unsupported ??= reply;
+        AbortIfIncomplete();
+        return reply;
     }
 
     /// <summary>Runs a <see cref="KeyCommand"/> or a <see cref="MultiKeyCommand"/>.</summary>
@@ -99,6 +107,8 @@ internal sealed class KeyTransaction(
     public RespValue Defer(SessionCommand command, CommandArguments arguments, int place)
     {
         (_deferred ??= []).Add((command, arguments, place));
+        _hasEffects = true;
+        AbortIfIncomplete();
         return RespValue.Integer(0);
     }
 
@@ -128,6 +138,16 @@ internal sealed class KeyTransaction(
         return command.Result;
     }
 
+    /// <summary>
+    /// A script that is correct for Redis does not expect an unsupported command to fail, so its other changes would be only a part of its
+    /// work. That holds even if it ignores the error. A run without changes may continue.
+    /// </summary>
+    private void AbortIfIncomplete()
+    {
+        if (_hasEffects && !IsAborted && _unsupported is { } error)
+            Abort(RespValue.Error($"{Encoding.UTF8.GetString(error.Bytes.Span).TrimEnd('.')}. The script changed nothing."));
+    }
+
     /// <summary>The message is sent after the commit, so the script sees no receivers.</summary>
     private RespValue Publish(SessionCommand command, CommandArguments arguments) => _published.TryAdd(arguments)
         ? Defer(command, arguments, place: -1)
@@ -150,6 +170,10 @@ internal sealed class KeyTransaction(
 
         HasKey = true;
         Invariant.Assert(access == KeyAccess.Read || plan.MayWrite);
-        return access != KeyAccess.Read && writeError is { } error ? Abort(error) : null;
+        if (access == KeyAccess.Read) return null;
+        if (writeError is { } error) return Abort(error);
+        _hasEffects = true;
+        AbortIfIncomplete();
+        return Error;
     }
 }

@@ -18,12 +18,12 @@ internal sealed class PendingTransaction
     public (TransactionKey Key, KeyVersion Version)? Watched { get; set; }
 
     /// <summary>
-    /// True if <c>WATCH</c> has failed. A pipelining client has sent <c>EXEC</c> before it learns that, so <c>EXEC</c> must fail too.
+    /// The first error of <c>WATCH</c>. A pipelining client has sent <c>EXEC</c> before it learns of it, so <c>EXEC</c> must fail too.
     /// </summary>
-    public bool HasWatchFailed { get; set; }
+    public RespValue? WatchError { get; set; }
 
-    /// <summary>True if a command could not be queued.</summary>
-    public bool HasFailed { get; private set; }
+    /// <summary>The error of the first command that could not be queued.</summary>
+    public RespValue? QueueError { get; private set; }
 
     public bool IsOpen => Commands is not null;
 
@@ -40,7 +40,7 @@ internal sealed class PendingTransaction
         if (command.Name is "hello" or "auth" || command.Name.EndsWith("subscribe", StringComparison.Ordinal))
             return Reject("ERR Command not allowed inside a transaction");
         if (!_budget.TryAdd(arguments)) return Reject($"ERR The transaction has more than {CommandBudget.Limits}. Split it up.");
-        if (HasFailed) return _queued;
+        if (QueueError is not null) return _queued;
         (command as ScriptCommand)?.Prepare(session, arguments);
         CanOverlap &= command is KeyCommand or MultiKeyCommand && _budget.Bytes <= OverlappingBytesLimit;
         Commands!.Add(new QueuedCommand(command, arguments));
@@ -48,24 +48,25 @@ internal sealed class PendingTransaction
     }
 
     /// <summary>Makes <c>EXEC</c> fail, because a command was rejected. Does nothing outside <c>MULTI</c>.</summary>
-    public void Fail()
+    public void Fail(RespValue error)
     {
-        HasFailed = IsOpen;
+        if (IsOpen) QueueError ??= error;
         Commands?.Clear();
     }
 
-    public void Unwatch() => (Watched, HasWatchFailed) = (null, false);
+    public void Unwatch() => (Watched, WatchError) = (null, null);
 
     /// <summary>Leaves <c>MULTI</c>, and forgets the watched key.</summary>
     public void Reset()
     {
-        (Commands, HasFailed, CanOverlap, _budget) = (null, false, true, default);
+        (Commands, QueueError, CanOverlap, _budget) = (null, null, true, default);
         Unwatch();
     }
 
-    private RespValue Reject(string error)
+    private RespValue Reject(string text)
     {
-        Fail();
-        return RespValue.Error(error);
+        var error = RespValue.Error(text);
+        Fail(error);
+        return error;
     }
 }

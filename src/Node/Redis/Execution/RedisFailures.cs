@@ -10,8 +10,8 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class RedisFailures
 {
-    public static RespValue CrossSlot { get; } =
-        RespValue.Error("CROSSSLOT Only operations on one key are atomic, but this one uses several keys. Nothing was changed.");
+    public static RespValue CrossSlot { get; } = RespValue.Error(
+        "CROSSSLOT Only operations on one key are atomic, but this one uses several keys. Hash tags do not help. Nothing was changed.");
 
     /// <param name="failure">The failure.</param>
     /// <param name="isWrite">True if the request was a write, which may take effect despite a timeout.</param>

@@ -26,15 +26,17 @@ internal static class TransactionCommands
     {
         if (command?.Name != "exec")
         {
-            transaction.Fail();
+            transaction.Fail(error);
             return error;
         }
 
         // Clients assume that any reply to EXEC ends the transaction.
         transaction.Reset();
-        var reason = error.Bytes.Span.StartsWith("ERR "u8) ? error.Bytes[4..] : error.Bytes;
-        return RespValue.Error($"EXECABORT Transaction discarded because of: {Encoding.UTF8.GetString(reason.Span)}");
+        return RespValue.Error($"EXECABORT Transaction discarded because of: {ReasonOf(error)}");
     }
+
+    private static string ReasonOf(RespValue error) =>
+        Encoding.UTF8.GetString(error.Bytes.Span.StartsWith("ERR "u8) ? error.Bytes.Span[4..] : error.Bytes.Span);
 
     private static RespValue Multi(PendingTransaction transaction)
     {
@@ -68,7 +70,7 @@ internal static class TransactionCommands
             else if (!watched.Stored.AsSpan().SequenceEqual(key.Stored)) reply = RedisFailures.CrossSlot;
         }
 
-        transaction.HasWatchFailed |= reply.IsError;
+        if (reply.IsError) transaction.WatchError ??= reply;
         return reply;
     }
 
@@ -91,9 +93,11 @@ internal static class TransactionCommands
     {
         var transaction = session.Transaction;
         if (transaction.Commands is not { } commands) return new(RespValue.Error("ERR EXEC without MULTI"));
-        var (watched, hasFailed) = (transaction.Watched, transaction.HasFailed || transaction.HasWatchFailed);
+        var (watched, failure) = (transaction.Watched, transaction.WatchError ?? transaction.QueueError);
         transaction.Reset();
-        if (hasFailed) return new(RespValue.Error("EXECABORT Transaction discarded because of previous errors."));
+        // Many clients show only the reply to EXEC. The first sentence is the same as in Redis.
+        if (failure is { } error)
+            return new(RespValue.Error($"EXECABORT Transaction discarded because of previous errors. The first was: {ReasonOf(error)}"));
         var mayWrite = commands.Exists(item => item.Command is not SessionCommand && item.Command.Traits.HasFlag(CommandTraits.Write));
         var plan = new TransactionPlan(session, session.Database, mayWrite, run => RunAsync(run, commands)) { Watched = watched?.Version };
         return TransactionOperation.RunAsync(plan, watched?.Key);

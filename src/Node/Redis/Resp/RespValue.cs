@@ -63,6 +63,9 @@ internal readonly struct RespValue
 
     public bool IsError => Kind == RespKind.Error;
 
+    /// <summary>True for the error of a command that Redis would have run. Clients do not see this flag.</summary>
+    public bool IsUnsupported { get; private init; }
+
     public static RespValue Status(string text) => Status(Encoding.UTF8.GetBytes(text));
 
     /// <summary>Line breaks in the text are written as spaces.</summary>
@@ -73,6 +76,9 @@ internal readonly struct RespValue
 
     /// <summary>Line breaks in the text are written as spaces.</summary>
     public static RespValue Error(ReadOnlyMemory<byte> text) => new(RespKind.Error, bytes: text);
+
+    /// <summary>An error that is caused by a missing feature or a limit of AkkaKv, and not by a mistake in the command.</summary>
+    public static RespValue Unsupported(string text) => Error(text) with { IsUnsupported = true };
 
     public static RespValue Integer(long number) => new(RespKind.Integer, number);
 

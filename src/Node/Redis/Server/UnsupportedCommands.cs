@@ -39,6 +39,6 @@ internal static class UnsupportedCommands
 
     /// <summary>The error for a command; null if Redis does not know it either.</summary>
     public static RespValue? ErrorFor(string name) => _reasons.TryGetValue(name, out var reason)
-        ? RespValue.Error($"ERR The command '{name.ToLowerInvariant()}' is not supported. {reason}")
+        ? RespValue.Unsupported($"ERR The command '{name.ToLowerInvariant()}' is not supported. {reason}")
         : null;
 }

@@ -80,6 +80,8 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
         }
 
         var (ourText, theirText) = (ReplyText.Of(ours), ReplyText.Of(theirs));
+        // EXECABORT appends the first error, which has already been compared.
+        if (theirText.StartsWith("-EXECABORT", StringComparison.Ordinal)) ourText = ourText.Split(" The first was: ")[0];
         if (ValkeyDifference.Find(command, ourText, theirText) is { } accepted) return accepted;
         if (ourText == theirText || DifferByChance(command[0].ToLowerInvariant(), ours, theirs)) return null;
         throw new InvalidOperationException($"{Show(command)} returned {ourText}, but Valkey returned {theirText}.");

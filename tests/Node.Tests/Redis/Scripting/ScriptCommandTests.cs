@@ -120,6 +120,15 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
     [InlineData("pcall(redis.call, 'get', 'second') return 1", "Error CROSSSLOT", "Bulk old")]
     [InlineData("redis.pcall('get', 'second') while true do end", "Error CROSSSLOT", "Bulk old")]
     [InlineData("pcall(string.rep, 'a', 1e9) return 1", "Error ERR Script exceeded the memory limit", "Bulk old")]
+    [InlineData("redis.call('zadd', 'z', 1, 'm')", "Error ERR The command 'zadd' is not supported", "Bulk old")]
+    [InlineData("redis.pcall('lpush', KEYS[1], 1) return 1", "Error ERR The command 'lpush' is not supported", "Bulk old")]
+    [InlineData("redis.call('json.set', KEYS[1], '$', 1)", "Error ERR Unknown Redis command", "Bulk old")]
+    [InlineData("redis.call('dbsize')", "Error ERR This Redis command is not allowed from script. The script changed nothing.", "Bulk old")]
+    [InlineData("redis.call('object', 'freq', KEYS[1])", "Error ERR The command 'object|freq' is not supported", "Bulk old")]
+    [InlineData("redis.call('del', KEYS[1]) redis.call('hsetex', KEYS[1], 'ex', 9, 'fields', 1, 'f', 1)", "Error ERR expiry of", "Bulk old")]
+    [InlineData("redis.call('setrange', KEYS[1], 2000000, 'x')", "Error ERR string exceeds maximum allowed size", "Bulk old")]
+    [InlineData("redis.call('zad')", "Error ERR Unknown Redis command", "Bulk new")]
+    [InlineData("redis.call('multi')", "Error ERR This Redis command is not allowed", "Bulk new")]
     public async Task Write_should_outlast_a_script_error_but_not_a_limit(string ending, string error, string value)
     {
         using var client = await cluster.ConnectAsync();
@@ -129,6 +138,20 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
 
         Assert.StartsWith(error, reply, StringComparison.Ordinal);
         Assert.Equal(value, await client.TextAsync("GET", _key));
+    }
+
+    [Fact]
+    public async Task Script_that_ignores_an_unsupported_command_should_be_able_to_read_but_not_to_write()
+    {
+        const string Ignore = "redis.pcall('sadd', KEYS[1], 1) ";
+        using var client = await cluster.ConnectAsync();
+        await client.CallAsync("SET", _key, "old");
+
+        var write = await client.TextAsync("EVAL", Ignore + "return redis.call('set', KEYS[1], 'new')", 1, _key);
+        var publish = await client.TextAsync("EVAL", Ignore + "return redis.call('publish', KEYS[1], 'new')", 1, _key);
+
+        Assert.All([write, publish], reply => Assert.EndsWith("The script changed nothing.", reply, StringComparison.Ordinal));
+        Assert.Equal("Bulk old", await client.TextAsync("EVAL", Ignore + "return redis.call('get', KEYS[1])", 1, _key));
     }
 
     [Fact]
