@@ -18,6 +18,9 @@ internal interface IBackupSource
     Task<ReadOnlyMemory<byte>> ExportAsync(
         Guid cluster, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
 
+    /// <summary>Returns null if no restore is running or interrupted.</summary>
+    Task<UnfinishedRestore?> FindUnfinishedRestoreAsync(CancellationToken cancellation);
+
     /// <summary>Updates the cluster's status and metrics.</summary>
     Task RecordAsync(BackupManifest manifest, CancellationToken cancellation);
 }
@@ -58,6 +61,9 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         };
         return (await SendAsync(request, cancellation)).Body;
     }
+
+    public Task<UnfinishedRestore?> FindUnfinishedRestoreAsync(CancellationToken cancellation) =>
+        RestoreApi.FindUnfinishedAsync(client, timeout, cancellation);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => SendAsync(
         Post("record", manifest.ClusterId) with

@@ -33,8 +33,10 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
             : await FindParentAsync(repository, ids, cluster, warn, cancellation);
         if (checkpoint is not null && checkpoint.ParentId == parent?.Manifest.Id)
         {
-            var incomplete = await repository.FindIncompleteAsync(checkpoint, cancellation);
-            return new BackupPlan(checkpoint with { Segments = [.. checkpoint.Segments.Except(incomplete)] }, parent, IsResumed: true);
+            var intact = await checkpoint.Segments.ToAsyncEnumerable()
+                .Where((segment, token) => IsIntactAsync(repository, checkpoint.Id, segment, token))
+                .ToListAsync(cancellation);
+            return new BackupPlan(checkpoint with { Segments = intact }, parent, IsResumed: true);
         }
 
         var backup = new BackupManifest
@@ -81,21 +83,34 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
                 var chain = await repository.OpenAsync(id, cancellation);
                 if (chain.Manifests.Count == BackupChain.MaximumLength || chain.StoredBytes > 2 * chain.Manifests[^1].StoredBytes)
                     return null;
-                foreach (var manifest in chain.Manifests)
-                {
-                    if (await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..])
-                        throw BackupRepository.Damaged(manifest.Id, "a file is missing or has the wrong size");
-                }
-
-                await chain.VerifyDigestsAsync(cancellation);
+                // The new backup needs every file of the chain, so it can be restored only if they are all intact.
+                await chain.VerifyAsync(onBytes: null, cancellation);
                 return chain;
             }
         }
-        catch (CliException e) when (e.Error == BackupRepository.DamagedError)
+        catch (CliException e) when (IsUnreadable(e))
         {
             warn($"{e.Message} The new backup is therefore a full backup.");
         }
 
         return null;
     }
+
+    private static async ValueTask<bool> IsIntactAsync(
+        BackupRepository repository, string id, BackupSegment segment, CancellationToken cancellation)
+    {
+        try
+        {
+            await repository.ReadDataAsync(id, segment, cancellation);
+            await repository.ReadIndexAsync(id, segment, cancellation);
+            return true;
+        }
+        catch (CliException e) when (IsUnreadable(e))
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A bad sector must not stop all further backups. If the whole target has failed, the next write fails too.</summary>
+    private static bool IsUnreadable(CliException failure) => failure.Error is BackupRepository.DamagedError or "TargetFailed";
 }

@@ -19,7 +19,7 @@ internal sealed class BackupRepository(IBackupTarget target)
 
     public static CliException Damaged(string id, string problem) => new(
         ExitCode.Failed, $"Backup {id} is damaged: {problem}.",
-        "Use another backup (`akkakv backup list`), and create a new one with --full.", DamagedError);
+        "Run `akkakv backup verify` to find an intact backup, and create a new one.", DamagedError);
 
     /// <summary>The IDs of the completed backups, oldest first.</summary>
     public async Task<IReadOnlyList<string>> ListIdsAsync(CancellationToken cancellation) =>
@@ -29,11 +29,8 @@ internal sealed class BackupRepository(IBackupTarget target)
     ];
 
     /// <summary>Loads the manifests of a backup and its ancestors.</summary>
-    /// <param name="id">The backup; null for the latest.</param>
-    /// <param name="cancellation">Cancels the reads.</param>
-    public async Task<BackupChain> OpenAsync(string? id, CancellationToken cancellation)
+    public async Task<BackupChain> OpenAsync(string id, CancellationToken cancellation)
     {
-        id ??= await ListIdsAsync(cancellation) is [.., var latest] ? latest : throw NoBackups();
         List<BackupManifest> chain =
         [
             (BackupId.IsValid(id) ? await ReadManifestAsync(id, cancellation) : null) ?? throw new CliException(

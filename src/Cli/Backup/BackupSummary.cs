@@ -17,7 +17,7 @@ internal sealed record BackupSummary(string Id)
 
     public long StoredBytes { get; init; }
 
-    /// <summary>Why the backup cannot be restored, as far as the manifests show; null if they show no damage.</summary>
+    /// <summary>Why the backup cannot be restored; null if no damage has been found.</summary>
     public string? Problem { get; init; }
 
     public static BackupSummary Of(BackupManifest manifest) => new(manifest.Id)
@@ -30,8 +30,12 @@ internal sealed record BackupSummary(string Id)
         StoredBytes = manifest.StoredBytes,
     };
 
-    /// <summary>Summarizes a target's backups, oldest first.</summary>
-    public static async Task<IReadOnlyList<BackupSummary>> ListAsync(BackupRepository repository, CancellationToken cancellation)
+    /// <summary>Summarizes a target's backups, oldest first. Reads only their manifests.</summary>
+    /// <param name="repository">The target.</param>
+    /// <param name="checksFiles">True to also report files that are missing or have the wrong size.</param>
+    /// <param name="cancellation">Cancels the reads.</param>
+    public static async Task<IReadOnlyList<BackupSummary>> ListAsync(
+        BackupRepository repository, bool checksFiles, CancellationToken cancellation)
     {
         var (summaries, intact) = (new List<BackupSummary>(), new HashSet<string>());
         foreach (var id in await repository.ListIdsAsync(cancellation))
@@ -40,12 +44,13 @@ internal sealed record BackupSummary(string Id)
             {
                 // A concurrent run may have deleted it.
                 if (await repository.ReadManifestAsync(id, cancellation) is not { } manifest) continue;
-                var isIntact = manifest.ParentId is null || intact.Contains(manifest.ParentId);
-                if (isIntact) intact.Add(id);
-                summaries.Add(Of(manifest) with
-                {
-                    Problem = isIntact ? null : $"Backup {id} needs {manifest.ParentId}, which is missing or damaged.",
-                });
+                var problem = manifest.ParentId is { } parent && !intact.Contains(parent)
+                        ? $"Backup {id} needs {parent}, which is missing or damaged."
+                    : checksFiles && await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..]
+                        ? BackupRepository.Damaged(id, "a file is missing or has the wrong size").Message
+                    : null;
+                if (problem is null) intact.Add(id);
+                summaries.Add(Of(manifest) with { Problem = problem });
             }
             catch (CliException e) when (e.Error == BackupRepository.DamagedError)
             {

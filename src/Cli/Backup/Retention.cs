@@ -10,11 +10,12 @@ internal static class Retention
     /// <param name="backups">All backups, oldest first.</param>
     /// <param name="cluster">The cluster whose backups expire.</param>
     /// <param name="keep">The number of backups to keep; at least 1.</param>
+    /// <param name="pinned">A backup that is being restored, which stays whatever its age.</param>
     /// <returns>The IDs, newest first. Deleting them in this order never leaves a backup without its parent.</returns>
-    public static IReadOnlyList<string> Expired(IReadOnlyList<BackupSummary> backups, Guid cluster, int keep)
+    public static IReadOnlyList<string> Expired(IReadOnlyList<BackupSummary> backups, Guid cluster, int keep, string? pinned = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        var (expired, needed) = (new List<string>(), new HashSet<string?>());
+        var (expired, needed) = (new List<string>(), new HashSet<string?> { pinned });
         foreach (var backup in backups.Reverse().Where(backup => backup.ClusterId == cluster))
         {
             if (keep > 0 || needed.Contains(backup.Id)) needed.Add(backup.ParentId);

@@ -6,12 +6,16 @@ namespace AkkaKv.Cli;
 /// <summary><c>akkakv backup</c>, and what its subcommands share.</summary>
 internal static class BackupCommand
 {
-    public static Command Create(Terminal terminal) => new("backup", "Back up and restore a running cluster.")
+    private const string Description = "Back up and restore a running cluster.";
+
+    public static Command Create(Terminal terminal) => Create(terminal, BackupEnvironment.Of(terminal));
+
+    public static Command Create(Terminal terminal, BackupEnvironment environment) => new("backup", Description)
     {
-        BackupCreateCommand.Create(terminal),
-        BackupListCommand.Create(terminal),
-        BackupVerifyCommand.Create(terminal),
-        BackupRestoreCommand.Create(terminal),
+        BackupCreateCommand.Create(terminal, environment),
+        BackupListCommand.Create(terminal, environment),
+        BackupVerifyCommand.Create(terminal, environment),
+        BackupRestoreCommand.Create(terminal, environment),
     };
 
     public static Argument<string> TargetArgument() => new("TARGET")

@@ -8,10 +8,11 @@ internal static class BackupCreateCommand
         "Create a backup. It contains every write that was acknowledged before it began, or else it fails. If the target has an earlier "
         + "backup of the cluster, only the changes are stored. An interrupted backup resumes when you run the command again.";
 
-    public static Command Create(Terminal terminal)
+    public static Command Create(Terminal terminal, BackupEnvironment environment)
     {
         var location = BackupCommand.TargetArgument();
-        var keep = IntegerOption.Create("--keep", "Delete older backups, except this many and those they build on", 1, 100_000, 0);
+        var keep = IntegerOption.Create(
+            "--keep", "Delete older backups, except this many intact ones and those they build on", 1, 100_000, 0);
         keep.DefaultValueFactory = null;
         var full = new Option<bool>("--full") { Description = "Store all keys, without building on an earlier backup" };
         var command = new Command("create", Description) { location, keep, full };
@@ -19,12 +20,13 @@ internal static class BackupCreateCommand
 
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var target = BackupTarget.Open(parsed.GetRequiredValue(location), terminal.Environment, terminal.Time);
+            using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
             using var connection = client.Connect(parsed, terminal);
             var (repository, source) = (new BackupRepository(target), new BackupClient(connection, client.TimeoutOf(parsed)));
             var report = new Report(terminal, client.IsJson(parsed));
 
             var cluster = await source.DescribeAsync(cluster: null, cancellation);
+            await WarnOfRestoreAsync(source, report, cancellation);
             await using var held = await target.LockAsync(cancellation);
             var plan = await BackupPlan.ChooseAsync(
                 repository, cluster, parsed.GetValue(full), terminal.Time.GetUtcNow(), report.Warn, cancellation);
@@ -35,16 +37,30 @@ internal static class BackupCreateCommand
                 terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
             var manifest = await running;
 
-            // The backup exists now, so later failures must not hide that.
+            // The backup exists now, so later failures must not hide that, unless they show that it is damaged.
             IReadOnlyList<string> deleted = [];
+            var cleanup = new BackupCleanup(source, repository, held, report.Warn);
+            var isClean = await report.TryAsync("old files were not deleted", async () =>
+                deleted = await cleanup.RunAsync(manifest, parsed.GetValue(keep) is > 0 and var count ? count : null, cancellation));
             var isRecorded = await report.TryAsync(
                 "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
-            var isClean = await report.TryAsync("old files were not deleted", async () => deleted = await BackupCleanup.RunAsync(
-                repository, held, manifest, parsed.GetValue(keep) is > 0 and var count ? count : null, cancellation));
             report.Finished(manifest, plan.IsResumed, deleted, target.Location);
             return (int)(isRecorded && isClean ? ExitCode.Success : ExitCode.Failed);
         });
         return command;
+    }
+
+    private static async Task WarnOfRestoreAsync(BackupClient source, Report report, CancellationToken cancellation)
+    {
+        try
+        {
+            if (await source.FindUnfinishedRestoreAsync(cancellation) is { } restore)
+                report.Warn($"A restore of backup {restore.BackupName} is unfinished, so the new backup may lack some of its keys.");
+        }
+        catch (CliException)
+        {
+            // The warning is optional. The backup itself reports the nodes that it needs and cannot reach.
+        }
     }
 
     /// <summary>Prints notices as they occur or, with --json, as part of the result.</summary>
@@ -71,7 +87,7 @@ internal static class BackupCreateCommand
                 await step();
                 return true;
             }
-            catch (CliException e)
+            catch (CliException e) when (e.Error != BackupRepository.DamagedError)
             {
                 Warn($"The backup is complete, but {consequence}. {e.Message}");
                 return false;

@@ -6,16 +6,16 @@ namespace AkkaKv.Cli;
 
 internal static class BackupListCommand
 {
-    public static Command Create(Terminal terminal)
+    public static Command Create(Terminal terminal, BackupEnvironment environment)
     {
         var location = BackupCommand.TargetArgument();
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var command = new Command("list", "List the backups in a target. This needs no running cluster.") { location, json };
         command.SetAction(async (parsed, cancellation) =>
         {
-            using var target = BackupTarget.Open(parsed.GetRequiredValue(location), terminal.Environment, terminal.Time);
+            using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
             var repository = new BackupRepository(target);
-            var backups = await BackupSummary.ListAsync(repository, cancellation);
+            var backups = await BackupSummary.ListAsync(repository, checksFiles: true, cancellation);
             var unfinished = (await repository.ReadCheckpointAsync(cancellation))?.Id;
             if (backups.Any(backup => backup.Id == unfinished)) unfinished = null;
             if (parsed.GetValue(json)) terminal.WriteJsonLine(writer => WriteJson(writer, backups, unfinished));

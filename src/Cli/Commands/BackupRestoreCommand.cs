@@ -1,77 +1,103 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text;
 using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary><c>akkakv backup restore</c>: checks the cluster, verifies the backup, and only then loads it.</summary>
+/// <summary><c>akkakv backup restore</c></summary>
 internal static class BackupRestoreCommand
 {
-    private const string HowToResume = "The restore is incomplete. Run the same command again to resume it.";
+    private const string Description =
+        "Restore a backup into a cluster, after verifying it. If a restore is interrupted, run the same command again.";
 
-    public static Command Create(Terminal terminal)
+    public static Command Create(Terminal terminal, BackupEnvironment environment)
     {
         var location = BackupCommand.TargetArgument();
+        location.Arity = ArgumentArity.ZeroOrOne;
         var id = new Option<string?>("--id") { Description = "The backup to restore [default: the latest]", HelpName = "ID" };
         var prefix = new Option<string?>("--prefix") { Description = "Restore only keys with this prefix", HelpName = "TEXT" };
         var overwrite = new Option<bool>("--overwrite")
         {
             Description = "Restore even if the cluster has keys: replace those that are in the backup, and keep the others",
         };
-        var command = new Command("restore", "Restore a backup into a cluster. Verifies it first, and resumes an interrupted restore.")
-        {
-            location, id, prefix, overwrite,
-        };
+        var skip = new Option<bool>("--skip-existing") { Description = "Restore only the keys that the cluster does not have" };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Check the backup and the cluster, and change nothing" };
+        var abort = new Option<bool>("--abort") { Description = "End the unfinished restore, and leave its keys. Needs no TARGET." };
+        var command = new Command("restore", Description) { location, id, prefix, overwrite, skip, dryRun, abort };
         var client = new ClientOptions(command, TimeSpan.FromMinutes(2), "How long to retry each request");
         command.SetAction(async (parsed, cancellation) =>
         {
-            var keys = PrefixOf(parsed.GetValue(prefix));
+            var (timeout, isJson) = (client.TimeoutOf(parsed), client.IsJson(parsed));
+            var options = new RestoreOptions(PrefixOf(parsed.GetValue(prefix)), environment.ChunkEntries)
+            {
+                Overwrite = parsed.GetValue(overwrite),
+                SkipExisting = parsed.GetValue(skip),
+                IsDryRun = parsed.GetValue(dryRun),
+            };
+            if (options is { Overwrite: true, SkipExisting: true })
+                throw CliException.Usage("--overwrite and --skip-existing cannot be combined.");
             using var connection = client.Connect(parsed, terminal);
-            using var target = BackupTarget.Open(parsed.GetRequiredValue(location), terminal.Environment, terminal.Time);
-            var chain = await new BackupRepository(target).OpenAsync(parsed.GetValue(id), cancellation);
-            var api = new RestoreApi(connection, BodyOf(chain.Manifest, keys, parsed.GetValue(overwrite)), client.TimeoutOf(parsed));
-            var report = await RunAsync(chain, api, keys, terminal, client.IsJson(parsed), cancellation);
-            if (client.IsJson(parsed)) terminal.WriteJsonLine(report.WriteJson);
+            if (parsed.GetValue(abort))
+            {
+                if (options.IsDryRun) throw CliException.Usage("--abort and --dry-run cannot be combined.");
+                await AbortAsync(connection, timeout, terminal, isJson, cancellation);
+                return (int)ExitCode.Success;
+            }
+
+            using var target = environment.OpenTarget(
+                parsed.GetValue(location) ?? throw CliException.Usage("TARGET is missing.", "Name the backup directory or bucket."));
+            var repository = new BackupRepository(target);
+            var backups = parsed.GetValue(id) is null ? await BackupSummary.ListAsync(repository, checksFiles: false, cancellation) : [];
+            var chain = await repository.OpenAsync(parsed.GetValue(id) ?? LatestOf(backups, repository), cancellation);
+            var unfinished = await RestoreApi.FindUnfinishedAsync(connection, timeout, cancellation);
+            if (backups.Count > 0) BackupChoice.RequireUnambiguous(backups, unfinished);
+
+            var api = new RestoreApi(connection, chain.Manifest, options, unfinished, timeout);
+            var report = await new RestoreRun(chain, options, api, terminal, isJson).RunAsync(cancellation);
+            report = report with { Warnings = [.. Warnings(report, chain.Manifest, backups, unfinished), .. report.Warnings] };
+            if (isJson) terminal.WriteJsonLine(report.WriteJson);
             else report.Print(terminal);
             return (int)ExitCode.Success;
         });
         return command;
     }
 
-    private static async Task<RestoreReport> RunAsync(
-        BackupChain chain, RestoreApi api, byte[] prefix, Terminal terminal, bool isJson, CancellationToken cancellation)
-    {
-        await api.CheckAsync(cancellation);
-        var (started, total, verified) = (terminal.Time.GetTimestamp(), Math.Max(1, chain.StoredBytes), 0L);
-        await BackupDisplay.FollowAsync(
-            terminal,
-            isJson,
-            chain.VerifyAsync(bytes => Interlocked.Add(ref verified, bytes), cancellation),
-            () => ((double)verified / total, $"{Units.Bytes(verified)} verified"));
-        var verifying = terminal.Time.GetElapsedTime(started);
+    private static string LatestOf(IReadOnlyList<BackupSummary> backups, BackupRepository repository) =>
+        backups is [.., var latest] ? latest.Id : throw repository.NoBackups();
 
-        var begun = await api.BeginAsync(cancellation);
-        var (id, first) = (begun.Id!.Value, ulong.Parse(begun.Position!, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture));
-        var upload = new RestoreUpload(chain, api, id, prefix);
-        try
+    private static IEnumerable<string> Warnings(
+        RestoreReport report, BackupManifest manifest, IReadOnlyList<BackupSummary> backups, UnfinishedRestore? unfinished)
+    {
+        if (manifest.Keys == 0) yield return "The backup has no keys.";
+        foreach (var unreadable in backups.Where(backup => backup.ClusterId is null))
+            yield return $"{unreadable.Problem} It may be from another cluster than the latest backup.";
+        if (unfinished is not null && !report.IsRepeat)
         {
-            await BackupDisplay.FollowAsync(
-                terminal,
-                isJson,
-                upload.RunAsync(first, cancellation),
-                () => (upload.Progress, $"{upload.Keys:N0} keys, {Units.Bytes(upload.Bytes)} restored"));
-            var finished = await api.FinishAsync(id, cancellation);
-            return new RestoreReport(finished, upload, IsResumed: first > 0, verifying, terminal.Time.GetElapsedTime(started));
+            yield return $"This restore replaces an unfinished one of backup {unfinished.BackupName}. If that one covered other keys, "
+                + "they may still be missing.";
         }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+    }
+
+    private static async Task AbortAsync(
+        KvClient connection, TimeSpan timeout, Terminal terminal, bool isJson, CancellationToken cancellation)
+    {
+        var latest = await RestoreApi.AbortAsync(connection, timeout, cancellation);
+        var isAborted = latest.State == RestoreResponse.Aborted;
+        if (isJson)
         {
-            throw new CliException(ExitCode.Interrupted, "Interrupted.", HowToResume, "Interrupted");
+            terminal.WriteJsonLine(json =>
+            {
+                json.WriteStartObject();
+                json.WriteBoolean("aborted", isAborted);
+                if (isAborted) json.WriteString("id", latest.BackupId);
+                json.WriteEndObject();
+            });
+            return;
         }
-        catch (CliException e) when (e.Error != "RestoreRefused")
-        {
-            throw new CliException(e.ExitCode, e.Message, $"{e.NextStep} {HowToResume}".TrimStart(), e.Error);
-        }
+
+        terminal.WriteLine(isAborted
+            ? $"The restore of backup {latest.BackupId} is aborted. The keys and rules that it has already restored remain."
+            : "The cluster has no unfinished restore.");
     }
 
     private static byte[] PrefixOf(string? text) => text is null ? [] : Encoding.UTF8.GetBytes(text) switch
@@ -80,15 +106,5 @@ internal static class BackupRestoreCommand
         [] => throw CliException.Usage("--prefix is empty.", "Omit it to restore all keys."),
         { Length: > KeyArgument.LimitBytes } => throw CliException.Usage($"--prefix is longer than {KeyArgument.LimitBytes:N0} bytes."),
         var bytes => bytes,
-    };
-
-    private static RestoreBody BodyOf(BackupManifest manifest, byte[] prefix, bool overwrite) => new()
-    {
-        BackupId = manifest.Id,
-        TakenAt = manifest.StartedAt,
-        Ring64 = Convert.ToBase64String(manifest.Ring),
-        HighestRevision = long.CreateSaturating(manifest.HighestRevision),
-        Prefix64 = Convert.ToBase64String(prefix),
-        Overwrite = overwrite,
     };
 }

@@ -3,39 +3,102 @@ using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The routes under <c>/cluster/restore</c>. All are idempotent, so each request is retried on any server.</summary>
+/// <summary>The steps of one restore, under <c>/cluster/restore</c>. All can be repeated, so each is retried on any server.</summary>
+/// <remarks>
+/// A node of an earlier release resumes an unfinished restore of the same backup, and then skips keys that were deleted in between and
+/// overwrites those that were written. If a node offers that, the backup is requested under an alias, which makes it start a new restore.
+/// </remarks>
 /// <param name="client">The connection.</param>
-/// <param name="body">The backup and the options.</param>
+/// <param name="manifest">The backup.</param>
+/// <param name="options">What to restore.</param>
+/// <param name="unfinished">The cluster's unfinished restore, if any.</param>
 /// <param name="timeout">How long each request is retried.</param>
-internal sealed class RestoreApi(KvClient client, RestoreBody body, TimeSpan timeout)
+internal sealed class RestoreApi(
+    KvClient client, BackupManifest manifest, RestoreOptions options, UnfinishedRestore? unfinished, TimeSpan timeout)
 {
+    public const string NotEmptyError = "NotEmpty";
+
+    private const string Binary = "application/octet-stream";
+
     /// <summary>Longer than a node waits for the owners of a chunk.</summary>
     private static readonly TimeSpan AttemptLimit = TimeSpan.FromSeconds(90);
 
     private static readonly TimeSpan CheckRetryLimit = TimeSpan.FromSeconds(10);
 
-    private readonly byte[] _body = ApiJson.Serialize(body);
+    private static readonly KvRequest LatestRestore = new() { Method = HttpMethod.Get, Target = "/cluster/restore" };
 
-    /// <summary>Fails if the restore cannot begin. A cluster that is unavailable from the start is retried only briefly.</summary>
-    public async Task CheckAsync(CancellationToken cancellation)
-    {
-        // The check itself can be slow if the cluster has many tombstones, so its first attempt gets the whole timeout.
-        var request = Post("check", _body);
-        var response = await client.TryEachServerAsync(request, timeout, cancellation);
-        Read<RestoreResponse>(response.IsWorthRetrying ? await client.SendAsync(request, CheckRetryLimit, cancellation) : response);
-    }
+    private string _backupName = manifest.Id;
 
-    public Task<RestoreResponse> BeginAsync(CancellationToken cancellation) =>
-        SendAsync<RestoreResponse>(Post("begin", _body), cancellation);
+    public static CliException NotEmpty(string message) => new(
+        ExitCode.Failed, message,
+        "Add --skip-existing to restore only the missing keys, or --overwrite to replace the keys that are in the backup.", NotEmptyError);
+
+    public static async Task<UnfinishedRestore?> FindUnfinishedAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>
+        UnfinishedRestore.Of(await SendBrieflyAsync(client, LatestRestore, timeout, cancellation));
+
+    /// <summary>Ends the cluster's unfinished restore, if any, and returns its latest restore.</summary>
+    public static async Task<RestoreResponse> AbortAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>
+        Read<RestoreResponse>(await client.SendAsync(Post("abort", null), timeout, cancellation));
+
+    /// <summary>Fails if the restore cannot begin.</summary>
+    public Task<RestoreResponse> CheckAsync(CancellationToken cancellation) =>
+        WithoutResumingAsync(() => SendBrieflyAsync(client, Post("check", Body()), timeout, cancellation));
+
+    public Task<RestoreChunkResponse> CompareAsync(ReadOnlyMemory<byte> entries, CancellationToken cancellation) =>
+        SendAsync<RestoreChunkResponse>(
+            Post($"compare?prefix64={Uri.EscapeDataString(Convert.ToBase64String(options.Prefix))}", entries, Binary), cancellation);
+
+    /// <summary>Returns the ID of a new restore.</summary>
+    public async Task<long> BeginAsync(CancellationToken cancellation) =>
+        (await WithoutResumingAsync(() => SendAsync<RestoreResponse>(Post("begin", Body()), cancellation))).Id!.Value;
 
     public Task<RestoreChunkResponse> WriteAsync(long id, ReadOnlyMemory<byte> entries, CancellationToken cancellation) =>
-        SendAsync<RestoreChunkResponse>(Post($"chunk?id={Text(id)}", entries, "application/octet-stream"), cancellation);
+        SendAsync<RestoreChunkResponse>(Post($"chunk?id={Text(id)}", entries, Binary), cancellation);
 
     public Task CheckpointAsync(long id, ulong position, CancellationToken cancellation) =>
         SendAsync<RestoreResponse>(Post($"checkpoint?id={Text(id)}&position={position:x16}", null), cancellation);
 
     public Task<RestoreResponse> FinishAsync(long id, CancellationToken cancellation) =>
-        SendAsync<RestoreResponse>(Post($"finish?id={Text(id)}", _body), cancellation);
+        SendAsync<RestoreResponse>(Post($"finish?id={Text(id)}", Body()), cancellation);
+
+    private async Task<RestoreResponse> WithoutResumingAsync(Func<Task<RestoreResponse>> step)
+    {
+        var response = await step();
+        if (unfinished is null || response.Id != unfinished.Id || response.IsRepeat is not null) return response;
+        _backupName = unfinished.AliasOf(manifest.Id);
+        try
+        {
+            return await step();
+        }
+        catch (CliException e) when (e.Error == NotEmptyError)
+        {
+            throw new CliException(
+                ExitCode.Failed,
+                "The restore was interrupted, and a node of an earlier release cannot tell whether clients have written keys since.",
+                "Upgrade all nodes, delete the keys, or add --overwrite to replace the keys that are in the backup.", NotEmptyError);
+        }
+    }
+
+    private byte[] Body() => ApiJson.Serialize(new RestoreBody
+    {
+        BackupId = _backupName,
+        TakenAt = manifest.StartedAt,
+        Ring64 = Convert.ToBase64String(manifest.Ring),
+        HighestRevision = long.CreateSaturating(manifest.HighestRevision),
+        Prefix64 = Convert.ToBase64String(options.Prefix),
+        Overwrite = options.Overwrite,
+        SkipExisting = options.SkipExisting,
+    });
+
+    /// <summary>A cluster that is unavailable from the start is retried only briefly.</summary>
+    private static async Task<RestoreResponse> SendBrieflyAsync(
+        KvClient client, KvRequest request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        // The check can be slow if the cluster has many tombstones, so the first attempt gets the whole timeout.
+        var response = await client.TryEachServerAsync(request, timeout, cancellation);
+        var retryLimit = timeout < CheckRetryLimit ? timeout : CheckRetryLimit;
+        return Read<RestoreResponse>(response.IsWorthRetrying ? await client.SendAsync(request, retryLimit, cancellation) : response);
+    }
 
     private static KvRequest Post(string step, ReadOnlyMemory<byte>? content, string contentType = "application/json") => new()
     {
@@ -53,8 +116,7 @@ internal sealed class RestoreApi(KvClient client, RestoreBody body, TimeSpan tim
 
     private static T Read<T>(KvResponse response) => response.IsSuccess ? AdminQuery.Read<T>(response) : throw response.Error switch
     {
-        ("NotEmpty" and var error, var message) => new CliException(
-            ExitCode.Failed, message, "Use an empty cluster, or add --overwrite to replace the keys that are in the backup.", error),
+        (NotEmptyError, var message) => NotEmpty(message),
         _ => AdminQuery.Refusal(response),
     };
 }

@@ -3,42 +3,66 @@ using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The result of a completed restore. If it was resumed, the counts and times cover only the last run.</summary>
-/// <param name="Restore">The cluster's response to the last step.</param>
-/// <param name="Upload">The counts.</param>
-/// <param name="IsResumed">True if an earlier run had restored part of the backup.</param>
-/// <param name="Verifying">The time spent verifying the backup.</param>
-/// <param name="Elapsed">The total time.</param>
-internal sealed record RestoreReport(RestoreResponse Restore, RestoreUpload Upload, bool IsResumed, TimeSpan Verifying, TimeSpan Elapsed)
+/// <summary>The result of a completed restore or dry run.</summary>
+/// <param name="BackupId">The backup.</param>
+/// <param name="Options">The options.</param>
+internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
 {
-    private IEnumerable<string> Warnings => Upload.Bytes == 0 && !IsResumed && Restore.Prefix is { Length: > 0 }
-        ? ["The backup has no keys with this prefix.", .. Restore.Warnings]
-        : Restore.Warnings;
+    public RestoreTotals Totals { get; init; } = new();
+
+    /// <summary>The cluster's response to the last step; null for a dry run.</summary>
+    public RestoreResponse? Finished { get; init; }
+
+    /// <summary>True if an earlier run of the same restore was interrupted.</summary>
+    public bool IsRepeat { get; init; }
+
+    /// <summary>The time spent verifying the backup.</summary>
+    public TimeSpan Verifying { get; init; }
+
+    public TimeSpan Elapsed { get; init; }
+
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>A restore with --overwrite does not look for existing keys, but its dry run does.</summary>
+    private bool CountsExisting => Options.IsDryRun || !Options.Overwrite;
+
+    public static string Keys(long count) => $"{count:N0} {(count == 1 ? "key" : "keys")}";
 
     public void Print(Terminal terminal)
     {
-        var keys = $"{Upload.Keys:N0} {(IsResumed ? "remaining " : "")}{(Upload.Keys == 1 ? "key" : "keys")}";
-        terminal.WriteLine(
-            $"Restored {keys} ({Units.Bytes(Upload.Bytes)}) from backup {Restore.BackupId} in {Units.Seconds(Elapsed.TotalSeconds)}.");
-        if (Upload.Expired > 0) terminal.WriteLine($"Expired keys skipped: {Upload.Expired:N0}");
-        if (Upload.Locks > 0) terminal.WriteLine($"Held locks skipped: {Upload.Locks:N0}");
-        if (Restore.Users is { Count: > 0 } users) terminal.WriteLine($"Users: {string.Join(", ", users)}");
+        var keys = $"{Keys(Totals.Keys)} ({Units.Bytes(Totals.Bytes)}) from backup {BackupId}";
+        terminal.WriteLine(Options.IsDryRun
+            ? $"Would restore {keys}. The backup is intact, and nothing was changed."
+            : $"Restored {keys} in {Units.Seconds(Elapsed.TotalSeconds)}.");
+        if (Options.SkipExisting && Totals.Existing > 0)
+            terminal.WriteLine($"Existing keys skipped: {Totals.Existing:N0}, of which {Totals.Conflicts:N0} differ from the backup");
+        else if (Totals.Conflicts > 0) terminal.WriteLine($"Keys whose current value would be lost: {Totals.Conflicts:N0}");
+        if (Totals.Expired > 0) terminal.WriteLine($"Expired keys skipped: {Totals.Expired:N0}");
+        if (Totals.Locks > 0) terminal.WriteLine($"Held locks skipped: {Totals.Locks:N0}");
+        if (Finished?.Users is { Count: > 0 } users) terminal.WriteLine($"Users: {string.Join(", ", users)}");
         foreach (var warning in Warnings) terminal.Warn(warning);
     }
 
     public void WriteJson(Utf8JsonWriter json)
     {
         json.WriteStartObject();
-        json.WriteString("id", Restore.BackupId);
-        json.WriteBoolean("resumed", IsResumed);
-        json.WriteNumber("keys", Upload.Keys);
-        json.WriteNumber("bytes", Upload.Bytes);
-        json.WriteNumber("expired", Upload.Expired);
-        json.WriteNumber("locks", Upload.Locks);
-        json.WriteNumber("revisionFloor", Restore.RevisionFloor);
+        json.WriteString("id", BackupId);
+        json.WriteBoolean("dryRun", Options.IsDryRun);
+        json.WriteBoolean("resumed", IsRepeat);
+        json.WriteNumber("keys", Totals.Keys);
+        json.WriteNumber("bytes", Totals.Bytes);
+        json.WriteNumber("expired", Totals.Expired);
+        json.WriteNumber("locks", Totals.Locks);
+        if (CountsExisting)
+        {
+            json.WriteNumber("existing", Totals.Existing);
+            json.WriteNumber("conflicts", Totals.Conflicts);
+        }
+
+        if (Finished is not null) json.WriteNumber("revisionFloor", Finished.RevisionFloor);
         json.WriteNumber("verifySeconds", Math.Round(Verifying.TotalSeconds, 3));
         json.WriteNumber("seconds", Math.Round(Elapsed.TotalSeconds, 3));
-        BackupCommand.WriteArray(json, "users", Restore.Users ?? [], json.WriteStringValue);
+        BackupCommand.WriteArray(json, "users", Finished?.Users ?? [], json.WriteStringValue);
         BackupCommand.WriteArray(json, "warnings", Warnings, json.WriteStringValue);
         json.WriteEndObject();
     }

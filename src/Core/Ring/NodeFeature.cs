@@ -75,4 +75,7 @@ public enum NodeFeature
     /// listener is on, and no ring requires it.
     /// </summary>
     Channels = 19,
+
+    /// <summary>A node compares a backup's keys with existing ones before it restores them. No ring requires this feature.</summary>
+    RestoreConflicts = 20,
 }

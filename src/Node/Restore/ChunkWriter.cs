@@ -40,7 +40,7 @@ internal sealed class ChunkWriter(
         await Parallel.ForEachAsync(
             chunk.StrongWrites,
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentStrongWrites, CancellationToken = cancellation },
-            (put, _) => PutAsync(put, restore.WriteId)).ConfigureAwait(false);
+            (put, _) => PutAsync(put, restore)).ConfigureAwait(false);
     }
 
     private Task LoadAsync(int partition, List<ReplicaRow> rows, uint restoreId, Ring ring, CancellationToken cancellation)
@@ -71,12 +71,14 @@ internal sealed class ChunkWriter(
         }
     }
 
-    private async ValueTask PutAsync(Put put, WriteId id)
+    private async ValueTask PutAsync(Put put, RestoreState restore)
     {
-        var reply = await ask(put with { WriteId = id }).ConfigureAwait(false);
+        // The condition fails if the key is already restored, or if a client has written it since it was compared with the backup.
+        if (!restore.Overwrite) put = put with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
+        var reply = await ask(put with { WriteId = restore.WriteId }).ConfigureAwait(false);
         // The key has seen later write IDs, and no longer knows whether it has seen this one. The router then assigns a new ID.
         if (reply is StaleWrite) reply = await ask(put).ConfigureAwait(false);
-        if (reply is RequestFailure failure) throw RestoreException.Of("A strong key was not restored", failure);
+        if (reply is RequestFailure failure and not PreconditionFailed) throw RestoreException.Of("A strong key was not restored", failure);
     }
 
     private static List<ReplicaRows> FramesOf(List<ReplicaRow> rows)

@@ -12,14 +12,14 @@ internal sealed class RestoreChunk
     {
     }
 
+    /// <summary>All rows to write, in ascending order.</summary>
+    public List<ReplicaRow> Rows { get; } = [];
+
     /// <summary>The rows to bulk load, in ascending order.</summary>
     public List<(int Partition, List<ReplicaRow> Rows)> Partitions { get; } = [];
 
     /// <summary>The values of strong keys, which the owners must agree on like any other write.</summary>
     public List<Put> StrongWrites { get; } = [];
-
-    /// <summary>The number of keys to write.</summary>
-    public int Keys => Partitions.Sum(partition => partition.Rows.Count) + StrongWrites.Count;
 
     /// <summary>The number of keys that are skipped because all of their values have expired.</summary>
     public int Expired { get; private set; }
@@ -44,37 +44,62 @@ internal sealed class RestoreChunk
                 var rowKey = RowKey.Of(row.Key.Span);
                 if (KeyBounds.Compare(rowKey, previous) <= 0) throw new InvalidDataException("the rows are not in token order");
                 previous = rowKey;
-                if (row.Key.Span.StartsWith(prefix) && !ReservedKeys.IsInternal(row.Key.Span)) chunk.Add(rowKey, row.Record, ring, now);
+                if (row.Key.Span.StartsWith(prefix) && !ReservedKeys.IsInternal(row.Key.Span))
+                    chunk.Add(new ReplicaRow(rowKey, row.Record), ring, now);
             }
         }
 
         return chunk;
     }
 
-    private void Add(byte[] rowKey, ReadOnlyMemory<byte> record, Ring ring, long now)
+    /// <summary>The chunk without some of its <see cref="Rows"/>.</summary>
+    public RestoreChunk Without(IEnumerable<ReplicaRow> rows, Ring ring, long now)
     {
-        var key = RowKey.KeyOf(rowKey);
+        var rest = new RestoreChunk { Expired = Expired, Locks = Locks };
+        foreach (var row in Rows.Except(rows)) rest.Add(row, ring, now);
+        return rest;
+    }
+
+    /// <summary>The failure of the first strong write that exceeds the limit, even before the ring has the backup's rules.</summary>
+    public ValueTooLarge? OversizedStrongValue(Ring ring, int limitBytes) => Rows
+        .Where(row => row.Record.Length > limitBytes)
+        .Where(row => RegisterCodec.IsRegister(row.Record) || ring.Conflicts.IsStrong(RowKey.KeyOf(row.RowKey).Span))
+        .Select(row => RecordCodec.Decode(row.Record).Versions is [var only] ? only.Value.Length : 0)
+        .Where(bytes => bytes > limitBytes)
+        .Select(bytes => new ValueTooLarge(bytes, limitBytes))
+        .FirstOrDefault();
+
+    private void Add(ReplicaRow row, Ring ring, long now)
+    {
+        var (key, record) = (RowKey.KeyOf(row.RowKey), row.Record);
         var buffer = default(PlainRecord.EntryBuffer);
         if (!ring.Conflicts.IsStrong(key.Span) && PlainRecord.TryRead(record.Span, buffer, out var plain))
         {
             if (plain.IsTombstone || plain.ExpiresAtUnixMilliseconds <= now) Expired++;
-            else AddRow(rowKey, record, ring);
+            else AddRow(row, ring);
             return;
         }
 
         var decoded = RecordCodec.Decode(record);
         if (RegisterCodec.IsRegister(record) && RegisterCodec.Decode(record).Register.Lease is not null) Locks++;
         else if (decoded.IsGone(expiredBy: now)) Expired++;
-        else if (ring.Conflicts.IsStrong(key.Span) && decoded.Versions is [var only]) StrongWrites.Add(PutOf(key, only, now));
+        else if (ring.Conflicts.IsStrong(key.Span) && decoded.Versions is [var only]) AddStrong(row, PutOf(key, only, now));
         // A strong key with siblings inherits them from an ordinary record, as it did when it became strong.
-        else AddRow(rowKey, record, ring);
+        else AddRow(row, ring);
     }
 
-    private void AddRow(byte[] rowKey, ReadOnlyMemory<byte> record, Ring ring)
+    private void AddRow(ReplicaRow row, Ring ring)
     {
-        var partition = ring.PartitionOf(RowKey.TokenOf(rowKey));
+        var partition = ring.PartitionOf(RowKey.TokenOf(row.RowKey.Span));
         if (Partitions.Count == 0 || Partitions[^1].Partition != partition) Partitions.Add((partition, []));
-        Partitions[^1].Rows.Add(new ReplicaRow(rowKey, record));
+        Partitions[^1].Rows.Add(row);
+        Rows.Add(row);
+    }
+
+    private void AddStrong(ReplicaRow row, Put put)
+    {
+        StrongWrites.Add(put);
+        Rows.Add(row);
     }
 
     /// <summary>Copies the value, because a write that has timed out can outlive the request's buffer.</summary>

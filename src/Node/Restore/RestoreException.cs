@@ -18,6 +18,9 @@ internal sealed class RestoreException : Exception
 
     public static RestoreException Refused(string message, string error = "RestoreRefused") => new(error, message, isTransient: false);
 
+    /// <summary>The restore would replace values, and the operator has not allowed that.</summary>
+    public static RestoreException NotEmpty(string message) => Refused(message, "NotEmpty");
+
     /// <param name="step">What has failed, as a sentence without a period.</param>
     /// <param name="failure">The response to the step's request.</param>
     public static RestoreException Of(string step, RequestFailure failure) =>

@@ -9,6 +9,10 @@ namespace AkkaKv.Node;
 /// <param name="TakenAt">When the backup began.</param>
 /// <param name="HighestRevision">The highest revision of any strong key in the backup.</param>
 /// <param name="Prefix">Only keys with this prefix are restored; empty for all keys and the users.</param>
-/// <param name="Overwrite">True if the cluster may already have keys with the prefix.</param>
+/// <param name="Overwrite">True to replace the cluster's values of the backup's keys.</param>
 internal sealed record RestoreRequest(
-    string BackupId, RingDocument Source, DateTimeOffset TakenAt, long HighestRevision, ImmutableArray<byte> Prefix, bool Overwrite);
+    string BackupId, RingDocument Source, DateTimeOffset TakenAt, long HighestRevision, ImmutableArray<byte> Prefix, bool Overwrite)
+{
+    /// <summary>True to restore only the keys that the cluster does not have.</summary>
+    public bool SkipExisting { get; init; }
+}

@@ -4,9 +4,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The cluster's latest restore. It is stored in a reserved key, so that any node and any machine can resume it.</summary>
+/// <summary>The cluster's latest restore. It is stored in a reserved key, so that any node can serve its steps.</summary>
 internal sealed record RestoreState
 {
+    public static ReadOnlyMemory<byte> Key { get; } = "\0akkakv/restore"u8.ToArray();
+
     /// <summary>The epoch of the ring with which the restore began. No two restores of a cluster share one.</summary>
     public required uint Id { get; init; }
 
@@ -20,15 +22,21 @@ internal sealed record RestoreState
 
     public required bool Overwrite { get; init; }
 
+    public bool SkipExisting { get; init; }
+
     public required DateTimeOffset StartedAt { get; init; }
 
     /// <summary>The random source of <see cref="WriteId"/>.</summary>
     public required Guid Writer { get; init; }
 
-    /// <summary>The keys of all lower tokens are durable.</summary>
+    /// <summary>The keys of all lower tokens have been stored. This only shows the progress: they may have been deleted since.</summary>
     public ulong Position { get; init; }
 
-    public bool IsComplete { get; init; }
+    /// <summary>True if the restore is complete or aborted. Earlier releases therefore do not resume an aborted restore.</summary>
+    [JsonPropertyName("isComplete")]
+    public bool HasEnded { get; init; }
+
+    public bool IsAborted { get; init; }
 
     /// <summary>Identifies the restore's write to each strong key, so that a repeated one has no effect.</summary>
     [JsonIgnore]
@@ -36,16 +44,17 @@ internal sealed record RestoreState
 
     /// <summary>Orders concurrent versions of the state, the latest last.</summary>
     [JsonIgnore]
-    public (uint, bool, ulong) Order => (Id, IsComplete, Position);
+    public (uint, bool, bool, ulong) Order => (Id, HasEnded, IsAborted, Position);
 
-    /// <summary>True if the request continues this restore, instead of starting another.</summary>
-    public bool IsResumedBy(RestoreRequest request) =>
-        !IsComplete && SourceCluster == request.Source.ClusterId && BackupId == request.BackupId && Overwrite == request.Overwrite
+    /// <summary>True if the request has the same backup, prefix and overwrite option.</summary>
+    public bool Matches(RestoreRequest request) =>
+        SourceCluster == request.Source.ClusterId && BackupId == request.BackupId && Overwrite == request.Overwrite
         && Prefix.AsSpan().SequenceEqual(request.Prefix.AsSpan());
 
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, RestoreStateJson.Default.RestoreState);
 
-    public static RestoreState Decode(ReadOnlySpan<byte> json) => JsonSerializer.Deserialize(json, RestoreStateJson.Default.RestoreState)!;
+    public static RestoreState Decode(ReadOnlySpan<byte> json) =>
+        JsonSerializer.Deserialize(json, RestoreStateJson.Default.RestoreState) ?? throw new JsonException("The state is null.");
 }
 
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

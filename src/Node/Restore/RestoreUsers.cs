@@ -13,7 +13,7 @@ internal static class RestoreUsers
     public static AccessPolicy Of(RingDocument ring, RestoreRequest request)
     {
         var policy = ring.Access;
-        var isNewCluster = !request.Overwrite && ring.ClusterId != request.Source.ClusterId;
+        var isNewCluster = !request.Overwrite && !request.SkipExisting && ring.ClusterId != request.Source.ClusterId;
         if (!request.Prefix.IsEmpty || !(policy.Users.IsEmpty || isNewCluster)) return policy;
         var missing = request.Source.Access.Users.Where(user => policy.Find(user.Name) is null).ToList();
         return missing.Count == 0

@@ -13,7 +13,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class RestoredRecord
 {
-    /// <summary>The record to merge into the store; null if the store has already seen this restore's versions of the key.</summary>
+    /// <summary>The record to merge into the store; null if this restore or a later one has already written the key.</summary>
     /// <param name="backup">The encoded record from the backup.</param>
     /// <param name="stored">The owner's encoded record, if any.</param>
     /// <param name="restoreId">The restore.</param>
@@ -33,7 +33,12 @@ internal static class RestoredRecord
         }
 
         var past = stored is { } bytes ? RecordCodec.Decode(bytes).Vector : VersionVector.Empty;
-        if (past.CounterOf(actor) > 0) return null;
+        // A delayed chunk of a restore that has been replaced must not undo the later one, or the writes that followed it.
+        foreach (var entry in past.Entries)
+        {
+            if (entry.Actor.Replica == VersionActor.Restore && entry.Actor.Epoch >= restoreId) return null;
+        }
+
         // The versions keep their order, which breaks ties between equal timestamps under last-write-wins.
         var versions = RecordCodec.Decode(backup).Versions
             .Select((version, index) => version with { Dot = new Dot(actor, (ulong)index + 1), Past = past })

@@ -29,7 +29,7 @@ public sealed class BackupFormatTests
         expected["changed"] = "after";
         expected.Remove("deleted");
         Assert.Equal(expected, await TestBackups.ReadAsync(target, ids[1]));
-        var latest = (await repository.OpenAsync(null, CancellationToken.None)).Manifest;
+        var latest = (await repository.OpenAsync(ids[^1], CancellationToken.None)).Manifest;
         Assert.Equal(ids[0], latest.ParentId);
         Assert.Contains(latest.DecodeRing().ConflictRules, rule => rule.Policy == ConflictPolicy.Strong && rule.Prefix.SequenceEqual("strong/"u8.ToArray()));
         Assert.Equal(new byte[32], latest.DecodeRing().ContextKey);

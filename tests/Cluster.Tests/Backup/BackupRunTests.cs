@@ -130,17 +130,59 @@ public sealed class BackupRunTests : IDisposable
         Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
     }
 
-    [Fact]
-    public async Task Backup_should_be_full_if_the_previous_one_is_damaged()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Damaged_backup_should_be_neither_built_on_nor_counted_by_retention(bool isFileMissing)
     {
         _cluster.Fill(100);
-        var damaged = await _cluster.CreateAsync(_target);
-        _target.Objects.TryRemove($"data/{damaged.Id}/{damaged.Segments[0].Data!.Sha256}", out _);
+        var expired = await _cluster.CreateAsync(_target);
+        var intact = await _cluster.CreateAsync(_target, isFull: true);
+        var damaged = await _cluster.CreateAsync(_target, isFull: true);
+        var child = await _cluster.CreateAsync(_target);
+        var file = $"data/{damaged.Id}/{damaged.Segments[0].Data!.Sha256}";
+        if (isFileMissing) _target.Objects.TryRemove(file, out _);
+        else _target.Objects[file][^1] ^= 1;
 
-        Assert.Null((await _cluster.CreateAsync(_target)).ParentId);
+        var latest = await _cluster.CreateAsync(_target, keep: 2);
 
-        Assert.Contains($"Backup {damaged.Id} is damaged", Assert.Single(_cluster.Warnings), StringComparison.Ordinal);
+        Assert.Null(latest.ParentId);
+        Assert.Contains($"Backup {damaged.Id} is damaged", _cluster.Warnings[0], StringComparison.Ordinal);
+        Assert.Equal([intact.Id, damaged.Id, child.Id, latest.Id], await new BackupRepository(_target).ListIdsAsync(CancellationToken.None));
+        Assert.DoesNotContain(_target.Objects.Keys, name => name.Contains(expired.Id, StringComparison.Ordinal));
         Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
+    }
+
+    [Fact]
+    public async Task Resumed_backup_should_replace_files_that_were_corrupted_in_between()
+    {
+        _cluster.Fill(100);
+        var backup = await _cluster.CreateAsync(_target);
+        var repository = new BackupRepository(_target);
+        await repository.DeleteManifestAsync(backup.Id, CancellationToken.None);
+        await repository.WriteCheckpointAsync(
+            backup with { CompletedAt = null, CheckpointedAt = _cluster.Time.GetUtcNow() }, CancellationToken.None);
+        _target.Objects[$"data/{backup.Id}/{backup.Segments[0].Data!.Sha256}"][^1] ^= 1;
+
+        Assert.Equal(backup.Id, (await _cluster.CreateAsync(_target)).Id);
+
+        Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
+    }
+
+    [Fact]
+    public async Task Retention_should_delete_nothing_if_the_new_backup_cannot_be_read_back()
+    {
+        _cluster.Fill(100);
+        var old = await _cluster.CreateAsync(_target);
+        var latest = await _cluster.CreateAsync(_target, isFull: true);
+        _target.Objects[$"data/{latest.Id}/{latest.Segments[0].Data!.Sha256}"][^1] ^= 1;
+        await using var held = await _target.LockAsync(CancellationToken.None);
+        var cleanup = new BackupCleanup(_cluster, new BackupRepository(_target), held, _cluster.Warnings.Add);
+
+        var failure = await Assert.ThrowsAsync<CliException>(() => cleanup.RunAsync(latest, keep: 1, CancellationToken.None));
+
+        Assert.Equal(BackupRepository.DamagedError, failure.Error);
+        Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target, old.Id));
     }
 
     [Fact]

@@ -30,7 +30,8 @@ internal sealed class TestBackups : IBackupSource
 
     public static async Task<Dictionary<string, string>> ReadAsync(IBackupTarget target, string? id = null)
     {
-        var chain = await new BackupRepository(target).OpenAsync(id, CancellationToken.None);
+        var repository = new BackupRepository(target);
+        var chain = await repository.OpenAsync(id ?? (await repository.ListIdsAsync(CancellationToken.None))[^1], CancellationToken.None);
         await chain.VerifyAsync(null, CancellationToken.None);
         var rows = await chain.ReadAsync(0, ulong.MaxValue, CancellationToken.None).SelectMany(entry => entry.Rows).ToListAsync();
         Assert.Equal(chain.Manifest.Keys, rows.Count);
@@ -53,7 +54,7 @@ internal sealed class TestBackups : IBackupSource
         var cluster = await DescribeAsync(null, CancellationToken.None);
         var plan = await BackupPlan.ChooseAsync(repository, cluster, isFull, Time.GetUtcNow(), Warnings.Add, CancellationToken.None);
         var manifest = await new BackupRun(this, repository, held, plan, Time).RunAsync(CancellationToken.None);
-        await BackupCleanup.RunAsync(repository, held, manifest, keep, CancellationToken.None);
+        await new BackupCleanup(this, repository, held, Warnings.Add).RunAsync(manifest, keep, CancellationToken.None);
         return manifest;
     }
 
@@ -96,6 +97,9 @@ internal sealed class TestBackups : IBackupSource
         (range with { Keys = rows.Count, BytesRead = range.KeyBytes }).WriteTo(response);
         return Task.FromResult<ReadOnlyMemory<byte>>(Tamper(response));
     }
+
+    public Task<UnfinishedRestore?> FindUnfinishedRestoreAsync(CancellationToken cancellation) =>
+        Task.FromResult<UnfinishedRestore?>(null);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => Task.CompletedTask;
 

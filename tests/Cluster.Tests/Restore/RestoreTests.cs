@@ -55,6 +55,8 @@ public sealed class RestoreTests : IDisposable
         }
 
         Assert.Equal(unchanged, restored);
+        var compared = await target.JsonAsync("backup", "restore", Target, "--skip-existing", "--dry-run");
+        Assert.Equal((0, 0), (compared.GetProperty("keys").GetInt32(), compared.GetProperty("conflicts").GetInt32()));
         Assert.Equal(await RulesAsync(source), await RulesAsync(target));
         Assert.Equal(8, (await target.SendAsync<Added>(new Add("count/1000", 1))).Number);
 
@@ -228,7 +230,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Failed_restore_should_resume_after_a_restart()
+    public async Task Failed_restore_should_be_repeatable_after_a_restart()
     {
         // The target rejects the last key of the backup until its limit is raised.
         var value = new string('x', 1_000_000);
@@ -238,15 +240,17 @@ public sealed class RestoreTests : IDisposable
         await source.JsonAsync("backup", "create", Target);
         await using var target = await InProcessCluster.StartAsync(1, $"{Rules}\nlimits.value-bytes = 1000");
 
+        var dryRun = await target.RunAsync("backup", "restore", Target, "--dry-run", "--json");
         var failed = await target.RunAsync("backup", "restore", Target);
         await target.StopNodeAsync(0);
         await target.StartNodeAsync(0);
         await target.UntilUpAsync(1);
         var resumed = await target.JsonAsync("backup", "restore", Target);
 
+        Assert.Contains("KeyRejected", dryRun.Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Failed, failed.ExitCode);
         Assert.Contains("Run the same command again", failed.Error, StringComparison.Ordinal);
-        Assert.Equal((true, 5), (resumed.GetProperty("resumed").GetBoolean(), resumed.GetProperty("keys").GetInt32()));
+        Assert.Equal((true, 21), (resumed.GetProperty("resumed").GetBoolean(), resumed.GetProperty("keys").GetInt32()));
         Assert.Equal(await source.RowsAsync(), await target.RowsAsync());
         Assert.Equal(ExitCode.Failed, (await target.RunAsync("backup", "restore", Target)).ExitCode);
     }

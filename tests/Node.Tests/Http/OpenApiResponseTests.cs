@@ -122,6 +122,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, $"POST /cluster/restore:chunk?id={id}");
         await CheckAsync(200, $"POST /cluster/restore:checkpoint?id={id}&position=ff");
         await CheckAsync(200, $"POST /cluster/restore:finish?id={id}", body);
+        await CheckAsync(200, "POST /cluster/restore:compare");
+        await CheckAsync(200, "POST /cluster/restore:abort");
     }
 
     private async Task CheckPlansAsync()

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using AkkaKv.Protocol;
 using static AkkaKv.Node.Tests.TestRestores;
@@ -39,7 +40,7 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     [Fact]
     public async Task Repeated_chunk_should_undo_no_later_write()
     {
-        var id = await BeginAsync(Request(prefix: "again/"));
+        var id = await BeginAsync(Request(prefix: "again/", overwrite: true));
         var chunk = Chunk(("again/same", RecordOf("a")), ("again/put", RecordOf("a")), ("again/strong/count", RecordOf("41")));
         await WriteAsync(id, chunk);
         var etag = (await Http.GetAsync("/kv/again/same")).ETag;
@@ -103,29 +104,89 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     }
 
     [Fact]
-    public async Task Restore_should_resume_until_another_replaces_it()
+    public async Task Repeated_restore_should_start_over_and_replace_the_first()
     {
-        var request = Request(prefix: "resumed/");
+        var request = Request(prefix: "repeated/");
+        var chunk = Chunk(("repeated/1", RecordOf("a")), ("repeated/2", RecordOf("a", "b")));
         var id = await BeginAsync(request);
-        await WriteAsync(id, Chunk(("resumed/1", RecordOf("a"))));
+        await WriteAsync(id, chunk);
         await Http.PostAsync($"/cluster/restore:checkpoint?id={id}&position=20", "");
         await Http.PostAsync($"/cluster/restore:checkpoint?id={id}&position=10", "");
+        Assert.Equal("0000000000000020", (await Http.GetAsync("/cluster/restore")).Json.GetProperty("position").GetString());
+        await Http.DeleteAsync("/kv/repeated/1?w=all");
 
-        var resumed = ApiJson.Deserialize<RestoreResponse>(
-            (await _cluster[2].Http.PostAsync("/cluster/restore:begin", BodyOf(request))).Body);
         var other = await Http.PostAsync("/cluster/restore:begin", BodyOf(request with { BackupId = "000002-20260102T000000Z" }));
-        await BeginAsync(request with { Overwrite = true });
+        var repeated = ApiJson.Deserialize<RestoreResponse>((await Http.PostAsync("/cluster/restore:begin", BodyOf(request))).Body);
 
-        Assert.Equal((id, "0000000000000020"), (resumed.Id, resumed.Position));
         Assert.Equal("NotEmpty", other.Error);
         Assert.Contains($"backup {request.BackupId} was interrupted", other.Message, StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.Conflict, (await PostChunkAsync(id, Chunk(("resumed/2", RecordOf("a"))))).Status);
+        Assert.Equal((true, "0000000000000000"), (repeated.IsRepeat, repeated.Position));
+        Assert.Equal(HttpStatusCode.Conflict, (await PostChunkAsync(id, chunk)).Status);
+        Assert.Equal(new RestoreChunkResponse { Keys = 2, Existing = 1 }, await WriteAsync(repeated.Id!.Value, chunk));
+        Assert.Equal(["a"], await ValuesAsync("repeated/1"));
+    }
+
+    [Theory]
+    [InlineData("written/", "new")]
+    [InlineData("resolved/", "a")]
+    public async Task Chunk_without_overwrite_should_be_rejected_if_a_client_has_written_one_of_its_keys(string prefix, string value)
+    {
+        var id = await BeginAsync(Request(prefix: prefix));
+        await Http.PutAsync($"/kv/{prefix}1", value);
+        (HttpStatusCode Status, byte[] Body) response = default;
+
+        await Eventually.HoldsAsync(
+            async () => (response = await PostChunkAsync(id, Chunk(($"{prefix}1", RecordOf("a", "b"))))).Status
+                != HttpStatusCode.ServiceUnavailable,
+            "the chunk is compared");
+
+        Assert.Equal("NotEmpty", ApiJson.Deserialize<ErrorResponse>(response.Body).Error);
+        Assert.Equal([value], await ValuesAsync($"{prefix}1"));
+    }
+
+    [Fact]
+    public async Task Every_node_should_report_an_unfinished_restore_until_it_is_aborted()
+    {
+        var request = Request(prefix: "aborted/");
+        var id = await BeginAsync(request);
+        await EveryNodeReportsAsync(unfinished: 1);
+
+        var aborted = await _cluster[1].Http.PostAsync("/cluster/restore:abort", "");
+
+        Assert.Equal("aborted", aborted.Json.GetProperty("state").GetString());
+        await EveryNodeReportsAsync(unfinished: 0);
+        Assert.Equal(HttpStatusCode.Conflict, (await PostChunkAsync(id, Chunk(("aborted/1", RecordOf("a"))))).Status);
+        Assert.Equal(HttpStatusCode.Conflict, (await Http.PostAsync($"/cluster/restore:finish?id={id}", BodyOf(request))).Status);
+
+        async Task EveryNodeReportsAsync(int unfinished)
+        {
+            foreach (var node in _cluster.Nodes)
+            {
+                await Eventually.HoldsAsync(
+                    async () => ClusterStatus.Parse((await node.Http.GetAsync("/cluster/status")).Body).AllFindings!
+                        .Count(finding => finding.Kind == "restore-unfinished") == unfinished,
+                    $"{node.Name} reports {unfinished} unfinished restores");
+            }
+
+            var measured = new List<int>();
+            var meters = _cluster.Nodes.Select(node => node.Running.Parts.Context.Meters.Meter).ToList();
+            using var listener = new MeterListener();
+            listener.InstrumentPublished = (instrument, _) =>
+            {
+                if (instrument.Name == "akkakv.restore.unfinished" && meters.Contains(instrument.Meter))
+                    listener.EnableMeasurementEvents(instrument);
+            };
+            listener.SetMeasurementEventCallback<int>((_, value, _, _) => measured.Add(value));
+            listener.Start();
+            listener.RecordObservableInstruments();
+            Assert.Equal(meters.Select(_ => unfinished), measured);
+        }
     }
 
     [Fact]
     public async Task Chunk_should_fail_until_every_owner_is_up()
     {
-        var id = await BeginAsync(Request(prefix: "down/"));
+        var id = await BeginAsync(Request(prefix: "down/", overwrite: true));
         var chunk = Chunk(("down/1", RecordOf("a")));
         await _cluster[2].StopAsync();
         try

@@ -62,6 +62,7 @@ public sealed class RestoredRecordTests
         var restored = Restore(backup, stored: null, restoreId: 5)!;
         var stored = Record.Write(restored, restored.Vector, RecordOf(10, "later").Siblings[0]);
 
+        Assert.Null(Restore(backup, stored, restoreId: 4));
         Assert.Null(Restore(backup, stored, restoreId: 5));
         Assert.Equal(["backup"], ValuesOf(Record.Merge(stored, Restore(backup, stored, restoreId: 6)!)));
     }

@@ -8,8 +8,9 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed class FindingsActor : ReceiveActor, IWithTimers
 {
-    public FindingsActor(NodeParts parts) => Receive<Tick>(_ =>
+    public FindingsActor(NodeParts parts) => Receive<Tick>(tick =>
     {
+        _ = parts.Administration.Restores?.Last.RefreshAsync();
         parts.Administration.CurrentFindings(ClusterView.Of(parts));
         parts.Cpu.Sample();
         var load = parts.Traffic.Load;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Text;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -17,10 +18,12 @@ internal static class RestoreEndpoints
     {
         routes.MapGet("/cluster/restore", http => HandleAsync(http, GetAsync));
         routes.MapPost("/cluster/restore:check", http => HandleAsync(http, CheckAsync));
+        routes.MapPost("/cluster/restore:compare", http => HandleAsync(http, CompareAsync));
         routes.MapPost("/cluster/restore:begin", http => HandleAsync(http, BeginAsync));
         routes.MapPost("/cluster/restore:chunk", http => HandleAsync(http, WriteAsync));
         routes.MapPost("/cluster/restore:checkpoint", http => HandleAsync(http, CheckpointAsync));
         routes.MapPost("/cluster/restore:finish", http => HandleAsync(http, FinishAsync));
+        routes.MapPost("/cluster/restore:abort", http => HandleAsync(http, AbortAsync));
     }
 
     private static async Task<RestoreResponse> GetAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
@@ -29,27 +32,48 @@ internal static class RestoreEndpoints
     private static async Task<RestoreResponse> CheckAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
         var request = await ReadRequestAsync(http).ConfigureAwait(false);
-        return Describe(node, await restores.CheckAsync(request, http.RequestAborted).ConfigureAwait(false));
+        var repeated = await restores.CheckAsync(request, http.RequestAborted).ConfigureAwait(false);
+        return Describe(node, repeated) with { IsRepeat = repeated is not null };
+    }
+
+    private static Task<RestoreChunkResponse> CompareAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var prefix = new byte[KeyLimits.MaximumBytes];
+        return Convert.TryFromBase64String(http.Request.Query["prefix64"].ToString(), prefix, out var length)
+            ? HandleChunkAsync(http, read => restores.CompareAsync(prefix[..length], read, http.RequestAborted))
+            : throw new BadHttpInput($"'prefix64' must be up to {KeyLimits.MaximumBytes} bytes in base64.");
     }
 
     private static async Task<RestoreResponse> BeginAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
         var request = await ReadRequestAsync(http).ConfigureAwait(false);
-        return Describe(node, await restores.BeginAsync(request, http.RequestAborted).ConfigureAwait(false));
+        var (state, isRepeat) = await restores.BeginAsync(request, http.RequestAborted).ConfigureAwait(false);
+        return Describe(node, state) with { IsRepeat = isRepeat };
     }
 
+    private static Task<RestoreChunkResponse> WriteAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
+        HandleChunkAsync(http, read => restores.WriteAsync(IdOf(http), read, http.RequestAborted));
+
     /// <summary>Bypasses <see cref="RequestBody"/>: slow chunks would make admission control reject clients' large values.</summary>
-    private static async Task<RestoreChunkResponse> WriteAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    private static async Task<RestoreChunkResponse> HandleChunkAsync(
+        HttpContext http, Func<Func<Task<ReadOnlyMemory<byte>>>, Task<ChunkOutcome>> step)
     {
-        var id = IdOf(http);
         if (UnsupportedContentEncoding.Of(http.Request) is { } encoded) throw new BadHttpInput(encoded);
         if (http.Request.ContentLength is not { } length) throw new BadHttpInput("A chunk needs a Content-Length header.");
         if (length > ChunkLimitBytes) throw new BadHttpInput(new RequestTooLarge(length, ChunkLimitBytes));
         byte[]? buffer = null;
         try
         {
-            var chunk = await restores.WriteAsync(id, ReadAsync, http.RequestAborted).ConfigureAwait(false);
-            return new RestoreChunkResponse { Keys = chunk.Keys, Expired = chunk.Expired, Locks = chunk.Locks };
+            var (chunk, existing) = await step(ReadAsync).ConfigureAwait(false);
+            return new RestoreChunkResponse
+            {
+                Keys = chunk.Rows.Count,
+                Expired = chunk.Expired,
+                Locks = chunk.Locks,
+                Existing = existing.Count,
+                Conflicts = existing.Count(key => key.IsConflict),
+                ConflictingKey = existing.FirstOrDefault(key => key.IsConflict) is { } one ? Encoding.UTF8.GetString(one.Key.Span) : null,
+            };
         }
         catch (InvalidDataException e)
         {
@@ -97,6 +121,9 @@ internal static class RestoreEndpoints
                 node, policy => RestoreUsers.Of(node.Context.Ring!.Document with { Access = policy }, request), http.RequestAborted);
     }
 
+    private static async Task<RestoreResponse> AbortAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
+        Describe(node, await restores.AbortAsync().ConfigureAwait(false));
+
     private static Task HandleAsync<T>(HttpContext http, Func<HttpContext, NodeParts, RestoreCoordinator, Task<T>> step) =>
         HttpDoor.GuardAsync(http, async () =>
         {
@@ -135,9 +162,14 @@ internal static class RestoreEndpoints
                 throw new FormatException($"'backupId' must have 1 to {BackupIdText.MaximumLength} letters, digits and hyphens");
             var prefix = Convert.FromBase64String(body.Prefix64 ?? "");
             if (prefix.Length > KeyLimits.MaximumBytes) throw new FormatException($"the prefix exceeds {KeyLimits.MaximumBytes} bytes");
+            if (body is { Overwrite: true, SkipExisting: true })
+                throw new FormatException("'overwrite' and 'skipExisting' exclude each other");
             // This also rejects a ring that needs features of a later release, whose records this one might misread.
             var source = new Ring(RingCodec.Decode(Convert.FromBase64String(body.Ring64 ?? ""))).Document;
-            return new RestoreRequest(body.BackupId, source, body.TakenAt, body.HighestRevision, [.. prefix], body.Overwrite);
+            return new RestoreRequest(body.BackupId, source, body.TakenAt, body.HighestRevision, [.. prefix], body.Overwrite)
+            {
+                SkipExisting = body.SkipExisting,
+            };
         }
         catch (Exception e) when (e is FormatException or InvalidDataException or ArgumentException)
         {
@@ -151,7 +183,8 @@ internal static class RestoreEndpoints
         var response = new RestoreResponse { RevisionFloor = ring.Document.RevisionFloor };
         return state is null ? response : response with
         {
-            State = state.IsComplete ? RestoreResponse.Complete
+            State = state.IsAborted ? RestoreResponse.Aborted
+                : state.HasEnded ? RestoreResponse.Complete
                 : ring.Epoch < state.Id || ring.Conflicts.HasBecoming ? RestoreResponse.Preparing
                 : RestoreResponse.Running,
             Id = state.Id,

@@ -21,6 +21,7 @@ internal static class StatusEndpoint
         var figures = http.Request.Query["figures"].ToString();
         if (figures is not ("" or "now" or "history")) throw new BadHttpInput($"'figures' is '{figures}'; it must be now or history.");
         var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var restore = node.Administration.Restores?.Last.RefreshAsync().WaitAsync(ReportTimeout) ?? Task.CompletedTask;
         var refresh = Task.WhenAll(node.Space.RefreshAsync(), node.Administration.LastBackup?.RefreshAsync() ?? Task.CompletedTask);
         await refresh.WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var ring = node.Context.Ring;
@@ -32,6 +33,7 @@ internal static class StatusEndpoint
             else await ((Task)gathering).WaitAsync(ReportTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        await restore.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var status = ring is null
             ? new ClusterStatus { WaitingFor = node.Life.WaitingFor, Members = MemberDescriptions.WithoutRing(node) }
             : Describe(node, ring, reports);

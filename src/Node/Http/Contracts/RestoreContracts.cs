@@ -21,6 +21,9 @@ internal sealed record RestoreBody
 
     [Description("Allows the cluster to have keys with the prefix. Those that are in the backup are replaced, and the others are kept.")]
     public bool Overwrite { get; set; }
+
+    [Description("Allows the cluster to have keys with the prefix, and restores only those that it lacks. Excludes overwrite.")]
+    public bool SkipExisting { get; set; }
 }
 
 [Description("The state of a restore.")]
@@ -30,8 +33,9 @@ internal sealed record RestoreResponse
     public const string Preparing = "preparing";
     public const string Running = "running";
     public const string Complete = "complete";
+    public const string Aborted = "aborted";
 
-    [Description("none, preparing (rules are taking effect), running (in progress or interrupted) or complete.")]
+    [Description("none, preparing (rules are taking effect), running (in progress or interrupted), complete or aborted.")]
     public string State { get; set; } = None;
 
     public long? Id { get; set; }
@@ -46,8 +50,11 @@ internal sealed record RestoreResponse
 
     public DateTimeOffset? StartedAt { get; set; }
 
-    [Description("The token at which the restore resumes, as 16 hexadecimal digits.")]
+    [Description("The token below which all keys have been stored, as 16 hexadecimal digits.")]
     public string? Position { get; set; }
+
+    [Description("For check and begin: whether the request repeats an unfinished restore. Earlier releases omit it, and resume instead.")]
+    public bool? IsRepeat { get; set; }
 
     [Description("The lowest revision and fencing token that the cluster issues from now on.")]
     public long RevisionFloor { get; set; }
@@ -59,10 +66,10 @@ internal sealed record RestoreResponse
     public IReadOnlyList<string> Warnings { get; set; } = [];
 }
 
-[Description("The result of storing a chunk of a backup.")]
+[Description("The result of storing a chunk of a backup, or of comparing it with the cluster.")]
 internal sealed record RestoreChunkResponse
 {
-    [Description("The number of keys that were restored.")]
+    [Description("The number of keys that were restored or compared.")]
     public int Keys { get; set; }
 
     [Description("The number of keys that were skipped because they have expired.")]
@@ -70,4 +77,13 @@ internal sealed record RestoreChunkResponse
 
     [Description("The number of held locks, which are skipped.")]
     public int Locks { get; set; }
+
+    [Description("The number of keys that already had a value. Not counted by a restore with overwrite.")]
+    public int Existing { get; set; }
+
+    [Description("The number of existing keys whose value differs from the backup's.")]
+    public int Conflicts { get; set; }
+
+    [Description("One of those keys. Bytes that are not valid UTF-8 are replaced.")]
+    public string? ConflictingKey { get; set; }
 }

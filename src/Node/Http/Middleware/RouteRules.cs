@@ -48,7 +48,7 @@ internal static class RouteRules
 
     /// <summary>True for routes that one backup or restore calls thousands of times, which would crowd out other audit events.</summary>
     public static bool IsTransfer(string? path) =>
-        path is "/cluster/backup:export" or "/cluster/restore:chunk" or "/cluster/restore:checkpoint";
+        path is "/cluster/backup:export" or "/cluster/restore:compare" or "/cluster/restore:chunk" or "/cluster/restore:checkpoint";
 
     private static bool IsUnder(string pattern, string prefix) => pattern.StartsWith(prefix, StringComparison.Ordinal);
 }

@@ -118,13 +118,17 @@ internal static class AdminOperations
     [
         Get<RestoreResponse>("/cluster/restore", "restore", "Get the state of the latest restore"),
         RestoreStep<RestoreResponse>("check", "Check that a restore can begin, without changing anything", ApiContent.Json<RestoreBody>()),
-        RestoreStep<RestoreResponse>("begin", "Begin a restore, or resume an interrupted one", ApiContent.Json<RestoreBody>()),
+        RestoreStep<RestoreChunkResponse>(
+            "compare", "Compare backup entries with the cluster, without changing anything", new ApiContent("application/octet-stream"),
+            new ApiParameter("prefix64", "Compares only the keys with this prefix, in base64.")),
+        RestoreStep<RestoreResponse>("begin", "Begin a restore, which replaces any unfinished one", ApiContent.Json<RestoreBody>()),
         RestoreStep<RestoreChunkResponse>(
             "chunk", "Store backup entries on their owners", new ApiContent("application/octet-stream"), RestoreId),
         RestoreStep<RestoreResponse>(
-            "checkpoint", "Save the position at which a restore resumes", null,
+            "checkpoint", "Save the progress of a restore", null,
             RestoreId, Required("position", "A token in hexadecimal. All lower tokens have been restored.")),
         RestoreStep<RestoreResponse>("finish", "Restore the users and complete a restore", ApiContent.Json<RestoreBody>(), RestoreId),
+        RestoreStep<RestoreResponse>("abort", "End the unfinished restore, if there is one", null),
     ];
 
     public static IEnumerable<ApiOperation> AkkaCluster =>

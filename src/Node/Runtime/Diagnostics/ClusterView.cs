@@ -41,6 +41,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The certificates and open listeners of each member, as of its latest report.</summary>
     public ImmutableArray<(string Name, SecurityInfo Info)> Security { get; init; } = [];
 
+    /// <summary>The restore that is running or was interrupted; null if there is none.</summary>
+    public RestoreState? UnfinishedRestore { get; init; }
+
     /// <summary>When the snapshot was taken.</summary>
     public DateTimeOffset Now { get; init; }
 
@@ -87,6 +90,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
                 ? PurgeBlockers.Of(node, ring)
                 : null,
             Security = [.. SecurityOf(node, ring)],
+            UnfinishedRestore = node.Administration.Restores?.Last.Unfinished,
             Now = context.Time.GetUtcNow(),
             Moves = node.Administration.Moves?.Figures ?? default,
             IsPaused = node.Administration.Moves?.IsPaused ?? false,

@@ -21,8 +21,9 @@ internal static class Findings
 
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
-        .. Keys(view), .. Members(view), .. Disks(view), .. Clocks(view), .. Failures(view), .. Copies(view.Ring.Document),
-        .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view), .. Waiting(view), .. KeyIndexes(view),
+        .. Keys(view), .. Members(view), .. Disks(view), .. RestoreFindings.Of(view), .. Clocks(view), .. Failures(view),
+        .. Copies(view.Ring.Document), .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view),
+        .. Waiting(view), .. KeyIndexes(view),
     ];
 
     /// <summary>Reports data centers that have fewer replicas than configured.</summary>

@@ -16,6 +16,9 @@ internal static class NodeGauges
         ShowRepair(meter, parts);
         ShowBackup(meter, parts.Administration);
         meter.CreateObservableGauge(
+            "akkakv.restore.unfinished", () => parts.Administration.Restores?.Last.Unfinished is null ? 0 : 1,
+            "{restore}", "1 while a restore is running, or was interrupted and has been neither repeated nor aborted");
+        meter.CreateObservableGauge(
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
             "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
         ShowMemory(meter, parts.Disk);

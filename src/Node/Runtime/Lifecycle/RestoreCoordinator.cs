@@ -7,20 +7,23 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <code>
 /// check        changes nothing, so that the caller can fail before it verifies the backup
-/// begin        changes the ring (RestoreRing), and saves the state; or returns the state of an interrupted restore
+/// compare      changes nothing, and finds the keys of a chunk that the cluster already has (ExistingKeys)
+/// begin        changes the ring (RestoreRing), and saves the state
 /// write        stores a chunk on its owners (ChunkWriter), in any order and any number of times
-/// checkpoint   saves the position below which all chunks are stored
+/// checkpoint   saves the progress
 /// finish       adds the users (RestoreUsers), and marks the restore as complete
+/// abort        ends an unfinished restore
 /// </code>
-/// A node keeps nothing in memory between steps, so each one may go to any node. Every step throws <see cref="RestoreException"/> or
-/// <see cref="RingChangeException"/> if it fails.
+/// <para>A restore never continues an interrupted one, because clients may have written or deleted any key in between. It starts again
+/// from the first token under a new ID, and without the overwrite option it replaces no value that differs from the backup's.</para>
+/// <para>The steps share only the stored state, so each one may go to any node. Every step throws <see cref="RestoreException"/> or
+/// <see cref="RingChangeException"/> if it fails.</para>
 /// </remarks>
 internal sealed class RestoreCoordinator
 {
     /// <summary>The number of chunks that a node holds in memory.</summary>
     private const int ChunkLimit = 4;
 
-    private static readonly byte[] StateKey = [.. "\0akkakv/restore"u8];
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly NodeContext _node;
@@ -28,19 +31,28 @@ internal sealed class RestoreCoordinator
     private readonly RouterHandle _router;
     private readonly RingChanges _changes;
     private readonly ChunkWriter _writer;
+    private readonly ExistingKeys _existing;
     private int _chunks;
 
     public RestoreCoordinator(
-        NodeContext node, NodeDisk disk, PeerTable peers, RouterHandle router, RingChanges changes, IRestoreSender sender)
+        NodeContext node, NodeDisk disk, PeerTable peers, RouterHandle router, RingChanges changes, IRestoreSender sender,
+        SendToReplica send)
     {
         (_node, _peers, _router, _changes) = (node, peers, router, changes);
         _writer = new ChunkWriter(sender, disk.Directory.Purges, AskAsync, new LeafShape(node.Settings.Repair.LeafBits));
+        _existing = new ExistingKeys(send, AskAsync);
+        Last = new LastRestore(node, send);
     }
+
+    /// <summary>The latest restore, for the findings and the metrics.</summary>
+    public LastRestore Last { get; }
+
+    private long Now => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Returns the latest restore; null if there has been none.</summary>
     public async Task<RestoreState?> ReadAsync() => (await ReadStateAsync().ConfigureAwait(false)).State;
 
-    /// <summary>Checks that a restore can begin, and returns the interrupted restore that it would resume, if any.</summary>
+    /// <summary>Checks that a restore can begin, and returns the unfinished restore that it would repeat, if any.</summary>
     public async Task<RestoreState?> CheckAsync(RestoreRequest request, CancellationToken cancellation)
     {
         var ring = _node.Ring!;
@@ -50,18 +62,39 @@ internal sealed class RestoreCoordinator
                 $"A restore writes to every replica, but these nodes are down or read-only: {string.Join(", ", down)}.");
         }
 
-        var latest = await ReadAsync().ConfigureAwait(false);
-        if (latest?.IsResumedBy(request) == true) return latest;
         _peers.Features.Check(ring.Document, RingFor(request)(ring.Document)!);
-        if (!request.Overwrite && await HasKeysAsync(request, cancellation).ConfigureAwait(false))
-            throw RestoreException.Refused(NotEmpty(request, latest), "NotEmpty");
-        return null;
+        var unfinished = await ReadAsync().ConfigureAwait(false) is { HasEnded: false } latest ? latest : null;
+        var repeated = unfinished?.Matches(request) == true ? unfinished : null;
+        var expectsKeys = repeated is not null || request.SkipExisting;
+        // Any node may receive a chunk, and one of an earlier release would store it without comparing it.
+        if (request.Overwrite || (expectsKeys && _peers.Features.AllKnow(NodeFeature.RestoreConflicts))) return repeated;
+        if (!await HasKeysAsync(request, cancellation).ConfigureAwait(false)) return repeated;
+        var keys = request.Prefix.IsEmpty ? "keys" : $"keys that begin with '{Encoding.UTF8.GetString(request.Prefix.AsSpan())}'";
+        var remark = expectsKeys ? " They cannot be compared with the backup until all nodes are upgraded."
+            : unfinished is null ? ""
+            : $" A restore of backup {unfinished.BackupId} was interrupted; to repeat it, use that backup and its original options.";
+        throw RestoreException.NotEmpty($"The cluster already has {keys}, so nothing was restored.{remark}");
     }
 
-    /// <summary>Begins a restore, which replaces any other that is in progress, or resumes an interrupted one.</summary>
-    public async Task<RestoreState> BeginAsync(RestoreRequest request, CancellationToken cancellation)
+    /// <summary>Compares a chunk with the cluster, and checks that its values are acceptable.</summary>
+    /// <param name="prefix">Keys without this prefix are ignored.</param>
+    /// <param name="read">Receives the chunk's entries. It is not called if the node has too many chunks in progress.</param>
+    /// <param name="cancellation">Cancels the reads.</param>
+    /// <exception cref="InvalidDataException">The entries are malformed.</exception>
+    public Task<ChunkOutcome> CompareAsync(byte[] prefix, Func<Task<ReadOnlyMemory<byte>>> read, CancellationToken cancellation) =>
+        AdmitAsync(read, async entries =>
+        {
+            var ring = _node.Ring!;
+            var chunk = RestoreChunk.Parse(entries, ring, prefix, Now);
+            if (chunk.OversizedStrongValue(ring, _node.Settings.ValueBytesLimit) is { } failure)
+                throw RestoreException.Of("A strong key cannot be restored", failure);
+            return new ChunkOutcome(chunk, await _existing.FindAsync(chunk, ring, prefix, cancellation).ConfigureAwait(false));
+        });
+
+    /// <summary>Begins a restore, which replaces any unfinished one.</summary>
+    public async Task<(RestoreState State, bool IsRepeat)> BeginAsync(RestoreRequest request, CancellationToken cancellation)
     {
-        if (await CheckAsync(request, cancellation).ConfigureAwait(false) is { } interrupted) return interrupted;
+        var repeated = await CheckAsync(request, cancellation).ConfigureAwait(false);
         var ring = await _changes.ProposeAsync(RingFor(request), cancellation).ConfigureAwait(false);
         var state = new RestoreState
         {
@@ -70,12 +103,13 @@ internal sealed class RestoreCoordinator
             BackupId = request.BackupId,
             Prefix = [.. request.Prefix],
             Overwrite = request.Overwrite,
+            SkipExisting = request.SkipExisting,
             StartedAt = _node.Time.GetUtcNow(),
             Writer = Guid.NewGuid(),
         };
         await SaveAsync(state).ConfigureAwait(false);
         _node.Events.Add("restore-began", $"Restore of backup {state.BackupId} started");
-        return state;
+        return (state, repeated is not null);
     }
 
     /// <summary>Stores a chunk durably.</summary>
@@ -83,25 +117,28 @@ internal sealed class RestoreCoordinator
     /// <param name="read">Receives the chunk's entries. It is not called if the node has too many chunks in progress.</param>
     /// <param name="cancellation">Cancels the write.</param>
     /// <exception cref="InvalidDataException">The entries are malformed. Nothing was written.</exception>
-    public async Task<RestoreChunk> WriteAsync(uint id, Func<Task<ReadOnlyMemory<byte>>> read, CancellationToken cancellation)
-    {
-        try
+    public Task<ChunkOutcome> WriteAsync(uint id, Func<Task<ReadOnlyMemory<byte>>> read, CancellationToken cancellation) =>
+        AdmitAsync(read, async entries =>
         {
-            if (Interlocked.Increment(ref _chunks) > ChunkLimit)
-                throw RestoreException.Unavailable($"The node is already restoring {ChunkLimit} chunks.");
-            var entries = await read().ConfigureAwait(false);
             var state = await RequireAsync(id).ConfigureAwait(false);
-            if (state.IsComplete) throw RestoreException.Refused($"Restore {id} is already complete.");
-            var ring = RingWithRules(id);
-            var chunk = RestoreChunk.Parse(entries, ring, state.Prefix, _node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            if (state.HasEnded) throw RestoreException.Refused($"Restore {id} is already complete.");
+            var (ring, now) = (RingWithRules(id), Now);
+            var chunk = RestoreChunk.Parse(entries, ring, state.Prefix, now);
+            var existing = state.Overwrite ? [] : await _existing.FindAsync(chunk, ring, state.Prefix, cancellation).ConfigureAwait(false);
+            if (state.SkipExisting)
+            {
+                chunk = chunk.Without(existing.Select(key => key.Row), ring, now);
+            }
+            else if (existing.FirstOrDefault(key => key.IsConflict) is { } conflict)
+            {
+                throw RestoreException.NotEmpty(
+                    $"The key '{Encoding.UTF8.GetString(conflict.Key.Span)}' has a value that is not from the backup.");
+            }
+
+            // Keys that already have the backup's value are written again, because some of their owners may lack it.
             await _writer.WriteAsync(chunk, state, ring, cancellation).ConfigureAwait(false);
-            return chunk;
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _chunks);
-        }
-    }
+            return new ChunkOutcome(chunk, existing);
+        });
 
     /// <summary>Records that the keys of all tokens below a position have been stored.</summary>
     public async Task<RestoreState> CheckpointAsync(uint id, ulong position) =>
@@ -114,14 +151,38 @@ internal sealed class RestoreCoordinator
     public async Task<RestoreState> FinishAsync(uint id, RestoreRequest request, Func<Task> restoreUsers)
     {
         var state = await RequireAsync(id).ConfigureAwait(false);
-        if (!(state with { IsComplete = false }).IsResumedBy(request))
-            throw RestoreException.Refused($"Restore {id} began with another backup or with other options.");
-        if (state.IsComplete) return state;
+        if (!state.Matches(request)) throw RestoreException.Refused($"Restore {id} began with another backup or with other options.");
+        if (state.HasEnded) return state;
         RingWithRules(id);
         await restoreUsers().ConfigureAwait(false);
-        state = await SaveAsync(state with { IsComplete = true }).ConfigureAwait(false);
+        state = NotAborted(await SaveAsync(state with { HasEnded = true }).ConfigureAwait(false));
         _node.Events.Add("restore-ended", $"Restore of backup {state.BackupId} finished");
         return state;
+    }
+
+    /// <summary>Ends the unfinished restore, if any, and returns the latest restore. The keys that it has stored remain.</summary>
+    public async Task<RestoreState?> AbortAsync()
+    {
+        var state = await ReadAsync().ConfigureAwait(false);
+        if (state is not { HasEnded: false }) return state;
+        state = await SaveAsync(state with { HasEnded = true, IsAborted = true }).ConfigureAwait(false);
+        _node.Events.Add("restore-aborted", $"Restore of backup {state.BackupId} was aborted");
+        return state;
+    }
+
+    private async Task<ChunkOutcome> AdmitAsync(
+        Func<Task<ReadOnlyMemory<byte>>> read, Func<ReadOnlyMemory<byte>, Task<ChunkOutcome>> process)
+    {
+        try
+        {
+            return Interlocked.Increment(ref _chunks) > ChunkLimit
+                ? throw RestoreException.Unavailable($"The node is already restoring {ChunkLimit} chunks.")
+                : await process(await read().ConfigureAwait(false)).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _chunks);
+        }
     }
 
     /// <summary>Returns this node's ring, provided that the rules of the restore are in effect in it.</summary>
@@ -149,24 +210,19 @@ internal sealed class RestoreCoordinator
         }
     }
 
-    private static string NotEmpty(RestoreRequest request, RestoreState? latest)
-    {
-        var keys = request.Prefix.IsEmpty ? "keys" : $"keys that begin with '{Encoding.UTF8.GetString(request.Prefix.AsSpan())}'";
-        var interrupted = latest is { IsComplete: false }
-            ? $" A restore of backup {latest.BackupId} was interrupted; it resumes only with that backup and its original options."
-            : "";
-        return $"The cluster already has {keys}, so nothing was restored.{interrupted}";
-    }
+    private static RestoreState NotAborted(RestoreState state) =>
+        state.IsAborted ? throw RestoreException.Refused($"The restore of backup {state.BackupId} has been aborted.") : state;
 
     private async Task<RestoreState> RequireAsync(uint id) => await ReadAsync().ConfigureAwait(false) switch
     {
-        { } state when state.Id == id => state,
+        { } state when state.Id == id => NotAborted(state),
         { } state when state.Id > id => throw RestoreException.Refused($"A restore of backup {state.BackupId} has replaced this one."),
         _ => throw RestoreException.Refused($"There is no restore with the ID {id}."),
     };
 
     private async Task<(RestoreState? State, ReadOnlyMemory<byte> Context)> ReadStateAsync() =>
-        await AskAsync(new Get(StateKey) { IsFromNode = true, IsStrict = true, R = Consistency.Quorum }).ConfigureAwait(false) switch
+        await AskAsync(new Get(RestoreState.Key) { IsFromNode = true, IsStrict = true, R = Consistency.Quorum })
+            .ConfigureAwait(false) switch
         {
             Found found => (
                 found.Versions.Where(version => !version.IsDeleted).Select(version => RestoreState.Decode(version.Value.Span))
@@ -182,10 +238,17 @@ internal sealed class RestoreCoordinator
         var (stored, context) = await ReadStateAsync().ConfigureAwait(false);
         if (stored?.Id > state.Id) throw RestoreException.Refused($"A restore of backup {stored.BackupId} has replaced this one.");
         if (stored?.Order.CompareTo(state.Order) >= 0) return stored;
-        var put = new Put(StateKey, state.Encode()) { IsFromNode = true, IsStrict = true, W = Consistency.Quorum, Context = context };
-        return await AskAsync(put).ConfigureAwait(false) is RequestFailure failure
-            ? throw RestoreException.Of("The state of the restore cannot be saved", failure)
-            : state;
+        var put = new Put(RestoreState.Key, state.Encode())
+        {
+            IsFromNode = true,
+            IsStrict = true,
+            W = Consistency.Quorum,
+            Context = context,
+        };
+        if (await AskAsync(put).ConfigureAwait(false) is RequestFailure failure)
+            throw RestoreException.Of("The state of the restore cannot be saved", failure);
+        Last.Note(state);
+        return state;
     }
 
     private Task<ClientReply> AskAsync(IProtocolMessage request) => _router.AskAsync(request, RequestTimeout);

@@ -1,0 +1,20 @@
+using AkkaKv.Node;
+
+namespace AkkaKv.Cli;
+
+/// <summary>What to restore from a backup, and how.</summary>
+/// <param name="Prefix">Only keys with this prefix are restored; empty for all.</param>
+/// <param name="ChunkEntries">The most entries in one request.</param>
+internal sealed record RestoreOptions(byte[] Prefix, int ChunkEntries)
+{
+    public bool Overwrite { get; init; }
+
+    public bool SkipExisting { get; init; }
+
+    public bool IsDryRun { get; init; }
+
+    /// <summary>True if the operator has not said what to do with a key that has another value than in the backup.</summary>
+    public bool RejectsConflicts => !Overwrite && !SkipExisting;
+
+    public bool Selects(BackupEntry entry) => Prefix.Length == 0 || entry.Rows.Any(row => row.Key.Span.StartsWith(Prefix));
+}

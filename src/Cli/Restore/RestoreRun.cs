@@ -1,0 +1,105 @@
+using System.Text;
+using AkkaKv.Node;
+
+namespace AkkaKv.Cli;
+
+/// <summary>Checks the cluster, verifies the backup, and only then loads it. Each instance runs once.</summary>
+/// <param name="chain">The backup.</param>
+/// <param name="options">What to restore.</param>
+/// <param name="api">The cluster.</param>
+/// <param name="terminal">Shows the progress.</param>
+/// <param name="isJson">True to show no progress.</param>
+internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, RestoreApi api, Terminal terminal, bool isJson)
+{
+    private const string HowToRepeat = "The restore is incomplete. Run the same command again, or end it with --abort.";
+
+    /// <exception cref="CliException">The restore has failed, or in a dry run, would fail.</exception>
+    public async Task<RestoreReport> RunAsync(CancellationToken cancellation)
+    {
+        var check = await api.CheckAsync(cancellation);
+        var started = terminal.Time.GetTimestamp();
+        await VerifyAsync(cancellation);
+        var report = new RestoreReport(chain.Manifest.Id, options)
+        {
+            IsRepeat = check.IsRepeat == true,
+            Verifying = terminal.Time.GetElapsedTime(started),
+        };
+        // The node would reject a conflict anyway, but only after it has stored the chunks before it.
+        if (options.IsDryRun || (report.IsRepeat && options.RejectsConflicts))
+            report = await CompareAsync(report, canCompare: check.IsRepeat is not null, cancellation);
+        if (!options.IsDryRun) report = await LoadAsync(report, cancellation);
+        return report with { Elapsed = terminal.Time.GetElapsedTime(started) };
+    }
+
+    private async Task VerifyAsync(CancellationToken cancellation)
+    {
+        var (total, verified) = (Math.Max(1, chain.StoredBytes), 0L);
+        await BackupDisplay.FollowAsync(
+            terminal,
+            isJson,
+            chain.VerifyAsync(bytes => Interlocked.Add(ref verified, bytes), cancellation),
+            () => ((double)verified / total, $"{Units.Bytes(verified)} verified"));
+        if (options.Prefix.Length == 0 || await chain.ReadAsync(0, ulong.MaxValue, cancellation).AnyAsync(options.Selects, cancellation))
+            return;
+        throw new CliException(
+            ExitCode.Failed,
+            $"Backup {chain.Manifest.Id} has no keys that begin with '{Encoding.UTF8.GetString(options.Prefix)}', so nothing was restored.",
+            "Prefixes are case-sensitive and do not support wildcards. To use an earlier backup, add --id.",
+            "NoMatchingKeys");
+    }
+
+    private async Task<RestoreReport> CompareAsync(RestoreReport report, bool canCompare, CancellationToken cancellation)
+    {
+        var upload = new RestoreUpload(chain, options, canCompare ? api.CompareAsync : CountAsync, (_, _) => Task.CompletedTask);
+        await FollowAsync(upload, "compared", cancellation);
+        var totals = upload.Totals;
+        if (options.RejectsConflicts && totals.Conflicts > 0)
+        {
+            throw RestoreApi.NotEmpty(
+                $"Since the restore was interrupted, clients have written {RestoreReport.Keys(totals.Conflicts)} of the backup, such as "
+                + $"'{totals.ConflictingKey}'. Nothing more was restored.");
+        }
+
+        return canCompare
+            ? report with { Totals = options.SkipExisting ? totals with { Keys = totals.Keys - totals.Existing } : totals }
+            : report with { Totals = totals, Warnings = ["The node runs an earlier release, so the keys were counted but not compared."] };
+    }
+
+    private Task<RestoreChunkResponse> CountAsync(ReadOnlyMemory<byte> entries, CancellationToken cancellation)
+    {
+        var keys = 0;
+        while (!entries.IsEmpty) keys += BackupEntry.Read(ref entries).Rows.Count(row => row.Key.Span.StartsWith(options.Prefix));
+        return Task.FromResult(new RestoreChunkResponse { Keys = keys });
+    }
+
+    private async Task<RestoreReport> LoadAsync(RestoreReport report, CancellationToken cancellation)
+    {
+        var id = await api.BeginAsync(cancellation);
+        var upload = new RestoreUpload(
+            chain, options, (entries, token) => api.WriteAsync(id, entries, token), (next, token) => api.CheckpointAsync(id, next, token));
+        try
+        {
+            await FollowAsync(upload, "restored", cancellation);
+            var finished = await api.FinishAsync(id, cancellation);
+            return report with { Totals = upload.Totals, Finished = finished, Warnings = finished.Warnings };
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            throw new CliException(ExitCode.Interrupted, "Interrupted.", HowToRepeat, "Interrupted");
+        }
+        catch (CliException e) when (e.Error == RestoreApi.NotEmptyError)
+        {
+            throw RestoreApi.NotEmpty($"{e.Message} The restore is incomplete.");
+        }
+        catch (CliException e) when (e.Error != "RestoreRefused")
+        {
+            throw new CliException(e.ExitCode, e.Message, $"{e.NextStep} {HowToRepeat}".TrimStart(), e.Error);
+        }
+    }
+
+    private Task FollowAsync(RestoreUpload upload, string verb, CancellationToken cancellation) => BackupDisplay.FollowAsync(
+        terminal,
+        isJson,
+        upload.RunAsync(cancellation),
+        () => (upload.Progress, $"{RestoreReport.Keys(upload.Totals.Keys)}, {Units.Bytes(upload.Totals.Bytes)} {verb}"));
+}

@@ -1,0 +1,79 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>A key of a backup that has a value in the cluster.</summary>
+/// <param name="Row">The backup's row.</param>
+/// <param name="IsConflict">True if restoring the row would change what a read returns.</param>
+internal sealed record ExistingKey(ReplicaRow Row, bool IsConflict)
+{
+    public ReadOnlyMemory<byte> Key => RowKey.KeyOf(Row.RowKey);
+}
+
+/// <summary>Finds the keys of a chunk that the cluster already has. Thread-safe.</summary>
+/// <param name="send">Sends requests to replicas.</param>
+/// <param name="ask">Sends a client request to this node's router.</param>
+internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Task<ClientReply>> ask)
+{
+    private const int ConcurrentPartitions = 4;
+
+    /// <summary>For each partition. The total stays well below the lowest limit of admission control.</summary>
+    private const int ConcurrentReads = 16;
+
+    /// <summary>Reads from all owners, because a restored row supersedes whatever any of them holds.</summary>
+    /// <returns>The keys in token order.</returns>
+    /// <exception cref="RestoreException">A key cannot be read.</exception>
+    public async Task<IReadOnlyList<ExistingKey>> FindAsync(RestoreChunk chunk, Ring ring, byte[] prefix, CancellationToken cancellation)
+    {
+        var found = new ConcurrentBag<ExistingKey>();
+        await Parallel.ForEachAsync(
+            chunk.Rows.GroupBy(row => ring.PartitionOf(TokenOf(row))),
+            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentPartitions, CancellationToken = cancellation },
+            async (rows, token) =>
+            {
+                if (await IsEmptyAsync(TokenOf(rows.First()), TokenOf(rows.Last()), ring, prefix, token).ConfigureAwait(false)) return;
+                var options = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReads, CancellationToken = token };
+                await Parallel.ForEachAsync(rows, options, ReadAsync).ConfigureAwait(false);
+            }).ConfigureAwait(false);
+        return [.. found.OrderBy(key => TokenOf(key.Row))];
+
+        async ValueTask ReadAsync(ReplicaRow row, CancellationToken _)
+        {
+            var reply = await ask(new Get(RowKey.KeyOf(row.RowKey)) { R = Consistency.All, IsStrict = true }).ConfigureAwait(false);
+            if (reply is RequestFailure failure) throw RestoreException.Of("A key cannot be compared with the backup", failure);
+            if (reply is Found current) found.Add(new ExistingKey(row, IsConflict: !IsRestored(current.Versions, row)));
+        }
+    }
+
+    /// <summary>True if a read has returned what it would return after the row has been restored.</summary>
+    private static bool IsRestored(ImmutableArray<VersionedValue> current, ReplicaRow row)
+    {
+        var backup = RecordCodec.Decode(row.Record).Versions;
+        // A read hides siblings that have expired or lost under last-write-wins. Only the timestamp distinguishes the remaining version
+        // from a client's write that has resolved the siblings to the same value.
+        var hasAll = current.Length == backup.Length;
+        return current.Where(version => !version.IsDeleted).All(version => backup.Any(original =>
+            !original.IsTombstone
+            && original.Value.Span.SequenceEqual(version.Value.Span)
+            && original.ContentType == version.ContentType
+            && original.ExpiresAtUnixMilliseconds == version.ExpiresAtUnixMilliseconds
+            && (hasAll || original.Timestamp == version.WrittenAt)));
+    }
+
+    private static Token TokenOf(ReplicaRow row) => RowKey.TokenOf(row.RowKey.Span);
+
+    /// <summary>True if no owner has a row with the prefix in the range. This saves reading each key of an empty cluster.</summary>
+    private async Task<bool> IsEmptyAsync(Token first, Token last, Ring ring, byte[] prefix, CancellationToken cancellation)
+    {
+        var scan = new ReplicaScan(RowKey.First(first), RowKey.EndOf(last), LimitRows: 1, LimitBytes: 1)
+        {
+            KeyPrefix = prefix,
+            OmitsValues = true,
+        };
+        var replies = await Task.WhenAll(ring.OwnersOf(first).Select(owner => send(owner.ReplicaId, scan, cancellation)))
+            .ConfigureAwait(false);
+        return replies.All(reply => reply is ReplicaRows { Rows.IsEmpty: true, IsEnd: true });
+    }
+}

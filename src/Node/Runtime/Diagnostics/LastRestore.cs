@@ -1,0 +1,34 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>This node's copy of the cluster's <see cref="RestoreState"/>, for the findings and the metrics. Thread-safe.</summary>
+internal sealed class LastRestore
+{
+    private readonly Lock _gate = new();
+    private readonly NodeContext _node;
+    private readonly ReservedKeyReader _reader;
+    private RestoreState? _latest;
+
+    public LastRestore(NodeContext node, SendToReplica send)
+    {
+        _node = node;
+        _reader = new ReservedKeyReader(node, send, RestoreState.Key, TimeSpan.Zero, value => Note(RestoreState.Decode(value.Span)));
+    }
+
+    /// <summary>The restore that is running or was interrupted, as of the last read; null if there is none.</summary>
+    public RestoreState? Unfinished => Volatile.Read(ref _latest) is { HasEnded: false } state ? state : null;
+
+    /// <summary>Reads the state, unless the ring shows that the cluster has never begun a restore.</summary>
+    public Task RefreshAsync() =>
+        _node.Ring?.Document.Features.Contains(NodeFeature.Restore) == true ? _reader.RefreshAsync() : Task.CompletedTask;
+
+    /// <summary>Updates the copy, unless it is more recent.</summary>
+    public void Note(RestoreState state)
+    {
+        lock (_gate)
+        {
+            if (_latest is null || state.Order.CompareTo(_latest.Order) > 0) _latest = state;
+        }
+    }
+}

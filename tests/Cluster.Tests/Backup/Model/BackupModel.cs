@@ -1,0 +1,233 @@
+using AkkaKv.Protocol;
+using Rows = System.Collections.Generic.Dictionary<string, string>;
+
+namespace AkkaKv.Cli.Tests;
+
+/// <summary>A broken promise of the backup commands.</summary>
+internal sealed class BackupViolationException(string promise, IEnumerable<string> history)
+    : Exception($"{promise}\n{string.Join('\n', history)}");
+
+/// <summary>
+/// Takes random steps, and checks each command against what an operator can see: exit codes, output, the status and the keys. The seed
+/// fixes the choices, but the commands run in parallel internally, so a fault may hit another operation in a second run.
+/// </summary>
+internal sealed class BackupModel(BackupOperator user, Random random)
+{
+    private static readonly string[] Keys = [.. "abs".SelectMany(prefix => Enumerable.Range(0, 6).Select(number => $"{prefix}/{number}"))];
+
+    private readonly List<string> _history = [];
+
+    /// <summary>For each backup, the states of the cluster from which its keys may come. A resumed backup has several.</summary>
+    private readonly Dictionary<string, List<Rows>> _contents = [];
+
+    private readonly HashSet<string> _damaged = [];
+
+    /// <summary>The states during the failed runs since the last successful backup.</summary>
+    private readonly List<Rows> _attempts = [];
+
+    /// <summary>The restore that has just failed, and whether it must succeed when it is repeated.</summary>
+    private (RestoreChoice Choice, bool MustSucceed)? _failed;
+
+    private int _writes;
+
+    public async Task RunAsync(int steps)
+    {
+        await user.ReplaceClusterAsync();
+        await WriteAsync(Keys);
+        for (var step = 0; step < steps; step++)
+        {
+            // An operator usually repeats a failed restore, after the applications or a script have changed some keys.
+            if (_failed is { } failed && Chance(70))
+            {
+                if (Chance(40)) await WriteAsync(SomeKeys());
+                else if (Chance(70)) await DeleteAsync(Chance(50) ? Keys : SomeKeys());
+                if (Chance(15)) await CreateAsync();
+                await RestoreAsync(failed.Choice);
+                continue;
+            }
+
+            await (random.Next(100) switch
+            {
+                < 12 => WriteAsync(SomeKeys()),
+                < 17 => DeleteAsync(SomeKeys()),
+                < 47 => CreateAsync(),
+                < 59 => DamageAsync(),
+                < 63 => AbortAsync(),
+                < 68 => ReplaceAsync(),
+                _ => ChooseRestoreAsync(),
+            });
+        }
+    }
+
+    private async Task WriteAsync(string[] keys)
+    {
+        _history.Add($"write {string.Join(' ', keys)}");
+        await Task.WhenAll(keys.Select(key => user.Cluster.PutAsync((key, $"v{++_writes}"))));
+        if (_failed is { } failed) _failed = failed with { MustSucceed = false };
+    }
+
+    private Task DeleteAsync(string[] keys)
+    {
+        _history.Add($"delete {string.Join(' ', keys)}");
+        return Task.WhenAll(keys.Select(key => user.Cluster.SendAsync<Deleted>(new Delete(key))));
+    }
+
+    private async Task ReplaceAsync()
+    {
+        _history.Add("replace the cluster");
+        _failed = null;
+        await user.ReplaceClusterAsync();
+        if (Chance(50)) await WriteAsync(SomeKeys());
+        if (Chance(70)) await CreateAsync();
+    }
+
+    private async Task DamageAsync()
+    {
+        if (user.Files.Where(file => file != "lock").ToList() is not [_, ..] files) return;
+        var (name, kind, at) = (files[random.Next(files.Count)], random.Next(4), random.Next());
+        _history.Add($"{(kind == 0 ? "remove" : kind == 1 ? "truncate" : "corrupt")} {name}");
+        user.Damage(name, bytes => kind == 0 ? null
+            : kind == 1 ? bytes[..(bytes.Length / 2)]
+            : [.. bytes.Select((value, index) => index == at % bytes.Length ? (byte)(value + 1) : value)]);
+        if (name.Split('/') is [_, var id, ..]) _damaged.Add(id);
+        await VerifyAsync();
+    }
+
+    private async Task<List<ListedBackup>> VerifyAsync()
+    {
+        var backups = await user.InspectAsync("verify");
+        foreach (var backup in backups)
+        {
+            if (backup.ParentId is { } parent && _damaged.Contains(parent)) _damaged.Add(backup.Id);
+            Require(backup.IsIntact || _damaged.Contains(backup.Id), $"Backup {backup.Id} is damaged, although nothing has touched it.");
+        }
+
+        return backups;
+    }
+
+    private async Task CreateAsync()
+    {
+        var (keep, isFull, fault) = (Chance(70) ? random.Next(1, 4) : (int?)null, Chance(35), Chance(30) ? FaultWithin(40) : null);
+        var (rows, before, restoring) = (await user.Cluster.RowsAsync(), await VerifyAsync(), await user.UnfinishedRestoreAsync());
+        var cluster = (await user.Cluster.JsonAsync("status")).GetProperty("clusterId").GetString();
+        string[] options = [.. keep is null ? [] : new[] { "--keep", $"{keep}" }, .. isFull ? new[] { "--full" } : []];
+
+        var run = await user.CreateAsync(fault ?? Fault.None, options);
+
+        _history.Add($"create {string.Join(' ', options)} (fault: {fault}): {run.ExitCode} {run.Text}{run.Error}".TrimEnd());
+        Require(fault is not null || run.ExitCode == ExitCode.Success, "A backup failed without a fault.");
+        var after = await user.InspectAsync("verify");
+        var created = after.SingleOrDefault(backup => before.All(old => old.Id != backup.Id));
+        _attempts.Add(rows);
+        if (run.ExitCode == ExitCode.Success) Require(created?.Id == run.Json.GetProperty("id").GetString(), "The new backup is missing.");
+        if (created is not null)
+        {
+            Require(created.IsIntact, "The new backup cannot be restored.");
+            _damaged.Remove(created.Id);
+            _contents[created.Id] = run.Output.Length > 0 && !run.Json.GetProperty("resumed").GetBoolean() ? [rows] : [.. _attempts];
+            if (run.ExitCode == ExitCode.Success) _attempts.Clear();
+        }
+
+        var intact = before.Append(created).OfType<ListedBackup>().Where(backup => backup.IsIntact).ToList();
+        var kept = intact.Where(backup => backup.ClusterId == cluster).TakeLast(keep ?? int.MaxValue)
+            .Concat(intact.Where(backup => backup.ClusterId != cluster || restoring?.Contains(backup.Id, StringComparison.Ordinal) == true));
+        foreach (var backup in kept) Require(after.Contains(backup), $"The intact backup {backup.Id} was not kept.");
+    }
+
+    private async Task AbortAsync()
+    {
+        _history.Add("abort");
+        var before = await user.Cluster.RowsAsync();
+        await user.Cluster.JsonAsync("backup", "restore", "--abort");
+        _failed = null;
+        Require(await user.UnfinishedRestoreAsync() is null, "The status shows an aborted restore.");
+        Require(AreEqual(before, await user.Cluster.RowsAsync()), "Aborting a restore changed keys.");
+    }
+
+    private async Task ChooseRestoreAsync()
+    {
+        if (await user.InspectAsync("list") is not [_, ..] backups) return;
+        var choice = new RestoreChoice(
+            Id: Chance(65) ? backups[Math.Max(random.Next(backups.Count), random.Next(backups.Count))].Id : null,
+            Prefix: Chance(65) ? "" : Pick("a/", "a/", "s/", "s/", "a/*"),
+            Mode: Pick(null, null, "--overwrite", "--skip-existing"));
+        _failed = null;
+        if (Chance(choice.Mode is null ? 85 : 30)) await DeleteAsync([.. Keys.Where(choice.Covers)]);
+        await RestoreAsync(choice);
+    }
+
+    private async Task RestoreAsync(RestoreChoice choice)
+    {
+        var (io, requests) = (Chance(10) ? FaultWithin(30) : null, Chance(_failed is null ? 60 : 20) ? FaultWithin(10) : null);
+        var (before, backups, finding) = (await user.Cluster.RowsAsync(), await VerifyAsync(), await user.UnfinishedRestoreAsync());
+        var backup = choice.Id is null ? backups.LastOrDefault() : backups.Find(listed => listed.Id == choice.Id);
+        var states = backup is null ? [] : _contents[backup.Id];
+        var dryRun = Chance(30) ? await user.RestoreAsync(Fault.None, Fault.None, [.. choice.Options, "--dry-run"]) : null;
+        if (dryRun is not null)
+        {
+            _history.Add($"restore {string.Join(' ', choice.Options)} --dry-run: {dryRun.ExitCode} {dryRun.Text}{dryRun.Error}".TrimEnd());
+            Require(AreEqual(before, await user.Cluster.RowsAsync()), "A dry run changed keys.");
+            Require(finding == await user.UnfinishedRestoreAsync(), "A dry run changed the status.");
+        }
+
+        var run = await user.RestoreAsync(io ?? Fault.None, requests ?? Fault.None, choice.Options);
+
+        _history.Add($"restore {string.Join(' ', choice.Options)} (I/O: {io}; requests: {requests}): {run.ExitCode} {run.Text}{run.Error}".TrimEnd());
+        var (after, succeeded, isFaultless) = (await user.Cluster.RowsAsync(), run.ExitCode == ExitCode.Success, (io ?? requests) is null);
+        var isComplete = true;
+        foreach (var key in Keys)
+        {
+            var (old, now) = (before.GetValueOrDefault(key), after.GetValueOrDefault(key));
+            var isRestored = choice.Covers(key) && states.Any(state => now == state.GetValueOrDefault(key, old!));
+            Require(old is null || now == old || choice.Mode == "--overwrite", $"{key} was overwritten without --overwrite.");
+            Require(now == old || isRestored, $"{key} became {now ?? "absent"}, which is not from the backup.");
+            isComplete &= isRestored || !choice.Covers(key) || (old is not null && choice.Mode == "--skip-existing");
+        }
+
+        var isUnfinished = await user.UnfinishedRestoreAsync() is not null;
+        Require(isComplete || isUnfinished || AreEqual(before, after), "The status does not show a restore that is half done.");
+        if (succeeded)
+        {
+            Require(
+                choice.Id is not null || backups.Select(listed => listed.ClusterId).OfType<string>().Distinct().Count() == 1,
+                "The restore chose between the backups of several clusters.");
+            Require(backup is { IsIntact: true }, "A damaged backup was restored.");
+            Require(isComplete, "The restore succeeded, but skipped keys.");
+            Require(choice.Prefix == "" || states.Any(state => state.Keys.Any(choice.Covers)), "A prefix that matches nothing succeeded.");
+            Require(!isUnfinished, "The status shows a restore that has succeeded as unfinished.");
+        }
+
+        var isPossible = choice.Id is not null && backup is { IsIntact: true } && states.All(state => state.Keys.Any(choice.Covers))
+            && (choice.Mode is not null || !before.Keys.Any(choice.Covers) || _failed is { MustSucceed: true });
+        Require(succeeded || !isFaultless || !isPossible, "A valid restore failed without a fault.");
+        Require(dryRun is null || !isFaultless || dryRun.ExitCode == run.ExitCode, "The dry run predicted another result.");
+        _failed = succeeded || isFaultless ? null : (choice, isPossible && isUnfinished && !AreEqual(before, after));
+    }
+
+    private void Require(bool holds, string violation)
+    {
+        if (!holds) throw new BackupViolationException(violation, _history);
+    }
+
+    private static bool AreEqual(Rows left, Rows right) => left.Count == right.Count && !left.Except(right).Any();
+
+    private bool Chance(int percent) => random.Next(100) < percent;
+
+    private T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
+
+    private string[] SomeKeys() => [.. Keys.Where(_ => Chance(30))];
+
+    private Fault FaultWithin(int operations) => new(random.Next(operations), isKill: Chance(70), takesEffect: Chance(50));
+
+    private sealed record RestoreChoice(string? Id, string Prefix, string? Mode)
+    {
+        public string[] Options =>
+        [
+            .. Id is null ? [] : new[] { "--id", Id },
+            .. Prefix == "" ? [] : new[] { "--prefix", Prefix },
+            .. Mode is null ? [] : new[] { Mode },
+        ];
+
+        public bool Covers(string key) => key.StartsWith(Prefix, StringComparison.Ordinal);
+    }
+}
