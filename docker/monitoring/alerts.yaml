@@ -81,6 +81,15 @@ groups:
           summary: "The latest successful backup began {{ $value | humanizeDuration }} ago"
           description: "Check the output of the job that runs `akkakv backup create`."
 
+      # Raise the duration if a restore of your data takes longer.
+      - alert: AkkaKvRestoreIsUnfinished
+        expr: max by (job) (akkakv_restore_unfinished) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "A restore has been unfinished for an hour, so keys may be missing"
+          description: "If it is no longer running, repeat it or run `akkakv backup restore --abort`."
+
       - alert: AkkaKvClockIsOff
         expr: abs(akkakv_clock_lead_milliseconds) > 500
         for: 5m
