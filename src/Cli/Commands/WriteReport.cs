@@ -31,6 +31,9 @@ internal static class WriteReport
             terminal.Error.WriteLine($"replaced {response.UnseenReplaced} concurrent versions that this write had not seen; "
                 + "use --context to replace only the versions you have read");
         }
+
+        if (response.Siblings > 0)
+            terminal.Error.WriteLine($"the key now has {response.Siblings} concurrent versions; use get to read and merge them");
     }
 
     private static void PrintJson(KvResponse response, Terminal terminal, byte[]? key) => terminal.WriteJsonLine(writer =>
@@ -43,6 +46,8 @@ internal static class WriteReport
             writer.WriteString("version", response.Version);
         if (response.UnseenReplaced > 0)
             writer.WriteNumber("unseenReplaced", response.UnseenReplaced);
+        if (response.Siblings > 0)
+            writer.WriteNumber("siblingCount", response.Siblings);
         response.WriteTokens(writer);
         writer.WriteEndObject();
     });

@@ -7,6 +7,7 @@ internal static class HeaderNames
     public const string WriteId = "X-AkkaKv-Write-Id";
     public const string Expiry = "X-AkkaKv-Expiry";
     public const string Cursor = "X-AkkaKv-Cursor";
+    public const string Siblings = "X-AkkaKv-Siblings";
     public const string UnseenReplaced = "X-AkkaKv-Unseen-Replaced";
     public const string Sloppy = "X-AkkaKv-Sloppy";
     public const string Token = "X-AkkaKv-Token";

@@ -254,14 +254,15 @@ internal sealed class KvClient : IDisposable
             Version = Header(HeaderNames.Version),
             Cursor = Header(HeaderNames.Cursor),
             IsSloppy = Header(HeaderNames.Sloppy) == "true",
-            UnseenReplaced =
-                int.TryParse(Header(HeaderNames.UnseenReplaced), NumberStyles.None, CultureInfo.InvariantCulture, out var unseen)
-                    ? unseen
-                    : 0,
+            UnseenReplaced = CountIn(Header(HeaderNames.UnseenReplaced)),
+            Siblings = CountIn(Header(HeaderNames.Siblings)),
             RetryAfter = response.Headers.RetryAfter?.Delta,
             IsRetried = isRetry,
         };
     }
+
+    private static int CountIn(string? header) =>
+        int.TryParse(header, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
 
     /// <summary>Reports the last error response, which is the most informative. If no server responded, lists the attempts.</summary>
     private static CliException Unavailable(TriedServers tried, KvResponse? lastError)

@@ -28,6 +28,9 @@ internal sealed class KvResponse
     /// <summary>The number of siblings that a write without a context has replaced.</summary>
     public int UnseenReplaced { get; init; }
 
+    /// <summary>The number of concurrent versions after a write; 0 if there is only one.</summary>
+    public int Siblings { get; init; }
+
     /// <summary>How long the server wants the client to wait before the next attempt.</summary>
     public TimeSpan? RetryAfter { get; init; }
 

@@ -79,6 +79,7 @@ internal static class KeyOperations
             .. VersionHeaders,
             new("X-AkkaKv-Warning", "A warning, for example that the key has many siblings."),
             new("X-AkkaKv-Unseen-Replaced", "The number of siblings that a write without a context replaced."),
+            new("X-AkkaKv-Siblings", "The number of concurrent versions after the write, if there are several."),
         ],
     };
 
