@@ -58,6 +58,19 @@ public sealed class MemberReportsTests : IDisposable
     public async Task Missing_or_malformed_report_should_be_left_out(string? json) =>
         Assert.Empty(await Reports(_ => json).GatherAsync(_node.Ring, withHistory: false));
 
+    [Fact]
+    public async Task Disk_of_a_member_should_be_known_from_a_refresh_when_a_later_request_times_out()
+    {
+        string? json = """{"space":{"freeBytes":3,"capacityBytes":100}}""";
+        var reports = Reports(_ => json);
+        await reports.RefreshAsync(_node.Ring);
+
+        json = null;
+        Assert.Empty(await reports.GatherAsync(_node.Ring, withHistory: false));
+
+        Assert.Equal(new SpaceInfo { FreeBytes = 3, CapacityBytes = 100 }, reports.LastSpaceOf(_node.Parts.Context.Self));
+    }
+
     private MemberReports Reports(Func<RingMember, string?> response) => new(_node.Parts.Context, _node.Parts.Peers, (member, _) =>
     {
         _asked.Add(member.Name);

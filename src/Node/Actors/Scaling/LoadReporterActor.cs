@@ -6,25 +6,40 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// <c>/user/akkakv/load</c>: reports this node's load and disk space to the autoscaler, and a detailed report to members that serve a
-/// status request.
+/// status request. It also polls the members' reports, so that a status request has recent findings even if a member responds slowly.
 /// </summary>
 /// <remarks>
 /// <code>
 /// LoadQuery         -> LoadReport
 /// NodeReportQuery   -> NodeReport
+/// Poll              refreshes the members' reports
 /// </code>
 /// </remarks>
-internal sealed class LoadReporterActor : ReceiveActor
+internal sealed class LoadReporterActor : ReceiveActor, IWithTimers
 {
     public const string Path = "/user/akkakv/load";
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>The interval grows with the cluster, so that each node handles a constant rate of reports.</summary>
+    private static readonly TimeSpan PollIntervalPerMember = TimeSpan.FromSeconds(4);
+
     public LoadReporterActor(NodeParts node)
     {
         Receive<LoadQuery>(_ => Sender.Tell(LoadOf(node)));
         Receive<NodeReportQuery>(query => Sender.Tell(new NodeReport(node.Context.Self.Value, SelfReport.Of(node, query.WithHistory))));
+        Receive<Poll>(poll =>
+        {
+            var ring = node.Context.Ring;
+            if (ring?.Members.Count() > 1) _ = node.Administration.Reports?.RefreshAsync(ring);
+            Timers.StartSingleTimer(nameof(Poll), poll, PollIntervalPerMember * (ring?.Members.Count() ?? 1));
+        });
     }
+
+    private sealed class Poll : INoSerializationVerificationNeeded;
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(NodeParts node) => Akka.Actor.Props.Create(() => new LoadReporterActor(node));
 
@@ -42,6 +57,9 @@ internal sealed class LoadReporterActor : ReceiveActor
             return null;
         }
     }
+
+    /// <inheritdoc/>
+    protected override void PreStart() => Timers.StartSingleTimer(nameof(Poll), new Poll(), PollIntervalPerMember);
 
     private static LoadReport LoadOf(NodeParts node)
     {

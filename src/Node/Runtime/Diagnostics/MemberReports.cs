@@ -48,6 +48,9 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
         }
     }
 
+    /// <summary>Updates the latest certificates and disks of the members. It does not affect <see cref="GatherAsync"/>.</summary>
+    public Task RefreshAsync(Ring ring) => RequestAllAsync(ring, new NodeReportQuery(false));
+
     private async Task<ImmutableDictionary<ReplicaId, JsonElement>> RequestAllAsync(Ring ring, NodeReportQuery query)
     {
         var members = ring.Members.Where(member => member.ReplicaId == node.Self || peers.IsReachable(member.ReplicaId))
