@@ -18,7 +18,7 @@ public sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong P
     /// </summary>
     internal Dot OwnDot { get; init; }
 
-    /// <summary>The context of a key without a record. Unlike a write without a context, a write with this one supersedes nothing.</summary>
+    /// <summary>The context of a key without a record. Unlike a write without a context, a write with it supersedes nothing.</summary>
     internal static CausalContext OfMissingKey(Token key) => new(VersionVector.Empty, key, 0);
 }
 

@@ -18,7 +18,7 @@ internal static class Presenter
     public static ReadOnlyMemory<byte> ContextOf(Ring ring, Token token, Record record, ulong purgeNumber) =>
         ring.ContextCodec.Seal(new CausalContext(record.Vector, token, purgeNumber));
 
-    /// <summary>The token for a key without a record. It is omitted for clients that do not use it, because signing it takes time.</summary>
+    /// <summary>The token for a key without a record. Signing takes time, so it is omitted for clients that do not use it.</summary>
     public static ReadOnlyMemory<byte> ContextOfMissingKey(Ring ring, ClientRequest request, Token token) =>
         request.OmitsMetadata ? default : ring.ContextCodec.Seal(CausalContext.OfMissingKey(token));
 

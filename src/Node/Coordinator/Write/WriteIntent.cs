@@ -59,7 +59,7 @@ internal readonly struct WriteIntent
                 ? Observations.None
                 : new Observations(observed.Record, observed.PurgeNumber, unseen?.PreviousDot ?? default, unseen?.MissedMarks ?? false),
 
-            // Under last-write-wins the new timestamp exceeds all that the local replica holds, so even a conditional write supersedes them.
+            // Under last-write-wins the new timestamp exceeds all local ones, so even a conditional write supersedes them.
             SupersedesLocalVersions = SupersedesAcknowledgedWrites || Policy == ConflictPolicy.LastWriteWins,
             KeepsSiblings = KeepsSiblings,
             Now = clocks.PhysicalMilliseconds,
