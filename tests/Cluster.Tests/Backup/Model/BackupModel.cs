@@ -66,10 +66,10 @@ internal sealed class BackupModel(BackupOperator user, Random random)
         if (_failed is { } failed) _failed = failed with { MustSucceed = false };
     }
 
-    private Task DeleteAsync(string[] keys)
+    private async Task DeleteAsync(string[] keys)
     {
         _history.Add($"delete {string.Join(' ', keys)}");
-        return Task.WhenAll(keys.Select(key => user.Cluster.SendAsync<Deleted>(new Delete(key))));
+        await Task.WhenAll(keys.Select(key => user.Cluster.SendAsync<Deleted>(new Delete(key))));
     }
 
     private async Task ReplaceAsync()

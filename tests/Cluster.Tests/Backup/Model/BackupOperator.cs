@@ -1,5 +1,6 @@
 using System.CommandLine;
 using AkkaKv.Cluster.Tests;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -40,7 +41,7 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
     {
         _current = 1 - _current;
         await Cluster.JsonAsync("backup", "restore", "--abort");
-        await Cluster.JsonAsync("delete", "--all", "--yes");
+        await Task.WhenAll((await Cluster.RowsAsync()).Keys.Select(key => Cluster.SendAsync<Deleted>(new Delete(key))));
     }
 
     /// <param name="name">The file.</param>
