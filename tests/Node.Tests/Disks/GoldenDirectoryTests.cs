@@ -27,6 +27,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("a532346")]
     [InlineData("a0ebcf6")]
     [InlineData("4e8907b")]
+    [InlineData("815c59c")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -62,6 +63,10 @@ public sealed class GoldenDirectoryTests
                 await CheckPrefixRuleAsync(kv);
                 await CheckStrongKeysAsync(kv);
                 await CheckHashAsync(node);
+                break;
+            case "815c59c":
+                await CheckSiblingsAsync(kv);
+                await CheckRetryMarkAsync(kv);
                 break;
         }
 
@@ -127,6 +132,16 @@ public sealed class GoldenDirectoryTests
         Assert.Equal(["one", "two"], found.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span)).Order());
         await kv.PutAsync("siblings", "merged", new AkkaKvWriteOptions { Context = (await kv.GetEntryAsync<string>("siblings")).Context });
         Assert.Equal("merged", await kv.GetAsync<string>("siblings"));
+    }
+
+    /// <summary>The stored value was confirmed by a retry, so a late attempt of its write must not replace a newer value.</summary>
+    private static async Task CheckRetryMarkAsync(IAkkaKvClient kv)
+    {
+        Assert.Equal("first", await kv.GetAsync<string>("retried"));
+        await kv.PutAsync("retried", "later");
+        var id = new WriteId(Guid.ParseExact(new string('1', 32), "N"), 1);
+        Assert.IsType<Written>(await kv.SendAsync(new Put("retried", "first") { WriteId = id }));
+        Assert.Equal("later", await kv.GetAsync<string>("retried"));
     }
 
     private static async Task CheckHashAsync(TestNode node)
