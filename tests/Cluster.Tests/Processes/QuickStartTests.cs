@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using AkkaKv.Cli.Tests;
 using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
@@ -102,7 +103,7 @@ public sealed partial class QuickStartTests
         {
             var output = await shell.StandardOutput.ReadToEndAsync(timeout.Token);
             await shell.WaitForExitAsync(timeout.Token);
-            return (shell.ExitCode, output);
+            return (shell.ExitCode, CliRun.WithoutNotices(output));
         }
         catch (OperationCanceledException)
         {
