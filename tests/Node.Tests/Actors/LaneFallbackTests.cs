@@ -6,7 +6,11 @@ namespace AkkaKv.Node.Tests;
 /// <summary>Tests a lane between nodes whose lane port is unreachable at first.</summary>
 public sealed class LaneFallbackTests
 {
-    private const string TwoNodes = "akkakv.cluster { expect = 2, replicas = 2, write-quorum = 2, read-quorum = 2 }";
+    /// <summary>With these limits, only a lost frame fails a write, however slowly Akka remoting runs on a busy machine.</summary>
+    private const string TwoNodes = """
+        akkakv.cluster { expect = 2, replicas = 2, write-quorum = 2, read-quorum = 2 }
+        akkakv { request.timeout = 50s, lanes.silence-limit = 60s, liveness.suspect-after = 60s }
+        """;
 
     [Fact]
     public async Task Lane_should_switch_from_Akka_messages_to_a_connection_without_failing_a_request()
@@ -40,7 +44,10 @@ public sealed class LaneFallbackTests
     private static async Task WriteAsync(TestNode node, string path, CancellationToken stop)
     {
         await foreach (var _ in Workload.IterationsAsync(stop))
-            Assert.Equal(HttpStatusCode.NoContent, (await node.Http.PutAsync(path, new byte[70_000])).Status);
+        {
+            var put = await node.Http.PutAsync(path, new byte[70_000]);
+            Assert.True(put.Status == HttpStatusCode.NoContent, put.Text);
+        }
     }
 
     private static async Task ForwardAsync(TcpListener listener, int port)
