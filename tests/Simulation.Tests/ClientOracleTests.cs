@@ -3,13 +3,25 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Clients compete for one key after another while nodes pause, so that writes are hedged and attempts arrive late.
+/// Clients compete for one key after another while nodes pause and links fail, so that writes are hedged and attempts arrive late. Every
+/// fourth seed also runs the slower <see cref="Checker"/>.
 /// <c>AKKAKV_ORACLE_SEEDS=n</c> runs n seeds; <c>AKKAKV_ORACLE_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
 public sealed class ClientOracleTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_write_should_replace_only_what_its_writer_has_seen() => Seeds.Run(
-        output, "AKKAKV_ORACLE_SEED", 250, (seed, trace) => Simulation.RunContended(seed, trace),
-        "value kept", "value replaced", "siblings", "not found", "write hedged", "coordinator lost");
+        output, "AKKAKV_ORACLE_SEED", 250, (seed, trace) => Simulation.RunContended(seed, trace, isModelled: seed % 4 == 0),
+        "value kept", "value replaced", "siblings", "not found", "write hedged", "coordinator lost", "refused: Overdue");
+
+    [Theory]
+    [InlineData(nameof(PlantedBug.RetryMarkIgnored), 1)]
+    [InlineData(nameof(PlantedBug.OverdueAttemptAccepted), 1)]
+    [InlineData(nameof(PlantedBug.WriteContextCoversSiblings), 1)]
+    [InlineData(nameof(PlantedBug.MissingKeyHasNoContext), 1)]
+    public void Oracle_alone_should_find(string bug, int firstSeed) => Seeds.Find(output, bug, (firstSeed, firstSeed + 2_000), seed =>
+    {
+        var fault = Xunit.Record.Exception(() => Simulation.RunContended(seed, bug: Enum.Parse<PlantedBug>(bug), isModelled: false));
+        if (fault?.Message.Contains("which no writer had seen", StringComparison.Ordinal) == true) throw fault;
+    });
 }

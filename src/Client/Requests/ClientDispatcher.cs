@@ -234,6 +234,16 @@ internal sealed class ClientDispatcher
         }
 
         var now = Now;
+        if (failure.IsOverdue && now < request.Deadline)
+        {
+            // A node allows a retry more time, so a write that is always slow still completes.
+            if (request.Attempts > 1) request.MarkAsRetry();
+            SendAgain(request, isCertain: failure is not RequestTimeout);
+            // The same node is the best choice, because it orders the key's writes.
+            request.Link = null;
+            return;
+        }
+
         var wait = BackOffOf(request);
         if (failure is Overloaded) _silence.Overloaded(now);
         if (!failure.IsTransient || failure is RequestTimeout || now + wait >= request.Deadline
@@ -294,7 +304,7 @@ internal sealed class ClientDispatcher
         foreach (var request in due)
         {
             if (request.Deadline <= now) End(request, DeadlineFailure(request));
-            else SendAgain(request, isCertain: false);
+            else SendAgain(request, isCertain: TryWithdraw(request));
         }
     }
 
@@ -316,6 +326,10 @@ internal sealed class ClientDispatcher
         _waiting.Enqueue(request);
     }
 
+    /// <summary>Takes back a write that is still queued for its lane. If it were sent later, the node could not tell its age.</summary>
+    private static bool TryWithdraw(PendingRequest request) =>
+        request.Link is LaneLink lane && lane.Outbox.TryWithdrawWrite(request.Number);
+
     /// <summary>Stops waiting for the current attempt, which may still take effect.</summary>
     private void Abandon(PendingRequest request)
     {
@@ -329,6 +343,12 @@ internal sealed class ClientDispatcher
         if (!isSilent) return;
         foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == lane && request.CanBeHedged).ToList())
         {
+            if (TryWithdraw(request))
+            {
+                SendAgain(request, isCertain: true);
+                continue;
+            }
+
             var attempt = new HedgedRequest(request.Number, request.Body, lane, request.SentAt);
             SendAgain(request, isCertain: false);
             request.Hedged = attempt;

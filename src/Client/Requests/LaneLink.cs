@@ -62,7 +62,7 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
 
     public override void Flush(IClientPort port, long ringEpoch, long now)
     {
-        while ((Outbox.BorrowNextFrame(now, ringEpoch, default) ?? DueHeartbeat(ringEpoch, now)) is { } frame)
+        while ((Outbox.BorrowNextFrame(now, ringEpoch, default, now) ?? DueHeartbeat(ringEpoch, now)) is { } frame)
         {
             LastSent = now;
             port.Send(this, frame);
@@ -93,7 +93,7 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
     private LaneFrame? DueHeartbeat(long ringEpoch, long now)
     {
         if (!IsOpen || !(_isProbeDue || now - LastSent > HeartbeatMilliseconds)) return null;
-        var heartbeat = Outbox.Heartbeat(ringEpoch, default);
+        var heartbeat = Outbox.Heartbeat(ringEpoch, default) with { PhysicalMilliseconds = now };
         if (_isProbeDue) (_isProbeDue, _probeSequence) = (false, heartbeat.Sequence);
         return heartbeat;
     }

@@ -94,8 +94,14 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     {
         if (!IsWrite || IsUncertain) return;
         IsUncertain = true;
-        var write = (WriteRequest)ProtocolCodec.Decode(Kind, Body);
-        Body = ProtocolCodec.Encode(write with { WriteId = write.WriteId!.Value.AsRetry() });
+        MarkAsRetry();
+    }
+
+    /// <summary>Sets the retry flag of a write, which also keeps it from being hedged.</summary>
+    public void MarkAsRetry()
+    {
+        if (ProtocolCodec.Decode(Kind, Body) is WriteRequest write)
+            Body = ProtocolCodec.Encode(write with { WriteId = write.WriteId!.Value.AsRetry() });
     }
 
     /// <summary>Undoes <see cref="MayHaveTakenEffect"/> after a hedge that had no effect.</summary>

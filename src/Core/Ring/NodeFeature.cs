@@ -78,4 +78,7 @@ public enum NodeFeature
 
     /// <summary>A node compares a backup's keys with existing ones before it restores them. No ring requires this feature.</summary>
     RestoreConflicts = 20,
+
+    /// <summary>A node resends a forwarded write that its coordinator reports as overdue. No ring requires this feature.</summary>
+    OverdueWrites = 21,
 }

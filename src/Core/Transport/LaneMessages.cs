@@ -144,8 +144,8 @@ public sealed record LaneFrame(
     internal FrameItems Contents { get; init; } = new(Items);
 
     /// <summary>
-    /// The sender's physical clock in Unix milliseconds; 0 from a client. It reveals which node has clock skew. The hybrid clock cannot,
-    /// because it follows the fastest clock in the cluster.
+    /// A node's physical clock in Unix milliseconds. It reveals delayed frames, and which node has clock skew. The hybrid clock cannot,
+    /// because it follows the fastest clock in the cluster. A client sends its monotonic clock, or 0.
     /// </summary>
     public long PhysicalMilliseconds { get; init; }
 

@@ -159,6 +159,33 @@ public sealed class LaneOutbox
         return true;
     }
 
+    /// <summary>Drops a put or delete that has not been sent completely. Returns false if the queue has none with that number.</summary>
+    internal bool TryWithdrawWrite(ulong number)
+    {
+        var isFound = false;
+        for (var count = _small.Count; count > 0; count--)
+        {
+            var small = _small.Dequeue();
+            _small.Enqueue(Matches(small.Number, small.Kind) ? small with { Deadline = long.MinValue } : small);
+        }
+
+        for (var count = _large.Count; count > 0; count--)
+        {
+            var large = _large.Dequeue();
+            _large.Enqueue(Matches(large.Item.Number, large.Item.Kind) ? large with { Deadline = long.MinValue } : large);
+        }
+
+        return isFound;
+
+        // A queued response may have the same number, because the peer chose that one.
+        bool Matches(ulong queued, MessageKind kind)
+        {
+            var matches = queued == number && kind is MessageKind.Put or MessageKind.Delete;
+            isFound |= matches;
+            return matches;
+        }
+    }
+
     /// <summary>The next frame, or null if nothing is queued or the window is full.</summary>
     /// <param name="now">In the caller's monotonic milliseconds; messages whose deadline has passed are dropped.</param>
     /// <param name="ringEpoch">The current ring epoch. The frame carries it unless its messages were routed with an older ring.</param>

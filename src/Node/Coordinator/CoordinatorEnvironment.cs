@@ -32,6 +32,11 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>How long a write that is short of W acknowledgments waits for a replica before it uses a fallback node.</summary>
     public long FallbackAfterMilliseconds { get; init; } = 500;
 
+    public OverdueWrites Overdue { get; init; } = OverdueWrites.Default;
+
+    /// <summary>Whether every member of the ring supports a feature.</summary>
+    public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
+
     /// <summary>Whether this node still holds hints for a replica, or the replica is silent. Reads prefer other replicas.</summary>
     public Func<ReplicaId, bool> IsBehind { get; init; } = _ => false;
 

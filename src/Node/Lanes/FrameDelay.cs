@@ -22,16 +22,16 @@ internal sealed class FrameDelay
     private long _delayedFor;
 
     /// <summary>Records a frame, and returns its extra delay in milliseconds.</summary>
-    /// <param name="sentAt">The peer's wall clock in the frame, in milliseconds; 0 if the frame has none.</param>
+    /// <param name="sentAt">The peer's clock in the frame, in milliseconds; 0 if the frame has none.</param>
     /// <param name="now">Monotonic milliseconds.</param>
-    public long Observe(long sentAt, long now)
+    public int Observe(long sentAt, long now)
     {
         if (sentAt <= 0) return 0;
         var offset = now - sentAt;
         var delay = offset - (_baseline ?? offset);
         _delayedFor += Math.Min(now - _lastReceivedAt, GapLimitMilliseconds);
         _lastReceivedAt = now;
-        if (delay > JitterMilliseconds && _delayedFor < PersistentMilliseconds) return delay;
+        if (delay > JitterMilliseconds && _delayedFor < PersistentMilliseconds) return int.CreateSaturating(delay);
         (_baseline, _delayedFor) = (offset, 0);
         return 0;
     }

@@ -35,6 +35,12 @@ internal interface ILanePort
 }
 
 /// <summary>
+/// Asks a lane to drop the forwarded write with the same number if it is still queued. The lane then rejects that write; otherwise there is
+/// no response. Never leaves the process.
+/// </summary>
+internal sealed record WriteWithdrawal : IProtocolMessage;
+
+/// <summary>
 /// The protocol between a node and a peer on an open lane. It unpacks frames into requests and responses, and packs requests and responses
 /// into frames. It has no actor, socket or clock of its own, and is not thread-safe.
 /// </summary>
@@ -45,9 +51,6 @@ internal interface ILanePort
 internal sealed class LaneProtocol
 {
     private const int HeldLimit = 4_096;
-
-    /// <summary>Half of the default time after which a router hedges a request.</summary>
-    private const long DelayedMilliseconds = 100;
 
     private readonly ILanePort _port;
     private readonly TimeProvider _time;
@@ -86,6 +89,9 @@ internal sealed class LaneProtocol
     /// <summary>Starts a new inbound session, and drops incomplete messages from the previous one.</summary>
     public void OpenInbound(ulong session) => _inbox.Open(session);
 
+    /// <summary>Records the peer's clock from its hello, so that even the first frame can be recognized as delayed.</summary>
+    public void ObserveClock(long physicalMilliseconds) => _delay.Observe(physicalMilliseconds, Now);
+
     /// <summary>Handles a frame of the inbound session.</summary>
     /// <returns>The acknowledgment to send; null for none.</returns>
     public LaneAck? Received(LaneFrame frame)
@@ -109,6 +115,8 @@ internal sealed class LaneProtocol
     public ReplicaRefusal? SendRequest(in LaneWork work)
     {
         Debug.Assert(work.RingEpoch == long.MaxValue || work.RingEpoch <= RingEpoch, "No sender may use a newer ring than the lane.");
+        if (work.Request is WriteWithdrawal)
+            return Outbox.TryWithdrawWrite(work.Number) ? new ReplicaRefusal(RefusalReason.Unreachable, "it was withdrawn") : null;
         if (!Outbox.IsOpen) return new ReplicaRefusal(RefusalReason.Unreachable, $"the lane to {PeerName} is closed");
         return Enqueue(work.Number, work.Request, work.Deadline, work.RingEpoch);
     }
@@ -158,7 +166,7 @@ internal sealed class LaneProtocol
         while (_held.TryPeek(out var held) && held.Deadline <= Now) _held.Dequeue();
     }
 
-    private void Take(in LaneItem item, long ringEpoch, long now, long delayMilliseconds)
+    private void Take(in LaneItem item, long ringEpoch, long now, int delayMilliseconds)
     {
         IProtocolMessage message;
         try
@@ -175,7 +183,7 @@ internal sealed class LaneProtocol
         // A strong write that timed out in transit must not overwrite what its client has written since.
         if (delayMilliseconds > 0 && message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true)
             deadline -= delayMilliseconds;
-        if (delayMilliseconds >= DelayedMilliseconds && message is WriteRequest delayed) message = delayed with { IsDelayed = true };
+        if (message is WriteRequest forwarded) (forwarded.ReceivedAt, forwarded.DelayMilliseconds) = (now, delayMilliseconds);
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply or ChannelRequest || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);

@@ -106,7 +106,13 @@ internal sealed record Observations(Record? Record, ulong PurgeNumber = 0, Dot P
 {
     public static Observations None { get; } = new(Record: null);
 
-    public bool IsEmpty => Record is null && PreviousDot == default;
+    /// <summary>
+    /// Set if the attempt is overdue. It is then rejected if the key has another write's version with this timestamp or a later one, in
+    /// Unix milliseconds.
+    /// </summary>
+    public long? ProtectedSince { get; init; }
+
+    public bool IsEmpty => Record is null && PreviousDot == default && ProtectedSince is null;
 }
 
 /// <summary>The store has assigned a dot to the write. The write is not durable yet.</summary>

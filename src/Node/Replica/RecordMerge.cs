@@ -93,6 +93,9 @@ internal sealed class RecordMerge
         if (request.IsConditional && before is not null && !(seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Changed, "the key has changed since it was checked"));
 
+        if (request.Observed.ProtectedSince is { } since && stored is not null && HasOtherWriteSince(stored, written, since))
+            return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Overdue, "the key may have a later write"));
+
         var causalContext = request.Supersedes;
         if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) causalContext = causalContext.Without(pruned.ToHashSet());
         if (AdvanceEpochsIfDataLost(actor, stored, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
@@ -251,6 +254,9 @@ internal sealed class RecordMerge
 
         return true;
     }
+
+    private static bool HasOtherWriteSince(Record stored, Sibling written, long unixMilliseconds) =>
+        stored.Siblings.Any(sibling => sibling.Timestamp.UnixMilliseconds >= unixMilliseconds && !sibling.IsSameWriteAs(written));
 
     /// <summary>Counts the live values that a write superseded.</summary>
     private static int CountSuperseded(Record stored, Record written, long? expiredBy) => stored.Versions.Count(version =>

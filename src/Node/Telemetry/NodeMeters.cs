@@ -71,6 +71,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> WritesReordered => field ??= _meter.CreateCounter<long>(
         "akkakv.writes.reordered", "{write}", "Writes repeated to supersede an older write found on other replicas");
 
+    public Counter<long> WritesOverdue => field ??= _meter.CreateCounter<long>(
+        "akkakv.writes.overdue", "{write}", "Delayed writes returned to their sender because they could replace a later write");
+
     public Counter<long> HintsNotStored => field ??= _meter.CreateCounter<long>(
         "akkakv.hints.not_kept", "{hint}", "Hints that no node could store; anti-entropy repairs the missed writes");
 

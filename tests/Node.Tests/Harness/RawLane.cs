@@ -14,6 +14,9 @@ internal sealed class RawLane : IDisposable
     private LaneConnection _connection = null!;
     private ulong _number;
 
+    /// <summary>The clock reading in the frames, in milliseconds; 0 for none, as from a released client.</summary>
+    public long Clock { get; set; }
+
     /// <summary>The hello of a client, with a new session.</summary>
     public static LaneHello Hello(string credentials = "") =>
         new(Guid.Empty, default, "client", LaneSessions.NewSession(), 0, 0) { Credentials = credentials };
@@ -61,7 +64,7 @@ internal sealed class RawLane : IDisposable
     public async Task<IProtocolMessage?> AskOnceAsync(MessageKind kind, byte[] body)
     {
         Assert.True(_outbox.TryEnqueue(++_number, kind, body, long.MaxValue));
-        Send(_outbox.NextFrame(0, 0, default)!);
+        Send(_outbox.NextFrame(0, 0, default)! with { PhysicalMilliseconds = Clock });
         while (true)
         {
             var message = await NextAsync();

@@ -69,6 +69,24 @@ public class ClientHedgingTests
         Assert.IsType<RequestTimeout>(FakeNodes.ReplyOf(put));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Overdue_write_should_be_resent_to_the_same_node(bool mayHaveWritten)
+    {
+        var put = _nodes.Put(0, 2);
+        RequestFailure failure = mayHaveWritten ? new RequestTimeout(0, 2) : new NotReady("delayed");
+        _nodes.Respond(_nodes.Next<Put>(), failure with { IsOverdue = true });
+        var second = _nodes.Next<Put>();
+        Assert.Equal((A, mayHaveWritten), (second.Node, FakeNodes.IdOf(second).IsRetry));
+
+        _nodes.Respond(second, failure with { IsOverdue = true });
+        var third = _nodes.Next<Put>();
+        Assert.Equal((A, true), (third.Node, FakeNodes.IdOf(third).IsRetry));
+        _nodes.Respond(third, Done);
+        Assert.IsType<Written>(FakeNodes.ReplyOf(put));
+    }
+
     [Fact]
     public void Retry_should_not_be_hedged()
     {

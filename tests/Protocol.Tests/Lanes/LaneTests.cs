@@ -40,6 +40,25 @@ public class LaneTests
     public void Every_queued_message_arrives_intact_at_most_once_and_in_time() =>
         LaneRun.Runs.Sample(run => run.Check(), iter: 200);
 
+    [Theory]
+    [InlineData(10)]
+    [InlineData(20_000)]
+    public void Withdrawn_write_should_not_be_sent(int bytes)
+    {
+        _outbox.Open(7);
+        _inbox.Open(7);
+        _outbox.TryEnqueue(1, MessageKind.Put, new byte[bytes], long.MaxValue);
+        _outbox.TryEnqueue(2, MessageKind.Put, new byte[bytes], long.MaxValue);
+        _outbox.TryEnqueue(1, MessageKind.Written, new byte[10], long.MaxValue);
+
+        Assert.True(_outbox.TryWithdrawWrite(1));
+        _inbox.Accept(_outbox.NextFrame(now: 0, ringEpoch: 1, clock: default)!, out var sent);
+
+        Assert.Equal([(2UL, MessageKind.Put), (1UL, MessageKind.Written)], sent.Select(item => (item.Number, item.Kind)));
+        Assert.False(_outbox.TryWithdrawWrite(2));
+        Assert.Equal(0, _outbox.QueuedBytes);
+    }
+
     [Fact]
     public void A_closed_lane_accepts_no_messages()
     {

@@ -16,6 +16,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     private readonly Dictionary<int, ClientReply> _replies = [];
     private readonly Queue<(ReplicaId Target, ulong Number, WriteId? Id, long RingEpoch)> _sent = new();
     private readonly List<(ReplicaId Peer, ulong Number, long SentAt)> _probes = [];
+    private readonly List<ulong> _withdrawn = [];
     private readonly HashSet<ReplicaId> _lost = [];
     private readonly HashSet<ReplicaId> _hung = [];
     private readonly RingDocument _ring;
@@ -48,7 +49,36 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     void IRequestRouterPort<int>.Probe(ReplicaId peer, ulong number, ReplicaRequest request, long deadline) =>
         _probes.Add((peer, number, _events.Now / 1_000));
 
+    void IRequestRouterPort<int>.Withdraw(RoutedRequest<int> request) => _withdrawn.Add(request.Number);
+
     void IRequestRouterPort<int>.Reply(int client, ClientReply reply) => _replies.Add(client, reply);
+
+    [Fact]
+    public void Hedged_write_should_be_withdrawn_from_its_lane() => Assert.Equal([PutAtHungOwner().Number], _withdrawn);
+
+    [Fact]
+    public void Overdue_write_should_be_resent_to_its_coordinator_and_then_become_a_retry()
+    {
+        Put();
+        Answer(A, OverdueWrites.Rejection);
+        Assert.False(_sent.Peek().Id!.Value.IsRetry);
+        Answer(A, OverdueWrites.Rejection);
+        Assert.True(_sent.Peek().Id!.Value.IsRetry);
+
+        // No attempt has written anything, so a failure is still certain.
+        Answer(A, new PreconditionFailed("", ""));
+        Assert.IsType<PreconditionFailed>(_replies[1]);
+    }
+
+    [Fact]
+    public void Overdue_write_with_a_dot_should_be_resent_as_an_uncertain_retry()
+    {
+        Put();
+        Answer(A, new RequestTimeout(0, 2) { IsOverdue = true });
+        Assert.True(_sent.Peek().Id!.Value.IsRetry);
+        Answer(A, new TooManySiblings(100));
+        Assert.IsType<RequestTimeout>(_replies[1]);
+    }
 
     [Fact]
     public void Request_rejected_by_a_newer_ring_should_restart_when_that_ring_arrives()

@@ -14,12 +14,16 @@ internal sealed record Receipt(ReadOnlyMemory<byte> Context, string ETag, string
 /// <para>Every acknowledged value must be in its key's final read, unless some other write was entitled to replace it:</para>
 /// <list type="bullet">
 /// <item>A write with a context, an ETag or a version may replace the values in the response that it took the token from.</item>
-/// <item>A write without a token may replace every write that began before it was acknowledged. If the two were not both acknowledged by
-/// a majority of the owners, nothing orders them, and either may replace the other.</item>
+/// <item>A write without a token may replace every write that began before it was acknowledged.</item>
 /// </list>
+/// <para>Unless a majority of the owners acknowledged both writes, only time orders them. The second rule then has the limits that the
+/// manual states (<see cref="LimitThatApplies"/>), and the run counts how often each one was needed.</para>
 /// </remarks>
-internal sealed class ClientOracle(Simulation simulation)
+internal sealed class ClientOracle(Simulation simulation, bool haveSteadyClocks)
 {
+    /// <summary>How long an abandoned attempt can still run: until it is overdue, plus a delay that passes for jitter.</summary>
+    private static readonly long OverdueMicroseconds = (SimNode.Overdue.RetryMilliseconds + 25) * 1_000;
+
     private readonly Dictionary<ClientWrite, Operation> _writes = [];
 
     /// <summary>A client sends a write for the first time.</summary>
@@ -49,6 +53,12 @@ internal sealed class ClientOracle(Simulation simulation)
         }
     }
 
+    /// <summary>A client stops waiting for a node that has not responded.</summary>
+    public void Abandoned(Call call)
+    {
+        if (call.Write is { } write) _writes[write].WasAbandoned = true;
+    }
+
     /// <summary>Checks a read of all replicas after they have converged.</summary>
     public void CheckFinalRead(string key, ClientReply reply)
     {
@@ -58,7 +68,8 @@ internal sealed class ClientOracle(Simulation simulation)
         {
             if (shown.Contains(put.Write.Value!)) simulation.Checker.Sight("value kept");
             else if (writes.Exists(other => MayReplace(other, put))) simulation.Checker.Sight("value replaced");
-            else if (writes.Exists(other => IsUnordered(other, put))) simulation.Checker.Sight("value replaced without a majority");
+            else if (writes.Select(other => LimitThatApplies(other, put)).OfType<string>().FirstOrDefault() is { } limit)
+                simulation.Checker.Sight($"value replaced without a majority: {limit}");
             else throw new SimulationFault($"{key} lost '{put.Write}', which no writer had seen. It holds: {string.Join(", ", shown)}.");
         }
     }
@@ -70,7 +81,14 @@ internal sealed class ClientOracle(Simulation simulation)
         ? put.BeganAt < write.AcknowledgedAt
         : (write.Context ?? write.Condition)?.Values.Contains(put.Write.Value) == true);
 
-    private bool IsUnordered(Operation write, Operation put) => write != put && IsBlind(write) && !(write.HasMajority && put.HasMajority);
+    /// <summary>Why a write may have replaced a put that began after it was acknowledged; null if it may not.</summary>
+    private string? LimitThatApplies(Operation write, Operation put) =>
+        write == put || !IsBlind(write) || (write.HasMajority && put.HasMajority) ? null
+        : simulation.PolicyOf(write.Key) == ConflictPolicy.LastWriteWins ? "timestamps decide"
+        : write.WasAbandoned ? "the client abandoned an attempt"
+        : !haveSteadyClocks ? "clocks jump"
+        : put.BeganAt - write.AcknowledgedAt < OverdueMicroseconds ? "the attempt was not overdue yet"
+        : null;
 
     /// <summary>True if the client asks to replace whatever the key holds.</summary>
     private bool IsBlind(Operation write) => simulation.PolicyOf(write.Key) switch
@@ -100,6 +118,9 @@ internal sealed class ClientOracle(Simulation simulation)
 
         /// <summary>True if the response names a majority of the key's owners.</summary>
         public bool HasMajority { get; set; }
+
+        /// <summary>True if the client gave up on a node. Like an HTTP request, that attempt does not show its age.</summary>
+        public bool WasAbandoned { get; set; }
 
         /// <summary>True if the only attempt was told that it wrote nothing.</summary>
         public bool IsRejected { get; set; }

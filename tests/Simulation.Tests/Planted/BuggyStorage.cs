@@ -35,10 +35,23 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
                 return store with { AsksForUnseen = false };
             case PlantedBug.CoordinatorKeepsNoHint when request is StoreHintsRequest keep:
                 return keep with { Targets = [] };
+            case PlantedBug.OverdueAttemptAccepted when request is AssignDotRequest dotRequest:
+                return dotRequest with { Observed = dotRequest.Observed with { ProtectedSince = null } };
+            case PlantedBug.RetryMarkIgnored when request is AssignDotRequest dotRequest && FindsSiblingsOfItsHedge(dotRequest):
+                return dotRequest with
+                {
+                    Write = dotRequest.Write with { WriteId = new WriteId(Simulation.Chance.Guid(), 1) },
+                    Observed = dotRequest.Observed with { ProtectedSince = null },
+                };
             default:
                 return request;
         }
     }
+
+    private bool FindsSiblingsOfItsHedge(AssignDotRequest request) =>
+        request is { SupersedesAcknowledgedWrites: true, Write.WriteId: { IsRetry: false } id }
+        && Node.Disk.RowOf(RowKey.Of(request.Key.Span))?.Record.Siblings is { Length: > 1 } siblings
+        && siblings.Any(sibling => sibling.WriteId == id.AsRetry());
 
     protected override void Write(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced)
     {

@@ -110,4 +110,18 @@ internal enum PlantedBug
 
     /// <summary>Rows that bypass the commit log are not added to the key index. Covered by <see cref="KeyIndexBugTests"/>.</summary>
     KeyIndexMissesBulkLoad,
+
+    /// <summary>
+    /// A late first attempt replaces the siblings of its hedge. This and the following bugs are used by <see cref="ClientOracleTests"/>.
+    /// </summary>
+    RetryMarkIgnored,
+
+    /// <summary>An attempt replaces whatever its replica holds, however long it was delayed.</summary>
+    OverdueAttemptAccepted,
+
+    /// <summary>The context in a write's response also covers the write's siblings.</summary>
+    WriteContextCoversSiblings,
+
+    /// <summary>A missing key has an empty context, so a write with it replaces everything.</summary>
+    MissingKeyHasNoContext,
 }

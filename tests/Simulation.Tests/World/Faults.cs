@@ -40,6 +40,9 @@ internal sealed record Faults
 
     public int IsolationEveryMilliseconds { get; init; }
 
+    /// <summary>A cut link holds its frames and delivers them when it heals, as a TCP connection that outlasts the outage does.</summary>
+    public bool CutLinksHoldFrames { get; init; }
+
     public int CrashEveryMilliseconds { get; init; }
 
     public int CleanStopEveryMilliseconds { get; init; }

@@ -13,12 +13,16 @@ internal sealed class SimClient
     private readonly Simulation _simulation;
     private readonly WriteIdSource _writeIds;
     private readonly Dictionary<string, List<Receipt>> _receipts = [];
+
+    /// <summary>True if the client prefers W=1 and writes without a context, so that it keeps writing on both sides of a partition.</summary>
+    private readonly bool _isWeak;
     private int _left;
 
     public SimClient(Simulation simulation, int requests)
     {
         _simulation = simulation;
         _left = requests;
+        _isWeak = simulation.Faults.CutLinksHoldFrames;
         _writeIds = new WriteIdSource(simulation.Chance.Guid());
     }
 
@@ -34,8 +38,8 @@ internal sealed class SimClient
             return;
         }
 
-        // When processes pause for seconds, slow the client down so that the workload outlasts the pauses.
-        var pause = _simulation.Faults is { PauseEveryMilliseconds: > 0, ArePausesShort: false } ? 300_000 : 30_000;
+        // Slow the client down so that the workload outlasts long pauses, and a key's history outlasts an abandoned attempt.
+        var pause = _simulation.Faults is { PauseEveryMilliseconds: > 0, ArePausesShort: false } ? 300_000 : _isWeak ? 200_000 : 30_000;
         _simulation.Events.After(Chance.Between(0, pause), () => Send(Draw(), Chance.OneOf(_simulation.Nodes), Chance.Between(0, 3)));
     }
 
@@ -53,6 +57,7 @@ internal sealed class SimClient
         {
             if (isOver) return;
             isOver = true;
+            _simulation.Oracle.Abandoned(call);
             Retry();
         });
 
@@ -88,9 +93,9 @@ internal sealed class SimClient
         var key = _simulation.NextKey();
         var receipt = Remembered(key);
         var wrong = Chance.Of(0.01) ? WrongContext(key) : default;
-        var basis = wrong.IsEmpty && Chance.Of(_simulation.HasShortHistories ? 0.9 : 0.6) ? receipt : null;
+        var basis = wrong.IsEmpty && Chance.Of(_isWeak ? 0.7 : _simulation.HasShortHistories ? 0.9 : 0.6) ? receipt : null;
         var context = basis?.Context ?? wrong;
-        var floor = wrong.IsEmpty ? _simulation.Checker.HistoryOf(key).FloorOf(context) : DotSet.Empty;
+        var floor = wrong.IsEmpty && _simulation.IsModelled ? _simulation.Checker.HistoryOf(key).FloorOf(context) : DotSet.Empty;
         if (Chance.Of(_simulation.HasShortHistories && receipt is not null ? 0.1 : 0.45))
         {
             var get = new Get(key) { R = Level(), Context = context, IsStrict = Chance.Of(0.3) };
@@ -142,7 +147,9 @@ internal sealed class SimClient
         ? TimeSpan.FromMilliseconds(Chance.OneOf([1, 30, 100, 300, 1_000, 3_000, 600_000]))
         : null;
 
-    private Consistency Level() => _simulation.HasShortHistories && Chance.Of(0.8) ? Consistency.Default : Chance.OneOf<Consistency>(
+    private Consistency UsualLevel => _isWeak ? Consistency.One : Consistency.Default;
+
+    private Consistency Level() => _simulation.HasShortHistories && Chance.Of(0.8) ? UsualLevel : Chance.OneOf<Consistency>(
     [
         Consistency.Default, Consistency.Default, Consistency.Default,
         Consistency.One, Consistency.Quorum, Consistency.All, Consistency.Of(2), Consistency.LocalQuorum, Consistency.EachQuorum,

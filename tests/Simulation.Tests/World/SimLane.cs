@@ -65,9 +65,12 @@ internal sealed class SimLane : ILanePort
         _node.Sent[number] = sent;
         if (Simulation.Network.Loses(_node, _peer, request)) return;
         Open();
-        if (_lane.SendRequest(new LaneWork(number, request, deadline) { RingEpoch = ringEpoch }) is { } refusal)
-            _node.Later(10, () => ((ILanePort)this).TryDeliverResponse(new WorkResponse(number, refusal)));
+        Send(new LaneWork(number, request, deadline) { RingEpoch = ringEpoch });
     }
+
+    /// <summary>Takes back a write that the router has forwarded, if it is still queued.</summary>
+    public void Withdraw(ulong number) =>
+        Send(new LaneWork(number | SenderMark.Of((int)SimAsker.Router, (byte)_node.Incarnation), new WriteWithdrawal(), long.MaxValue));
 
     /// <summary>Handles an incoming frame or acknowledgment.</summary>
     public void Received(IProtocolMessage message)
@@ -80,7 +83,13 @@ internal sealed class SimLane : ILanePort
 
         var frame = (LaneFrame)message;
         if (frame.Session != SessionOf(_peer, _node)) return;
-        if (frame.Session != _sessionFromThere) _lane.OpenInbound(_sessionFromThere = frame.Session);
+        if (frame.Session != _sessionFromThere)
+        {
+            // The handshake is not simulated.
+            _lane.OpenInbound(_sessionFromThere = frame.Session);
+            _lane.ObserveClock(_peer.Clocks.PhysicalMilliseconds - (Simulation.Faults.LatencyMicroseconds / 1_000));
+        }
+
         // The lane may need to send a response of its own.
         Open();
         _node.Hear(_peer, frame.PhysicalMilliseconds);
@@ -155,6 +164,12 @@ internal sealed class SimLane : ILanePort
 
     /// <summary>A session belongs to one pair of incarnations, so frames from other incarnations are ignored.</summary>
     private static ulong SessionOf(SimNode from, SimNode to) => ((ulong)from.Incarnation << 32) + (ulong)to.Incarnation + 1;
+
+    private void Send(LaneWork work)
+    {
+        if (_lane.SendRequest(work) is { } refusal)
+            _node.Later(10, () => ((ILanePort)this).TryDeliverResponse(new WorkResponse(work.Number, refusal)));
+    }
 
     private void Open()
     {

@@ -14,6 +14,9 @@ internal sealed class SimNetwork
     /// <summary>When the last frame of each lane arrives.</summary>
     private readonly Dictionary<(SimNode From, SimNode To), long> _arrivals = [];
 
+    /// <summary>The frames that wait for a cut link to heal (<see cref="Faults.CutLinksHoldFrames"/>).</summary>
+    private readonly Dictionary<(SimNode From, SimNode To), List<IProtocolMessage>> _held = [];
+
     public SimNetwork(Simulation simulation) => _simulation = simulation;
 
     /// <summary>Set by a scenario to drop selected messages.</summary>
@@ -27,12 +30,21 @@ internal sealed class SimNetwork
 
     public void Cut(SimNode from, SimNode to) => _cut.Add((from, to));
 
-    public void Heal(SimNode from, SimNode to) => _cut.Remove((from, to));
+    public void Heal(SimNode from, SimNode to)
+    {
+        _cut.Remove((from, to));
+        if (!_held.ContainsKey((from, to))) return;
+        _simulation.Events.After(0, () => to.WhenRunning(() =>
+        {
+            if (_held.Remove((from, to), out var held)) held.ForEach(message => Arrive(from, to, message));
+        }));
+    }
 
     /// <summary>True if a message is lost before it is added to a frame.</summary>
     public bool Loses(SimNode from, SimNode to, object message)
     {
-        if (!IsCut(from, to) && !Chance.Of(Faults.LossChance) && !Drops(from, to, message)) return false;
+        var isPassable = !IsCut(from, to) || Faults.CutLinksHoldFrames;
+        if (isPassable && !Chance.Of(Faults.LossChance) && !Drops(from, to, message)) return false;
         if (_simulation.Trace.IsOn) _simulation.Trace.Add($"{from} -> {to} lost: {Trace.Short(message)}");
         return true;
     }
@@ -44,10 +56,7 @@ internal sealed class SimNetwork
         var now = _simulation.Events.Now;
         var arrival = Math.Max(now + Delay(), _arrivals.GetValueOrDefault((from, to)) + 1);
         _arrivals[(from, to)] = arrival;
-        _simulation.Events.After(arrival - now, () => to.WhenRunning(() =>
-        {
-            if (to.IsUp && !IsCut(from, to)) to.LaneTo(from).Received(ProtocolCodec.Decode(kind, bytes));
-        }));
+        _simulation.Events.After(arrival - now, () => to.WhenRunning(() => Arrive(from, to, ProtocolCodec.Decode(kind, bytes))));
     }
 
     /// <summary>Sends a message. <paramref name="deliver"/> runs in the receiver's incarnation at the time of arrival.</summary>
@@ -71,6 +80,19 @@ internal sealed class SimNetwork
                 deliver();
             }));
         }
+    }
+
+    private void Arrive(SimNode from, SimNode to, IProtocolMessage message)
+    {
+        if (_held.TryGetValue((from, to), out var held)) held.Add(message);
+        else if (IsCut(from, to) && Faults.CutLinksHoldFrames) _held.Add((from, to), [message]);
+        else if (to.IsUp && !IsCut(from, to)) to.LaneTo(from).Received(message);
+    }
+
+    /// <summary>Discards the frames that wait for a process that has ended.</summary>
+    public void Disconnect(SimNode to)
+    {
+        foreach (var from in _simulation.Nodes) _held.Remove((from, to));
     }
 
     private long Delay() =>

@@ -43,6 +43,9 @@ internal sealed class SimNode : ICoordinatorPort
         Router = null!;
     }
 
+    /// <summary>Shorter than in production, like the other time limits.</summary>
+    public static OverdueWrites Overdue { get; } = new(30, 80);
+
     public Simulation Simulation { get; }
 
     public string Name { get; }
@@ -109,6 +112,7 @@ internal sealed class SimNode : ICoordinatorPort
                 Clocks = Simulation.Bug == PlantedBug.ClockIgnored ? new ClockWatch(Time) : Clocks,
                 FallbackAfterMilliseconds = 50,
                 HintAfterMilliseconds = 300,
+                Overdue = Overdue,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 HasKeyIndex = _ => true,
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
@@ -289,7 +293,7 @@ internal sealed class SimNode : ICoordinatorPort
     {
         if (!Simulation.IsModelled)
         {
-            Start(null, request, remainingMilliseconds, reply);
+            Start(null, request, remainingMilliseconds, response => reply(BuggyTokens.Alter(this, call.Key, response)));
             return;
         }
 
@@ -464,5 +468,6 @@ internal sealed class SimNode : ICoordinatorPort
         _isSweeping = false;
         HeardFrom.Clear();
         _lanes.Clear();
+        Simulation.Network.Disconnect(this);
     }
 }

@@ -64,6 +64,8 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
         _node.LaneTo(Simulation.NodeOf(peer)).Ask(SimAsker.Router, number, request, deadline, long.MaxValue, new Sent());
     }
 
+    public void Withdraw(RoutedRequest<SimCaller> routed) => _node.LaneTo(Simulation.NodeOf(routed.Target)).Withdraw(routed.Number);
+
     public void Reply(SimCaller client, ClientReply reply) => client.Reply(reply);
 
     /// <summary>The request to send, altered by the planted bug if there is one.</summary>

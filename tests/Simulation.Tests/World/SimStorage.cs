@@ -159,7 +159,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         {
             case ReplicaRefusal { Reason: RefusalReason.Unreadable } refusal:
                 throw new SimulationFault($"{Node} cannot execute {Trace.Short(ask.Request)}: {refusal.Detail}");
-            case ReplicaRefusal { Reason: RefusalReason.StaleRing or RefusalReason.StalePurge or RefusalReason.Expired } refusal:
+            case ReplicaRefusal { Reason: RefusalReason.StaleRing or RefusalReason.StalePurge or RefusalReason.Expired or RefusalReason.Overdue } refusal:
                 Simulation.Checker.Sight(refusal.Reason == RefusalReason.StaleRing ? "asked by an older ring" : $"refused: {refusal.Reason}");
                 break;
             case ReplicaRecord { Hash: not 0, Record.IsEmpty: true }:

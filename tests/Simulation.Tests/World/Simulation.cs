@@ -73,7 +73,7 @@ internal sealed class Simulation
         Network = new SimNetwork(this);
         Moves = new SimMoves(this);
         Checker = new Checker(this, looksInside);
-        Oracle = new ClientOracle(this);
+        Oracle = new ClientOracle(this, haveSteadyClocks: Faults.ClockJumpEveryMilliseconds == 0);
         var ids = Enumerable.Range(1, names.Count).Select(place => new ReplicaId((ulong)place)).ToList();
         if (!isScripted) Chance.Shuffle(ids);
         Nodes = [.. ids.Select((id, place) => new SimNode(this, names[place], id) { DataCenter = $"dc{place % dataCenters + 1}" })];
@@ -96,8 +96,8 @@ internal sealed class Simulation
     public bool IsScripted { get; }
 
     /// <summary>
-    /// False if the <see cref="Checker"/> does not track writes, because the keys are strong for part of the run. Such a run has its own
-    /// checker.
+    /// False if the <see cref="Checker"/> does not track writes, because the run has its own checker, or relies on the
+    /// <see cref="Oracle"/> alone.
     /// </summary>
     public bool IsModelled { get; }
 
@@ -184,7 +184,8 @@ internal sealed class Simulation
     }
 
     /// <summary>Runs a seed with <see cref="HasShortHistories"/>, majority quorums and many hedged writes.</summary>
-    public static IReadOnlyDictionary<string, int> RunContended(int seed, Action<string>? trace = null, PlantedBug bug = PlantedBug.None)
+    public static IReadOnlyDictionary<string, int> RunContended(
+        int seed, Action<string>? trace = null, PlantedBug bug = PlantedBug.None, bool isModelled = true)
     {
         var shape = new Chance(seed ^ 0x5eed);
         var replicas = shape.OneOf([3, 3, 3, 5]);
@@ -195,9 +196,15 @@ internal sealed class Simulation
         };
         var majority = (replicas / 2) + 1;
         var nodes = Names(replicas + shape.OneOf([0, 0, 1, 2]));
-        return Run(
-            new Simulation(seed, faults, nodes, replicas, majority, majority, bug, trace is not null, isScripted: false) { HasShortHistories = true },
-            trace);
+        if (shape.Of(0.4))
+        {
+            faults = (shape.Of(0.8) ? Faults.None : faults) with { CutLinksHoldFrames = true, IsolationEveryMilliseconds = shape.Between(150, 400) };
+        }
+
+        var simulation = new Simulation(
+            seed, faults, nodes, replicas, majority, majority, bug, trace is not null, isScripted: false, isModelled: isModelled);
+        simulation.HasShortHistories = true;
+        return Run(simulation, trace);
     }
 
     /// <summary>Runs a seed in which members join and leave, with or without random faults; N=3, W=2, R=2.</summary>
@@ -424,7 +431,7 @@ internal sealed class Simulation
                 var reply = Answer(Chance.OneOf(Members), new Call { Request = new Get(key) { R = Consistency.All } });
                 if (reply is not (Protocol.Found or NotFound))
                     throw new SimulationFault($"A read of {key} in a healthy cluster returned {Trace.Short(reply)}.");
-                lastReads[key] = Checker.KnownBy(key, reply);
+                if (IsModelled) lastReads[key] = Checker.KnownBy(key, reply);
                 if (pass == 1) Oracle.CheckFinalRead(key, reply);
             }
 

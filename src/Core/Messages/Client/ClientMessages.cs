@@ -71,11 +71,17 @@ public enum WriteConditionKind
 /// <summary>A request that changes the key.</summary>
 public abstract record WriteRequest : ClientRequest
 {
-    /// <summary>True if the request was so long in transit that its sender may have hedged it. Set by the receiver; never sent.</summary>
-    internal bool IsDelayed { get; init; }
-
     private readonly WriteId _writeId;
     private readonly bool _hasWriteId;
+
+    /// <summary>
+    /// When the request arrived from a sender that may hedge it, in the receiver's monotonic milliseconds; otherwise the maximum. Set by
+    /// the lane that decoded the request; never sent.
+    /// </summary>
+    internal long ReceivedAt { get; set; } = long.MaxValue;
+
+    /// <summary>How much longer than usual the request was in transit. Set with <see cref="ReceivedAt"/>.</summary>
+    internal int DelayMilliseconds { get; set; }
 
     /// <summary>W: the number of replicas that must sync the write to disk before the node responds.</summary>
     public Consistency W { get; init; }

@@ -17,6 +17,9 @@ public abstract record RequestFailure : ClientReply
     /// <summary>True if a strong key has recorded this failed condition as the result of a retried write.</summary>
     internal bool IsRecorded { get; init; }
 
+    /// <summary>True if a write took so long that its sender may have moved on. A sender that is still waiting resends it.</summary>
+    internal bool IsOverdue { get; init; }
+
     /// <summary>True if this response to a retry also proves that no earlier attempt took effect, or ever will.</summary>
     internal bool CoversAllAttempts => IsRecorded || this is LeaseHeld or UnfitValue;
 
@@ -59,13 +62,16 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
     /// <summary>The data center with the most missing responses; empty if the count spans all data centers or there is only one.</summary>
     public string DataCenter { get; init; } = "";
 
+    /// <summary>Why the write cannot reach its consistency level, if that became certain before the deadline; otherwise empty.</summary>
+    internal string Cause { get; init; } = "";
+
     /// <inheritdoc/>
     public override bool IsTransient => true;
 
     /// <inheritdoc/>
     public override string Message =>
-        (Required == 0
-            ? "The outcome of the request is unknown."
+        (Required == 0 ? "The outcome of the request is unknown."
+            : Cause.Length > 0 ? Text($"The write cannot reach {Required} replicas{Level.In(DataCenter)}. {Cause}")
             : Text($"{Acks} of {Required} required replicas{Level.In(DataCenter)} responded in time."))
         + " A write may have taken effect: resend it with the same write ID, marked as a retry.";
 }

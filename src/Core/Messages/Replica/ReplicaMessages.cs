@@ -189,6 +189,9 @@ public enum RefusalReason
     /// <summary>The key has changed since the condition of the write was checked.</summary>
     Changed = 20,
 
+    /// <summary>The write is overdue, and would replace a version that may have been written after it. Never leaves the process.</summary>
+    Overdue = 21,
+
     /// <summary>The partition's Merkle tree is being built or verified.</summary>
     TreeNotReady = 40,
 

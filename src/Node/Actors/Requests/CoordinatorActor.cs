@@ -70,6 +70,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 Siblings = node.Settings.SiblingLimits,
                 HintAfterMilliseconds = (long)node.Settings.Hints.After.TotalMilliseconds,
                 FallbackAfterMilliseconds = (long)node.Settings.Hints.StandInAfter.TotalMilliseconds,
+                Overdue = OverdueWrites.For(node.Settings.FailoverAfter, node.Settings.LaneSilence),
+                AllNodesSupport = peers.Features.AllKnow,
                 MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
                 Meters = node.Meters,
                 Coordinators = traffic.Loops.Length,

@@ -139,6 +139,13 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     }
 
     /// <inheritdoc/>
+    public void Withdraw(RoutedRequest<Client> request)
+    {
+        if (_path.LaneOf(request.Target) is { } lane)
+            _toLanes.Add(lane, new LaneWork(_mark | request.Number, new WriteWithdrawal(), request.Deadline));
+    }
+
+    /// <inheritdoc/>
     public void Reply(Client client, ClientReply reply)
     {
         reply = DeferredReply.Expand(reply);

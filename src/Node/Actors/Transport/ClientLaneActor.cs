@@ -45,6 +45,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly ulong _session;
     private readonly LaneOutbox _outbox;
     private readonly LaneInbox _inbox = new();
+    private readonly FrameDelay _delay = new();
     private readonly LaneWatches _watches;
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
     private readonly Outgoing<RouterRequest> _toRouter = new();
@@ -53,6 +54,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private LaneConnection? _connection;
     private bool _hasReceivedFrame;
     private long _lastReceivedAt;
+
+    /// <summary>The delay of the latest frame in milliseconds; null for a client that does not resend overdue writes.</summary>
+    private int? _frameDelay;
 
     /// <summary>When the client last acknowledged response frames.</summary>
     private long _lastAckAt;
@@ -226,6 +230,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         if (StopIfUnverifiable()) return;
         (_lastReceivedAt, _hasReceivedFrame) = (Now, true);
+        _frameDelay = frame.PhysicalMilliseconds > 0 ? _delay.Observe(frame.PhysicalMilliseconds, _lastReceivedAt) : null;
         // A partly received message can hold megabytes, which a caller without a valid login must not be able to occupy.
         var loginFailure = frame.Contents.HasChunks ? _login.CheckLogin() : null;
         if (_inbox.TryAccept(frame, out var messages, assemblesChunks: loginFailure is null) && frame.NeedsAck)
@@ -326,9 +331,18 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         if (CoordinatorHere(request) is { } coordinator)
         {
             _inFlight++;
+            if (request is WriteRequest write && _frameDelay is { } delay)
+                (write.ReceivedAt, write.DelayMilliseconds) = (_lastReceivedAt, delay);
             if (_sample.Number == 0) _sample = (item.Number, Now);
             var time = item.Remaining == TimeSpan.Zero ? _node.Settings.RequestTimeout : item.Remaining;
             _toCoordinators.Add(coordinator, new CoordinatorWork(item.Number, request, Now + (long)time.TotalMilliseconds));
+        }
+        else if (_frameDelay >= OverdueWrites.Default.FirstAttemptMilliseconds
+            && request is WriteRequest delayed && !_node.Ring!.Conflicts.IsStrong(delayed.Key.Span))
+        {
+            // The router would forward the write as if it were new.
+            _node.Meters.WritesOverdue.Add(1);
+            Reject(item, OverdueWrites.Rejection);
         }
         else
         {

@@ -18,6 +18,9 @@ internal interface IRequestRouterPort<TClient>
     /// </summary>
     void Probe(ReplicaId peer, ulong number, ReplicaRequest request, long deadline);
 
+    /// <summary>Drops the current attempt of a write if it has not left this node. It is then rejected like an unsent request.</summary>
+    void Withdraw(RoutedRequest<TClient> request);
+
     void Reply(TClient client, ClientReply reply);
 }
 
@@ -233,6 +236,9 @@ internal sealed class RequestRouter<TClient>
             case ReplicaRefusal:
                 TryNext(routed);
                 break;
+            case RequestFailure { IsOverdue: true } overdue when routed.Request is WriteRequest:
+                ResendOverdue(routed, overdue);
+                break;
             case ContendedRead:
                 routed.IsContended = true;
                 Route(routed);
@@ -376,18 +382,49 @@ internal sealed class RequestRouter<TClient>
         else Route(routed);
     }
 
+    /// <summary>Confirms that a write is still wanted (<see cref="OverdueWrites"/>).</summary>
+    private void ResendOverdue(RoutedRequest<TClient> routed, RequestFailure failure)
+    {
+        if (failure is RequestTimeout)
+        {
+            MarkUncertain(routed);
+        }
+        else
+        {
+            // A coordinator allows a retry more time, so a write that is always slow still completes.
+            if (routed.Failure is { IsOverdue: true }) MarkAsRetry(routed);
+            routed.Failure = failure;
+        }
+
+        if (Now >= routed.Deadline) Finish(routed, DeadlineExceeded(routed));
+        else Route(routed);
+    }
+
     /// <summary>Stops waiting for the current attempt, which may still take effect.</summary>
     private void Abandon(RoutedRequest<TClient> routed)
     {
         // A write that is waiting for a ring or a probe is not at its target, so only pending writes become uncertain.
-        if (routed is { IsPending: true, Request: WriteRequest write })
+        if (routed is { IsPending: true, Request: WriteRequest })
         {
-            ForgetHedged(routed);
-            routed.IsUncertain = true;
-            routed.Request = write with { WriteId = write.WriteId!.Value.AsRetry() };
+            // If the attempt were sent later, its coordinator could not tell its age.
+            if (routed.IsForStrongKey == false) _port.Withdraw(routed);
+            MarkUncertain(routed);
         }
 
         routed.IsPending = false;
+    }
+
+    private void MarkUncertain(RoutedRequest<TClient> routed)
+    {
+        ForgetHedged(routed);
+        routed.IsUncertain = true;
+        MarkAsRetry(routed);
+    }
+
+    private static void MarkAsRetry(RoutedRequest<TClient> routed)
+    {
+        var write = (WriteRequest)routed.Request;
+        routed.Request = write with { WriteId = write.WriteId!.Value.AsRetry() };
     }
 
     private IEnumerable<ReplicaId> ConnectedPeers() =>

@@ -58,6 +58,9 @@ internal sealed class Replication
     private List<(ulong Number, ulong Owners)>? _hintRequests;
     private ReplicaStore? _storeRequest;
     private ulong? _hash;
+
+    /// <summary>The latest rejection by an owner.</summary>
+    private (ReplicaId Owner, ReplicaRefusal Refusal)? _rejection;
     private long _sentAt;
     private bool _hasLocalWriteFailed;
 
@@ -106,6 +109,11 @@ internal sealed class Replication
 
     public RequestTimeout TimedOut() => _requirement.TimedOut(_tally.Weakest);
 
+    /// <summary>The response once <see cref="CannotReachQuorum"/>. Other owners may have the write, so its outcome is unknown.</summary>
+    public RequestTimeout Shortfall() => _rejection is var (owner, refusal)
+        ? TimedOut() with { Cause = $"{_ring.MemberOf(owner)?.Name} did not acknowledge it: {refusal.Detail.TrimEnd('.')}." }
+        : TimedOut();
+
     /// <summary>The names of the nodes that have synced the write and count toward W.</summary>
     public ImmutableArray<string> DurableNames() => Presenter.Names(_ring, _tally.Durable);
 
@@ -142,7 +150,7 @@ internal sealed class Replication
     {
         _reachable = _pending = _writtenOrHinted = _acknowledged = _filled = _hintedWithWrite = _hintedLater = 0;
         (_ring, _key, _fallbacks, _hintRequests, _storeRequest, _hash) = (null!, default, null, null, null, null);
-        (_sentAt, _hasLocalWriteFailed, _localSlot, _isLocalCopyDurable) = (0, false, -1, false);
+        (_sentAt, _hasLocalWriteFailed, _localSlot, _isLocalCopyDurable, _rejection) = (0, false, -1, false, null);
     }
 
     /// <summary>The failure for the client if too few nodes are reachable to fill W slots; otherwise null.</summary>
@@ -239,6 +247,7 @@ internal sealed class Replication
         }
         else if (SlotOf(from) is var slot and >= 0)
         {
+            if (reply is ReplicaRefusal refusal) _rejection = (from, refusal);
             if (isStored) OnOwnerAcknowledged(slot);
             else OnOwnerFailed(slot);
         }

@@ -181,7 +181,7 @@ internal sealed class WriteOperation : Operation
         }
     }
 
-    public override ClientReply TimedOut() => _replication.TimedOut();
+    public override RequestTimeout TimedOut() => _replication.TimedOut();
 
     // 1. Validating
 
@@ -190,7 +190,7 @@ internal sealed class WriteOperation : Operation
         Invariant.Assert(_state == State.Validating);
         var failure = CoordinatorChecks.ValidateWrite(Environment, Ring, _write) ?? DecodeContext() ?? _replication.CheckAvailability();
         if (failure is not null) RespondAndEnd(failure);
-        else if (NeedsRead() || BenefitsFromRead()) Read();
+        else if (NeedsRead() || ReadBeforeWrite.IsUseful(_write, OwnDot)) Read();
         else AssignDot();
     }
 
@@ -206,39 +206,7 @@ internal sealed class WriteOperation : Operation
         return null;
     }
 
-    /// <summary>
-    /// A put without a context supersedes what the local replica holds, so it needs no read unless that replica may be missing writes. A
-    /// delete without a context always reads, because it must also supersede what was acknowledged elsewhere.
-    /// </summary>
-    private bool NeedsRead() =>
-        _write.IsConditional
-        || NeedsLatestTimestamp()
-        || (_supersedes is null && (_write.Request is Delete || MayHaveMissedWrites()));
-
-    /// <summary>
-    /// A retry looks for <see cref="RetryMarks"/>, and so does a write that may have been hedged while it was in transit. A write that
-    /// supersedes a single dot can do so only if the local replica holds that version.
-    /// </summary>
-    private bool BenefitsFromRead() => _write.Id.IsRetry || _write.Request.IsDelayed || OwnDot != default;
-
-    /// <summary>
-    /// Under last-write-wins, the new timestamp must exceed that of every superseded version. No clock can guarantee that, so versions that
-    /// this replica may not hold are read first. The first owner holds all writes without a context, because it coordinates them.
-    /// </summary>
-    private bool NeedsLatestTimestamp() => _write.Policy == ConflictPolicy.LastWriteWins && (_write.HasContext || _owners[0] != Self);
-
-    /// <summary>True if another node may have coordinated writes of this key that have not arrived here yet.</summary>
-    private bool MayHaveMissedWrites()
-    {
-        if (!IsOwner || Environment.IsCatchingUp(_write.Token)) return true;
-
-        // A partition move has just made this node the key's coordinator.
-        var partition = Ring.PartitionAt(Ring.PartitionOf(_write.Token));
-        if (partition.Phase == MovePhase.Moved && Ring.Document.Members[partition.Owners[0]].ReplicaId != Self) return true;
-
-        // The usual coordinator was skipped because it is catching up, but other routers may still be using it.
-        return Routing.SelectCoordinator(Ring, _write.Token, _write.Request, Self, Environment.IsReachable, isBehind: _ => false) != Self;
-    }
+    private bool NeedsRead() => ReadBeforeWrite.IsRequired(Environment, Ring, _write, hasContext: _supersedes is not null);
 
     // 2. Reading
 
@@ -251,7 +219,8 @@ internal sealed class WriteOperation : Operation
         _readEndsAt = NeedsRead() ? long.MaxValue : now + Math.Min(Environment.FallbackAfterMilliseconds, (Deadline - now) / 4);
 
         // The new timestamp must exceed that of every version in the context, so the read must find all of them.
-        var mustFind = NeedsLatestTimestamp() && !_write.IsConditional && _supersedes is not null ? _supersedes : VersionVector.Empty;
+        var findsContext = !_write.IsConditional && ReadBeforeWrite.NeedsLatestTimestamp(Self, Ring, _write);
+        var mustFind = (findsContext ? _supersedes : null) ?? VersionVector.Empty;
         if (!_write.IsConditional) mustFind = mustFind.With(OwnDot);
 
         // A retry may not get a second dot, so it reads as many replicas as it writes to, and finds all that they would report.
@@ -341,11 +310,22 @@ internal sealed class WriteOperation : Operation
         // A late rejection of the read must not be mistaken for a rejection of the write.
         Coordinator.CancelRequests(this);
         var request = CreateDotRequest();
+        if (ProtectedSince() is { } since) request = request with { Observed = request.Observed with { ProtectedSince = since } };
         Coordinator.Send(this, Self, _replication.PlanLocalHints() is { Count: > 0 } hints ? request with { HintsFor = hints } : request);
     }
 
     private AssignDotRequest CreateDotRequest() =>
         _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, OwnDot, Observed, _unseen, Environment.Clocks);
+
+    /// <summary>If the write is overdue and replaces versions that its client has not read, the timestamp from which it may not.</summary>
+    private long? ProtectedSince()
+    {
+        if (_context is not null && _write.Policy != ConflictPolicy.LastWriteWins) return null;
+
+        // A write that already has a dot is returned as a timeout, which a released router would pass on to its client.
+        if (_assigned is not null && !Environment.AllNodesSupport(NodeFeature.OverdueWrites)) return null;
+        return Environment.Overdue.ProtectedSince(_write.Request, Coordinator.Now, Environment.Clocks);
+    }
 
     private void OnDotResponse(ReplicaReply reply)
     {
@@ -499,7 +479,7 @@ internal sealed class WriteOperation : Operation
         switch (_state)
         {
             case State.Replicating when _replication.HasQuorum: OnQuorum(); break;
-            case State.Replicating when _replication.CannotReachQuorum: Respond(TimedOut()); break;
+            case State.Replicating when _replication.CannotReachQuorum: Respond(_replication.Shortfall()); break;
             case State.AwaitingStragglers when _replication.IsDone: Coordinator.EndBackground(this); break;
             case State.StoringHints when _replication.IsWrittenOrHinted: Coordinator.EndBackground(this); break;
         }
@@ -580,7 +560,7 @@ internal sealed class WriteOperation : Operation
     // Failures
 
     /// <summary>Fails a write that is not currently replicating.</summary>
-    private void Fail(ClientReply failure)
+    private void Fail(RequestFailure failure)
     {
         if (_assigned is null)
         {
@@ -593,7 +573,7 @@ internal sealed class WriteOperation : Operation
         Coordinator.CancelRequests(this);
         PlanReplication();
         _replication.Begin(_assigned, isResend: true);
-        Coordinator.Respond(this, TimedOut());
+        Coordinator.Respond(this, TimedOut() with { IsOverdue = failure.IsOverdue });
         StoreHints();
     }
 

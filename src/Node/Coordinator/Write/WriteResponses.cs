@@ -32,8 +32,10 @@ internal static class WriteResponses
     {
         if (refusal.Reason == RefusalReason.TooManySiblings) meters.SiblingRefusals.Add(1);
         if (refusal.Reason == RefusalReason.VectorFull) meters.VectorRefusals.Add(1);
+        if (refusal.Reason == RefusalReason.Overdue) meters.WritesOverdue.Add(1);
         return refusal.Reason switch
         {
+            RefusalReason.Overdue => OverdueWrites.Rejection,
             RefusalReason.Overloaded => new Overloaded(TimeSpan.FromMilliseconds(100)),
             RefusalReason.TooManySiblings => new TooManySiblings(int.Parse(refusal.Detail, CultureInfo.InvariantCulture)),
             _ => new NotReady(refusal.Detail),

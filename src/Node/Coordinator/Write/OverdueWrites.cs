@@ -1,0 +1,42 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Keeps an attempt that its sender has abandoned from replacing later writes, even if no quorums intersect.</summary>
+/// <remarks>
+/// <para>With W=1 or fallback nodes, a late attempt can find a later write without finding the <see cref="RetryMarks"/> of its own hedge.
+/// Only its age then distinguishes it from a new write. An attempt is <em>overdue</em> once half of the time has passed after which a
+/// sender gives up on it. It must then not replace a version that its client has not read, unless the version's timestamp shows that it
+/// predates the attempt. The coordinator returns such an attempt instead, and a sender that is still waiting resends it.</para>
+/// <para>A wrong verdict therefore costs only a round trip.</para>
+/// </remarks>
+/// <param name="FirstAttemptMilliseconds">The age at which a first attempt is overdue, and the longest delay in transit for any.</param>
+/// <param name="RetryMilliseconds">The age at which a retry is overdue. Retries are not hedged, so senders wait longer for them.</param>
+internal sealed record OverdueWrites(long FirstAttemptMilliseconds, long RetryMilliseconds)
+{
+    /// <summary>The limits for routers and .NET clients with default settings.</summary>
+    public static OverdueWrites Default { get; } = new(100, 1_000);
+
+    /// <summary>The response to an overdue attempt that has written nothing. Released routers try the next owner.</summary>
+    public static NotReady Rejection { get; } = new("the write was delayed, and could replace a later one") { IsOverdue = true };
+
+    /// <summary>The limits for a cluster whose routers may give up sooner than by default.</summary>
+    public static OverdueWrites For(TimeSpan failoverAfter, TimeSpan silenceLimit) => new(
+        Math.Min(Default.FirstAttemptMilliseconds, (long)failoverAfter.TotalMilliseconds / 2),
+        Math.Min(Default.RetryMilliseconds, (long)silenceLimit.TotalMilliseconds / 2));
+
+    /// <summary>
+    /// If an attempt is overdue, returns the earliest timestamp, in Unix milliseconds, that a version written after it can have.
+    /// </summary>
+    /// <param name="write">The attempt.</param>
+    /// <param name="now">Monotonic milliseconds.</param>
+    /// <param name="clocks">This node's physical clock.</param>
+    public long? ProtectedSince(WriteRequest write, long now, ClockWatch clocks)
+    {
+        if (now < write.ReceivedAt) return null;
+        var age = now - write.ReceivedAt + write.DelayMilliseconds;
+        var limit = write.WriteId is { IsRetry: true } ? RetryMilliseconds : FirstAttemptMilliseconds;
+        if (age < limit && write.DelayMilliseconds < FirstAttemptMilliseconds) return null;
+        return clocks.PhysicalMilliseconds - Math.Max(0, clocks.LeadMilliseconds) - age - ClockWatch.ToleranceMilliseconds;
+    }
+}
