@@ -35,4 +35,7 @@ internal sealed class CliException : Exception
 
     /// <summary>The machine-readable error code. If a server responded, this is its code, such as <c>NotEnoughReplicas</c>.</summary>
     public string Error { get; }
+
+    /// <summary>The causal context of a read that found no value; otherwise null.</summary>
+    public string? Context { get; init; }
 }

@@ -51,6 +51,8 @@ internal static class ErrorReport
             writer.WriteString("message", message);
             if (nextStep is not null)
                 writer.WriteString("nextStep", nextStep);
+            if (exception.Context is not null)
+                writer.WriteString("context", exception.Context);
             writer.WriteNumber("exitCode", (int)exception.ExitCode);
             writer.WriteEndObject();
         });

@@ -8,7 +8,7 @@ internal sealed partial class ConditionOptions
 {
     private readonly Option<string?> _context = new("--context")
     {
-        Description = "Context from get --json; replaces exactly the versions that were read, including siblings",
+        Description = "Context from get --json; replaces exactly the versions that were read, including siblings, and none if empty",
         HelpName = "TOKEN",
     };
 
@@ -34,7 +34,7 @@ internal sealed partial class ConditionOptions
         _version.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string?>() is { } text && !Version().IsMatch(text))
-                result.AddError($"--if-version {text} is not a version like [n1,1]. Use the version printed by get.");
+                result.AddError($"--if-version {text} is not a version like [n1,1] or 7. Use the version printed by get.");
         });
         command.Add(_context);
         command.Add(_version);
@@ -49,6 +49,6 @@ internal sealed partial class ConditionOptions
     private static string? InQuotes(string? etag) =>
         etag is null or "*" || etag.Contains('"', StringComparison.Ordinal) ? etag : $"\"{etag}\"";
 
-    [GeneratedRegex(@"\A\[[\w.-]+,\d+\](,\[[\w.-]+,\d+\])*\z")]
+    [GeneratedRegex(@"\A(\d+|\[[\w.-]+,\d+\](,\[[\w.-]+,\d+\])*)\z")]
     private static partial Regex Version();
 }

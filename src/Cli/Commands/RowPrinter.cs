@@ -80,6 +80,8 @@ internal sealed class RowPrinter
             writer.WriteStartObject();
             writer.WriteBytes("key", key);
             writer.WriteString("error", rejection.Error);
+            if (rejection.Context is not null)
+                writer.WriteString("context", rejection.Context);
             writer.WriteEndObject();
         });
     }

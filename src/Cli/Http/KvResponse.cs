@@ -108,7 +108,10 @@ internal sealed class KvResponse
         var nextStep = exitCode == ExitCode.ConditionFailed && IsRetried
             ? "An earlier attempt got no response and may have written the value. Read the key before you retry."
             : null;
-        return new CliException(exitCode, message ?? error.Message, nextStep, error.Error);
+        return new CliException(exitCode, message ?? error.Message, nextStep, error.Error)
+        {
+            Context = exitCode == ExitCode.NotFound ? Context : null,
+        };
     }
 
     /// <summary>Parses the error in the body. Returns null if the body is not an AkkaKv error.</summary>

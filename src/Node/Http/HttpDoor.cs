@@ -103,7 +103,7 @@ public static class HttpDoor
             case Found found:
                 return FoundResponse.SendAsync(http, (Get)message, found);
             case NotFound notFound:
-                Describe(http, notFound.Context, "", "", notFound.Replicas);
+                Describe(http, MissingKeyContext.ForRead(http, message.Key, notFound), "", "", notFound.Replicas);
                 var text = $"The key has no value. {request.PlusNote}".TrimEnd();
                 return JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", text));
             case WriteDone done:
@@ -209,7 +209,7 @@ public static class HttpDoor
 
     internal static Task NotReadyAsync(HttpContext http, NodeParts node) => FailAsync(http, WaitingForRing(node));
 
-    private static NotReady WaitingForRing(NodeParts node) => new($"it is waiting for {node.Life.WaitingFor}");
+    internal static NotReady WaitingForRing(NodeParts node) => new($"it is waiting for {node.Life.WaitingFor}");
 
     internal static Task OkAsync<T>(HttpContext http, T contract) => JsonAsync(http, StatusCodes.Status200OK, ApiJson.Serialize(contract));
 

@@ -49,6 +49,36 @@ public sealed class KeyCommandTests
         Assert.Equal(("DELETE", "2", "*"), (delete.Method, delete.Parameter("w"), delete.Headers["If-None-Match"]));
     }
 
+    [Fact]
+    public async Task Put_should_send_the_version_of_a_strong_key_and_an_empty_context()
+    {
+        await using var door = await FakeServer.OpenAsync();
+
+        await RunAsync(door, "put", "k", "v", "--if-version", "7", "--context", "");
+
+        var put = Assert.Single(door.Seen);
+        Assert.Equal(("7", ""), (put.Parameter("version"), put.Headers["X-AkkaKv-Context"]));
+    }
+
+    [Fact]
+    public async Task Get_should_print_the_context_of_a_missing_key_as_json()
+    {
+        await using var door = await FakeServer.OpenAsync();
+        door.Script = async (_, context) =>
+        {
+            context.Response.Headers["X-AkkaKv-Context"] = "token";
+            await FakeServer.Answer(404, "NotFound")(context);
+            return true;
+        };
+
+        var one = await RunAsync(door, "get", "a", "--json");
+        var several = await RunAsync(door, "get", "a", "b", "--json");
+
+        Assert.Equal((ExitCode.NotFound, ""), (one.ExitCode, one.Text));
+        Assert.Contains("\"context\":\"token\"", one.Error, StringComparison.Ordinal);
+        Assert.Equal("""{"key":"b","error":"NotFound","context":"token"}""", several.Text.Split('\n')[1]);
+    }
+
     [Theory]
     [InlineData("f325510d34b70a29", "\"f325510d34b70a29\"")]
     [InlineData("\"f325510d34b70a29\"", "\"f325510d34b70a29\"")]

@@ -22,6 +22,36 @@ public sealed class HttpSiblingTests(SharedCluster shared)
         Assert.NotEmpty(get.ETag);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Write_with_an_empty_context_should_keep_an_unseen_value(bool isDelete, bool isMulti)
+    {
+        var key = $"empty-context-{isDelete}-{isMulti}";
+        await Http.PutAsync($"/kv/{key}", "apple", ("X-AkkaKv-Context", ""));
+
+        var change = isDelete ? "\"delete\":true" : "\"value\":\"pear\"";
+        if (isMulti) await Http.PostAsync("/kv:put", $$"""{"writes":[{"key":"{{key}}","context":"",{{change}}}]}""");
+        else if (isDelete) await Http.DeleteAsync($"/kv/{key}", ("X-AkkaKv-Context", ""));
+        else await Http.PutAsync($"/kv/{key}", "pear", ("X-AkkaKv-Context", ""));
+
+        var get = await Http.GetAsync($"/kv/{key}");
+        Assert.Equal(HttpStatusCode.MultipleChoices, get.Status);
+        Assert.Contains("apple", get.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Write_with_an_empty_context_should_replace_the_value_that_its_etag_names()
+    {
+        var first = await Http.PutAsync("/kv/empty-context-etag", "apple");
+
+        await Http.PutAsync("/kv/empty-context-etag", "pear", ("X-AkkaKv-Context", ""), ("If-Match", first.Header("ETag")!));
+
+        Assert.Equal("pear", (await Http.GetAsync("/kv/empty-context-etag")).Json.GetProperty("value").GetString());
+    }
+
     [Fact]
     public async Task Put_with_the_context_of_the_siblings_should_merge_them()
     {

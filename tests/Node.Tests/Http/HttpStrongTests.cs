@@ -39,6 +39,8 @@ public sealed class HttpStrongTests
         Assert.Single(changed, put => put.Status == HttpStatusCode.NoContent);
         // A context acts as the same condition, because there are no siblings to merge.
         Assert.Equal(HttpStatusCode.PreconditionFailed, (await cluster.Http.PutAsync("/kv/lock/a", "late", ("X-AkkaKv-Context", seen.Context))).Status);
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await cluster.Http.PutAsync("/kv/lock/a", "late", ("X-AkkaKv-Context", ""))).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync("/kv/lock/b", "first", ("X-AkkaKv-Context", ""))).Status);
         seen = await cluster.Http.GetAsync("/kv/lock/a");
         Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync("/kv/lock/a", "in time", ("X-AkkaKv-Context", seen.Context))).Status);
     }

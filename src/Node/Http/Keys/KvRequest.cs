@@ -88,6 +88,9 @@ internal sealed class KvRequest
         }
     }
 
+    private ReadOnlyMemory<byte> WriteContext =>
+        HeaderOf(ContextHeader) is "" ? MissingKeyContext.ForWrite(_http.HttpContext, RequiredKey(), Condition()) : Context;
+
     /// <summary>Reads a put. Its value is the body or the parameter <c>value</c>.</summary>
     public async ValueTask<Put> ReadPutAsync()
     {
@@ -102,7 +105,7 @@ internal sealed class KvRequest
         {
             ContentType = inQuery is null ? _http.ContentType ?? "" : "",
             Timeout = Timeout,
-            Context = Context,
+            Context = WriteContext,
             W = Level("w"),
             IsStrict = Flag("strict"),
             WantsReplicas = Flag("replicas"),
@@ -116,7 +119,7 @@ internal sealed class KvRequest
     public Delete ReadDelete() => new(RequiredKey())
     {
         Timeout = Timeout,
-        Context = Context,
+        Context = WriteContext,
         W = Level("w"),
         IsStrict = Flag("strict"),
         WantsReplicas = Flag("replicas"),

@@ -25,7 +25,7 @@ internal static class MultiEndpoints
         {
             case MultiReply multi:
                 PageGate.SandboxValue(http.Response);
-                var body = RowJson.Object(json => Write(json, request, multi));
+                var body = RowJson.Object(json => Write(http, json, request, multi));
                 await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, body).ConfigureAwait(false);
                 break;
             case RequestFailure failure:
@@ -34,21 +34,21 @@ internal static class MultiEndpoints
         }
     });
 
-    private static void Write(Utf8JsonWriter json, MultiRequest request, MultiReply multi)
+    private static void Write(HttpContext http, Utf8JsonWriter json, MultiRequest request, MultiReply multi)
     {
         json.WriteNumber("failures", multi.Failures);
         json.WriteStartArray("replies");
         for (var index = 0; index < multi.Replies.Length; index++)
         {
             json.WriteStartObject();
-            Write(json, request.Requests[index].Key, multi.Replies[index]);
+            Write(http, json, request.Requests[index].Key, multi.Replies[index]);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
     }
 
-    private static void Write(Utf8JsonWriter json, ReadOnlyMemory<byte> key, ClientReply reply)
+    private static void Write(HttpContext http, Utf8JsonWriter json, ReadOnlyMemory<byte> key, ClientReply reply)
     {
         switch (reply)
         {
@@ -61,7 +61,7 @@ internal static class MultiEndpoints
             case NotFound notFound:
                 json.WriteNumber("status", StatusCodes.Status404NotFound);
                 ApiJson.WriteBytes(json, "key", key.Span);
-                Describe(json, notFound.Context, "", "");
+                Describe(json, MissingKeyContext.ForRead(http, key, notFound), "", "");
                 break;
             case WriteDone done:
                 json.WriteNumber("status", StatusCodes.Status204NoContent);

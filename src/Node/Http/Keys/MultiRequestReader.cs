@@ -53,7 +53,7 @@ internal sealed class MultiRequestReader
         return new MultiPut(writes) { Timeout = Timeout() };
     }
 
-    private static WriteRequest Write(JsonElement entry, Consistency w, TimeSpan? defaultTtl)
+    private WriteRequest Write(JsonElement entry, Consistency w, TimeSpan? defaultTtl)
     {
         var key = BytesOf(entry, "key");
         var id = TextOf(entry, "writeId") is not { } text ? null
@@ -65,6 +65,10 @@ internal sealed class MultiRequestReader
             JsonValueKind.False => false,
             _ => throw new BadHttpInput("delete must be true or false."),
         };
+        var condition = Condition(entry);
+        var context = TextOf(entry, "context") is { } token && string.IsNullOrWhiteSpace(token)
+            ? MissingKeyContext.ForWrite(_http.HttpContext, key, condition)
+            : ContextOf(entry);
         if (!isDelete)
         {
             return new Put(key, BytesOf(entry, "value"))
@@ -73,14 +77,14 @@ internal sealed class MultiRequestReader
                 TimeToLive = entry.TryGetProperty("ttl", out var ttl) ? TtlParameter.Parse(ttl.ToString()) : defaultTtl,
                 W = w,
                 WriteId = id,
-                Context = ContextOf(entry),
-                Condition = Condition(entry),
+                Context = context,
+                Condition = condition,
             };
         }
 
         if (ValueNames.FirstOrDefault(name => entry.TryGetProperty(name, out _)) is { } surplus)
             throw new BadHttpInput($"a delete cannot have {surplus}.");
-        return new Delete(key) { W = w, WriteId = id, Context = ContextOf(entry), Condition = Condition(entry) };
+        return new Delete(key) { W = w, WriteId = id, Context = context, Condition = condition };
     }
 
     private static WriteCondition Condition(JsonElement entry)
@@ -124,7 +128,7 @@ internal sealed class MultiRequestReader
             {
                 all.Add(read(entry));
             }
-            catch (Exception e) when (e is BadHttpInput or InvalidOperationException)
+            catch (Exception e) when (e is BadHttpInput { Failure: not NotReady } or InvalidOperationException)
             {
                 // JsonElement throws InvalidOperationException for property names that are not valid Unicode.
                 throw new BadHttpInput($"Entry {all.Count} of '{list}': {e.Message}");
