@@ -58,7 +58,8 @@ public sealed record RecoveryReport
                 CultureInfo.InvariantCulture,
                 $"replayed {BatchesReplayed} batches with {RowsReplayed} rows from {LogsReplayed} logs, up to sequence {LastSequence}"),
         };
-        parts.AddRange(CutTails.Select(cut => $"discarded {cut.Bytes} unacknowledged bytes at offset {cut.Offset} of {cut.File}"));
+        // The length of a tail includes preallocated and recycled space, so it does not say how much data was discarded.
+        parts.AddRange(CutTails.Select(cut => $"ignored an incomplete append or recycled space at offset {cut.Offset} of {cut.File}"));
         parts.AddRange(DamagedTables.Select(damage => $"a table cannot be read: {damage.Message}"));
         return string.Join("; ", parts);
     }

@@ -27,7 +27,7 @@ public sealed class RecoveryReportTests
     }
 
     [Fact]
-    public async Task Crash_in_an_append_should_report_what_was_truncated()
+    public async Task Crash_in_an_append_should_report_where_the_log_ends()
     {
         await using var store = Rows.Open(_files, new StorageOptions { CommitLogSpaceBytes = 0 });
         await store.PutAsync("a", "1");
@@ -39,7 +39,7 @@ public sealed class RecoveryReportTests
         await using var again = Rows.Open(crashed);
         Assert.Equal(
             $"unclean shutdown; replayed 1 batches with 1 rows from 1 logs, up to sequence 1; "
-            + $"discarded 3 unacknowledged bytes at offset {length} of {log}",
+            + $"ignored an incomplete append or recycled space at offset {length} of {log}",
             again.Recovery.ToString());
     }
 
