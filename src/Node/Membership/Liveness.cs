@@ -264,8 +264,10 @@ internal sealed class Liveness
     }
 
     /// <summary>Evaluates all members and chooses the <see cref="Recipients"/>. Call it once per interval.</summary>
+    /// <param name="now">In monotonic milliseconds.</param>
+    /// <param name="utcNow">The <see cref="PeerStanding.Since"/> of new verdicts.</param>
     /// <returns>The members with a new verdict.</returns>
-    public IReadOnlyList<PeerStanding> Tick(long now)
+    public IReadOnlyList<PeerStanding> Tick(long now, DateTimeOffset utcNow = default)
     {
         lock (_gate)
         {
@@ -290,7 +292,8 @@ internal sealed class Liveness
                 // Most members are healthy and were so before. They cost no allocation.
                 var wasHealthy = was is { Kind: StandingKind.Up, Witnesses.IsEmpty: true, IsHint: false, Reason: "" };
                 if (wasHealthy && reporters is null && !_akkaUnreachable.Contains(peer) && evidence.Describe(now).Length == 0) continue;
-                var standing = Evaluate(peer, evidence, reporters ?? [], isAlone: responsive == (evidence.IsSilent(now) ? 0 : 1), now);
+                var isAlone = responsive == (evidence.IsSilent(now) ? 0 : 1);
+                var standing = Evaluate(peer, evidence, reporters ?? [], isAlone, now, utcNow);
                 _standings[peer] = was?.Kind == standing.Kind ? standing with { Since = was.Since } : standing;
                 isStale = true;
                 if (standing.Kind != (was?.Kind ?? StandingKind.Up)) changed.Add(standing);
@@ -308,7 +311,8 @@ internal sealed class Liveness
         _verdicts = new Verdicts([.. _standings.Values], _suspicions.Select(suspicion => suspicion.Subject).ToFrozenSet());
     }
 
-    private PeerStanding Evaluate(ReplicaId peer, PeerEvidence evidence, List<ReplicaId> witnesses, bool isAlone, long now)
+    private PeerStanding Evaluate(
+        ReplicaId peer, PeerEvidence evidence, List<ReplicaId> witnesses, bool isAlone, long now, DateTimeOffset utcNow)
     {
         // If two other members cannot reach it and it is late here as well, this node suspects it without waiting longer.
         if (witnesses.Count >= 2 && evidence.IsLate(now)) evidence.Suspect(now);
@@ -317,7 +321,7 @@ internal sealed class Liveness
             : isAlone || witnesses.Count >= 2 ? StandingKind.Down
             : StandingKind.Suspected;
         witnesses.Sort();
-        return new PeerStanding(peer, kind, [.. witnesses], _akkaUnreachable.Contains(peer), now, evidence.Describe(now));
+        return new PeerStanding(peer, kind, [.. witnesses], _akkaUnreachable.Contains(peer), utcNow, evidence.Describe(now));
     }
 
     /// <summary>

@@ -23,7 +23,7 @@ internal enum StandingKind
 /// The members that cannot reach this one, in ascending order: live members that report it, and this node if it suspects the member.
 /// </param>
 /// <param name="IsHint">True if Akka reports the member as unreachable. Akka does not say which node cannot reach it.</param>
-/// <param name="Since">When the verdict last changed, in monotonic milliseconds.</param>
+/// <param name="Since">When the verdict last changed. Used only for display.</param>
 /// <param name="Reason">A human-readable description of the problem, from local evidence; empty if there is none.</param>
 internal sealed record PeerStanding(
-    ReplicaId Replica, StandingKind Kind, ImmutableArray<ReplicaId> Witnesses, bool IsHint, long Since, string Reason);
+    ReplicaId Replica, StandingKind Kind, ImmutableArray<ReplicaId> Witnesses, bool IsHint, DateTimeOffset Since, string Reason);

@@ -43,6 +43,15 @@ public sealed class UnsavedRingTests
         await Eventually.HoldsAsync(
             async () => (await cluster[2].Http.GetAsync("/cluster/status", Root)).Text.Contains("n1 is read-only", StringComparison.Ordinal),
             "n3 reports the disk of n1");
+        foreach (var node in (TestNode[])[full, cluster[2]])
+        {
+            var status = await node.Http.GetAsync("/cluster/status", Root);
+            Assert.Equal(0, status.Json.GetProperty("failuresSurvivable").GetInt32());
+            var member = status.Json.GetProperty("members").EnumerateArray().Single(one => one.GetProperty("name").GetString() == "n1");
+            Assert.Equal("up", member.GetProperty("state").GetString());
+            Assert.Contains("Free space or repair the disk on n1.", status.Text, StringComparison.Ordinal);
+        }
+
         var refusal = await Assert.ThrowsAsync<RingChangeException>(() => AccessChanges.ProposeAsync(full.Running.Parts, _ => WithoutApp));
         Assert.Contains("Check its disk", refusal.Message, StringComparison.Ordinal);
 

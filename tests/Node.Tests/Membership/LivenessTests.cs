@@ -28,6 +28,20 @@ public sealed class LivenessTests : IDisposable
         Assert.Equal(StandingKind.Down, _node.Parts.Peers.Liveness.StandingOf(LoneNode.Second)!.Kind);
     }
 
+    [Fact]
+    public void Time_of_a_verdict_should_be_the_same_in_every_report()
+    {
+        while (_node.Parts.Peers.Liveness.IsRoutable(LoneNode.Second)) Tick(TimeSpan.FromMilliseconds(250));
+        var changedAt = _node.Time.GetUtcNow();
+        Tick(TimeSpan.FromMilliseconds(250));
+
+        // Time passes between any two clock readings.
+        _node.Time.AutoAdvanceAmount = TimeSpan.FromMilliseconds(1);
+
+        Assert.Equal(changedAt, MemberDescriptions.InRing(_node.Parts, _node.Ring, []).Single(member => member.Name == "n2").Since);
+        Assert.Equal(changedAt, ClusterView.Of(_node.Parts)!.Absent.Single(member => member.Name == "n2").Since);
+    }
+
     [Theory]
     [InlineData(true, true)]
     [InlineData(true, false)]
@@ -154,7 +168,7 @@ public sealed class LivenessTests : IDisposable
     {
         _node.Time.Advance(later);
         foreach (var peer in _node.Parts.Peers.States) _node.Parts.Peers.Liveness.Lane(peer.Key, peer.Value.IsOpen, Now);
-        _node.Parts.Peers.Liveness.Tick(Now);
+        _node.Parts.Peers.Liveness.Tick(Now, _node.Time.GetUtcNow());
     }
 
     private void Hear(ReplicaId from, params ImmutableArray<Suspicion> suspicions) =>

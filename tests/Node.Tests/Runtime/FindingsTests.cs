@@ -52,7 +52,7 @@ public sealed class FindingsTests
             findings.Select(finding => finding.What));
         Assert.All(findings, finding => Assert.NotEmpty(finding.NextStep));
         Assert.Equal(["akkakv hints", "akkakv cluster join n4"], findings.Select(finding => finding.Command).Where(command => command.Length > 0));
-        Assert.Equal("Restart n2, n3.", findings.Single(finding => finding.Kind == "no-failure-survivable").NextStep);
+        Assert.Equal("Free space or repair the disk on n1. Restart n2, n3.", findings.Single(finding => finding.Kind == "no-failure-survivable").NextStep);
     }
 
     [Fact]

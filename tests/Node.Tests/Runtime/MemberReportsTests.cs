@@ -71,6 +71,25 @@ public sealed class MemberReportsTests : IDisposable
         Assert.Equal(new SpaceInfo { FreeBytes = 3, CapacityBytes = 100 }, reports.LastSpaceOf(_node.Parts.Context.Self));
     }
 
+    [Theory]
+    [InlineData("no-failure-survivable", "n2")]
+    [InlineData("no-write-quorum", "n2, n3")]
+    public async Task Read_only_members_should_not_count_toward_the_write_quorum(string kind, string full)
+    {
+        _node.Reaches(LoneNode.Second, LoneNode.Third);
+        foreach (var peer in (ReplicaId[])[LoneNode.Second, LoneNode.Third])
+            _node.Parts.Peers.Memories.Note(new LaneHello(_node.Document.ClusterId, peer, "", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
+        Assert.Equal(1, ClusterView.Of(_node.Parts)!.FailuresSurvivable);
+
+        _node.Parts.Administration.Reports = Reports(
+            member => full.Contains(member.Name, StringComparison.Ordinal) ? """{"space":{"readOnlyBecause":"the disk is full"}}""" : "{}");
+        await _node.Parts.Administration.Reports.RefreshAsync(_node.Ring);
+
+        var view = ClusterView.Of(_node.Parts)!;
+        Assert.Equal(0, view.FailuresSurvivable);
+        Assert.Equal($"Free space or repair the disk on {full}.", Findings.Of(view).Single(finding => finding.Kind == kind).NextStep);
+    }
+
     private MemberReports Reports(Func<RingMember, string?> response) => new(_node.Parts.Context, _node.Parts.Peers, (member, _) =>
     {
         _asked.Add(member.Name);

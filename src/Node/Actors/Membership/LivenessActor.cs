@@ -81,7 +81,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         if (akka != _view)
             _liveness.Hint(akka.Members.Where(member => member.IsUnreachable).Select(member => member.Replica).OfType<ReplicaId>());
         _view = akka;
-        foreach (var changed in _liveness.Tick(now))
+        foreach (var changed in _liveness.Tick(now, _node.Time.GetUtcNow()))
         {
             ReportVerdict(ring, changed);
             // The lane can stay open when only one direction is cut. Requests or responses are then lost, so notify their senders.

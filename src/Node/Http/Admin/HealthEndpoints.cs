@@ -21,8 +21,7 @@ internal static class HealthEndpoints
         {
             Ready = reason is null,
             Missing = reason,
-            PartitionsWithoutWriteQuorum =
-                node.Context.Ring is null ? null : RingHealth.PartitionsWithoutWriteQuorum(node.Context, node.Peers),
+            PartitionsWithoutWriteQuorum = node.Context.Ring is null ? null : RingHealth.PartitionsWithoutWriteQuorum(node),
         };
         return DiagnosticResponse.SendAsync(http, response, response.Ready);
     }

@@ -47,14 +47,13 @@ internal static class MemberDescriptions
 
     private static void AddLiveness(MemberInfo info, NodeParts node, Ring ring, ReplicaId member)
     {
-        var isReachable = node.Peers.IsReachable(member);
+        var isReachable = node.Peers.IsReadable(member);
         var standing = node.Peers.Liveness.StandingOf(member);
         var isDown = info.IsSelf || standing?.Kind == StandingKind.Down;
         info.State = isReachable ? "up" : isDown ? "down" : "suspected";
         if (standing is null) return;
 
-        var elapsed = Monotonic.Milliseconds(node.Context.Time) - standing.Since;
-        info.Since = ApiJson.TimeOf(node.Context.Time.GetUtcNow().ToUnixTimeMilliseconds() - elapsed);
+        info.Since = ApiJson.TimeOf(standing.Since.ToUnixTimeMilliseconds());
         info.Witnesses = [.. standing.Witnesses.Select(id => ring.MemberOf(id)?.Name ?? id.ToString()).Order(StringComparer.Ordinal)];
         if (standing.IsHint) info.IsUnreachableInAkka = true;
         if (isReachable) return;

@@ -11,7 +11,7 @@ internal static class PlanDescription
         var duration = MoveEstimate.Of(plan, partition, node.Context.Settings.Transfers.BytesPerSecond, adaptiveRate);
         var (survivableNow, survivableDuringMoves) = plan.FailuresSurvived;
         // The plan assumes that all members are up. Members that are down already reduce the fault tolerance.
-        var survivable = RingHealth.FailuresSurvivable(node.Context, node.Peers);
+        var survivable = RingHealth.FailuresSurvivable(node);
         return new PlanResponse
         {
             RingEpoch = plan.Before.Epoch,

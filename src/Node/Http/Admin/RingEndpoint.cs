@@ -47,7 +47,7 @@ internal static class RingEndpoint
         Weight = member.Weight,
         Partitions = ring.PartitionsOf(member.ReplicaId),
         Share = Math.Round(ring.ShareOf(member.ReplicaId), 4),
-        IsReachable = node.Peers.IsReachable(member.ReplicaId),
+        IsReachable = node.Peers.IsReadable(member.ReplicaId),
     };
 
     private static PartitionInfo Describe(Ring ring, int partition) => new()

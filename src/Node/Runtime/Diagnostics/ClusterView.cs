@@ -23,8 +23,11 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The disk of this node, and of each reachable member as of its latest report.</summary>
     public ImmutableArray<(string Name, SpaceInfo Info)> Disks { get; init; } = [];
 
+    /// <summary>The names of the reachable members that reject writes.</summary>
+    public IEnumerable<string> ReadOnlyMembers => Disks.Where(disk => disk.Info.ReadOnlyBecause is not null).Select(disk => disk.Name);
+
     /// <summary>True if this node rejects writes.</summary>
-    public bool IsReadOnly => Disks.Any(disk => disk.Name == Name && disk.Info.ReadOnlyBecause is not null);
+    public bool IsReadOnly => ReadOnlyMembers.Contains(Name);
 
     /// <summary>The condition of the node's key indexes; null if it is unknown.</summary>
     public KeyIndexStatus? KeyIndexStatus { get; init; }
@@ -94,9 +97,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
             Now = context.Time.GetUtcNow(),
             Moves = node.Administration.Moves?.Figures ?? default,
             IsPaused = node.Administration.Moves?.IsPaused ?? false,
-            FailuresSurvivable = RingHealth.FailuresSurvivable(context, peers),
-            PartitionsWithoutWriteQuorum = RingHealth.PartitionsWithoutWriteQuorum(context, peers),
-            PartitionsWithoutMajority = RingHealth.PartitionsWithoutMajority(context, peers),
+            FailuresSurvivable = RingHealth.FailuresSurvivable(node),
+            PartitionsWithoutWriteQuorum = RingHealth.PartitionsWithoutWriteQuorum(node),
+            PartitionsWithoutMajority = RingHealth.PartitionsWithoutMajority(node),
         };
     }
 
@@ -125,9 +128,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
     private static AbsentMember Absence(NodeParts node, Ring ring, RingMember member)
     {
         var standing = node.Peers.Liveness.StandingOf(member.ReplicaId);
-        DateTimeOffset? since = standing is null or { Kind: StandingKind.Up }
-            ? null
-            : node.Context.Time.GetUtcNow() - TimeSpan.FromMilliseconds(Monotonic.Milliseconds(node.Context.Time) - standing.Since);
+        DateTimeOffset? since = standing is null or { Kind: StandingKind.Up } ? null : standing.Since;
         var witnesses = standing?.Witnesses.Select(ring.NameOf).Order(StringComparer.Ordinal) ?? Enumerable.Empty<string>();
         var reasons = new[] { standing?.Reason ?? "", node.Peers.States.TryGetValue(member.ReplicaId, out var lane) ? lane.Detail : "" };
         return new AbsentMember(member.Name, standing?.Kind == StandingKind.Down, since, [.. witnesses])

@@ -23,7 +23,7 @@ internal static class DiskFindings
         if (disk.ReadOnlyBecause is { } outage)
         {
             yield return new Finding(
-                "disk", name, $"{name} is read-only: {outage}.", "Reads continue, and the other replicas accept writes.");
+                "disk", name, $"{name} is read-only: {outage}.", "Reads continue. Writes need a quorum of the other replicas.");
         }
         else if (disk.CapacityBytes > 0 && (double?)disk.FreeBytes / disk.CapacityBytes is < MinimumFreeShare and var free)
         {

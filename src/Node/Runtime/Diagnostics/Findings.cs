@@ -47,22 +47,23 @@ internal static class Findings
 
     private static IEnumerable<Finding> Keys(ClusterView view)
     {
+        const string StartMembers = "Start the members that are down, or restore network connectivity.";
+        var state = view.ReadOnlyMembers.Any() ? "writable" : "reachable";
         if (RecoveryNeeded(view.Ring.Document) is { } needed) yield return needed;
         else if (view.PartitionsWithoutMajority > 0)
         {
             yield return new Finding(
                 "no-majority", "",
-                Text($"Strong keys in {view.PartitionsWithoutMajority} partitions are unavailable: no majority is reachable."),
-                "Start the members that are down, or restore network connectivity. "
-                + "If they are permanently lost, use 'akkakv cluster recover'.");
+                Text($"Strong keys in {view.PartitionsWithoutMajority} partitions are unavailable: no majority is {state}."),
+                WithDiskAdvice(view, $"{StartMembers} If they are permanently lost, use 'akkakv cluster recover'."));
         }
 
         if (view.PartitionsWithoutWriteQuorum == 0) yield break;
         yield return new Finding(
             "no-write-quorum", "",
             Text($"{view.PartitionsWithoutWriteQuorum} partitions cannot accept writes with the default quorum: ")
-            + "too few replicas are reachable.",
-            "Start the members that are down, or restore network connectivity.");
+            + $"too few replicas are {state}.",
+            WithDiskAdvice(view, StartMembers));
     }
 
     private static IEnumerable<Finding> Members(ClusterView view) => view.Absent.Select(member => member.IsDown
@@ -126,7 +127,8 @@ internal static class Findings
             : most < 3 ? "Tolerating a failure requires three replicas. "
                 + "Grow the cluster to three nodes, then raise the replica count (akkakv cluster replicas)."
             : "Add nodes.";
-        yield return new Finding("no-failure-survivable", "", "Another node failure would make some keys unwritable.", nextStep);
+        yield return new Finding(
+            "no-failure-survivable", "", "Another node failure would make some keys unwritable.", WithDiskAdvice(view, nextStep));
     }
 
     private static IEnumerable<Finding> Moves(ClusterView view)
@@ -183,6 +185,14 @@ internal static class Findings
         Since = node.Since,
         Command = $"akkakv cluster join {Quoted(node.Name)}",
     });
+
+    /// <summary>Adds the advice for read-only members to a next step. It replaces that step if no member is absent.</summary>
+    private static string WithDiskAdvice(ClusterView view, string nextStep)
+    {
+        if (!view.ReadOnlyMembers.Any()) return nextStep;
+        var advice = $"Free space or repair the disk on {string.Join(", ", view.ReadOnlyMembers)}.";
+        return view.Absent.IsEmpty ? advice : $"{advice} {nextStep}";
+    }
 
     private static string By(ImmutableArray<string> witnesses) =>
         witnesses.IsEmpty ? "" : $" (reported by {string.Join(" and ", witnesses)})";

@@ -62,10 +62,10 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "akkakv.ring.epoch", () => parts.Context.Ring?.Document.Epoch ?? 0, "1", "This node's ring epoch; 0 if it has no ring");
         meter.CreateObservableGauge(
-            "akkakv.ring.partitions_without_write_quorum", () => RingHealth.PartitionsWithoutWriteQuorum(parts.Context, parts.Peers),
+            "akkakv.ring.partitions_without_write_quorum", () => RingHealth.PartitionsWithoutWriteQuorum(parts),
             "{partition}", "Partitions with too few reachable replicas for the default write quorum");
         meter.CreateObservableGauge(
-            "akkakv.ring.failures_survivable", () => RingHealth.FailuresSurvivable(parts.Context, parts.Peers), "{node}",
+            "akkakv.ring.failures_survivable", () => RingHealth.FailuresSurvivable(parts), "{node}",
             "Additional node failures that the cluster can tolerate with every key available at the default quorums");
         meter.CreateObservableGauge(
             "akkakv.ring.partitions_moving",

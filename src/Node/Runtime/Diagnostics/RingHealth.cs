@@ -10,43 +10,45 @@ internal static class RingHealth
     /// The worst-case number of additional node failures that leaves every key readable and writable at the default quorums in this node's
     /// data center; 0 without a ring.
     /// </summary>
-    public static int FailuresSurvivable(NodeContext node, PeerTable peers)
+    public static int FailuresSurvivable(NodeParts node)
     {
-        if (node.Ring is not { } ring) return 0;
-        var reachable = Reachable(peers, ring);
+        if (node.Context.Ring is not { } ring) return 0;
+        var (readable, writable) = (Members(ring, node.Peers.IsReadable), Writable(node, ring));
         return Math.Max(0, ring.OwnerLists.Min(list =>
         {
-            var owners = Near(node, ring, list);
-            return Count(reachable, owners) - ring.Quorums.MostOf(owners.Length);
+            var owners = Near(node.Context, ring, list);
+            return Math.Min(
+                Count(readable, owners) - ring.Quorums.Of(ring.Document.ReadQuorum, owners.Length),
+                Count(writable, owners) - ring.Quorums.Of(ring.Document.WriteQuorum, owners.Length));
         }));
     }
 
-    /// <summary>How many partitions have too few reachable owners for a write with the default quorum; 0 without a ring.</summary>
-    public static int PartitionsWithoutWriteQuorum(NodeContext node, PeerTable peers)
+    /// <summary>How many partitions have too few writable owners for the default quorum; 0 without a ring.</summary>
+    public static int PartitionsWithoutWriteQuorum(NodeParts node)
     {
-        if (node.Ring is not { } ring) return 0;
-        var reachable = Reachable(peers, ring);
+        if (node.Context.Ring is not { } ring) return 0;
+        var writable = Writable(node, ring);
         return ring.OwnerLists.Where(list =>
         {
-            var owners = Near(node, ring, list);
-            return Count(reachable, owners) < ring.Quorums.Of(ring.Document.WriteQuorum, owners.Length);
+            var owners = Near(node.Context, ring, list);
+            return Count(writable, owners) < ring.Quorums.Of(ring.Document.WriteQuorum, owners.Length);
         }).Sum(list => list.Partitions);
     }
 
-    /// <summary>How many partitions lack a reachable majority, which makes their strong keys unavailable; 0 if no key is strong.</summary>
-    public static int PartitionsWithoutMajority(NodeContext node, PeerTable peers)
+    /// <summary>How many partitions lack a writable majority, which makes their strong keys unavailable; 0 if no key is strong.</summary>
+    public static int PartitionsWithoutMajority(NodeParts node)
     {
-        if (node.Ring is not { Conflicts.HasStrong: true } ring) return 0;
-        var reachable = Reachable(peers, ring);
+        if (node.Context.Ring is not { Conflicts.HasStrong: true } ring) return 0;
+        var writable = Writable(node, ring);
         return Enumerable.Range(0, ring.Document.Partitions.Length)
-            .Count(partition => ring.MajorityOf(partition).Unreachable(reachable.Contains) is not null);
+            .Count(partition => ring.MajorityOf(partition).Unreachable(writable.Contains) is not null);
     }
 
     /// <summary>False if this node cannot read or write any key at the default quorums. Clients should then use another node.</summary>
     public static bool CanServe(NodeContext node, PeerTable peers)
     {
         if (node.Ring is not { } ring) return false;
-        var reachable = Reachable(peers, ring);
+        var reachable = Members(ring, peers.IsReachable);
         return ring.OwnerLists.Any(list =>
         {
             var owners = Near(node, ring, list);
@@ -60,9 +62,13 @@ internal static class RingHealth
     private static ImmutableArray<RingMember> Near(NodeContext node, Ring ring, OwnerList list) =>
         ring.In(list.Owners, ring.DataCenterOf(node.Self)) is { IsEmpty: false } here ? here : list.Owners;
 
+    /// <summary>The reachable members, except peers that were read-only in their latest report.</summary>
+    private static HashSet<ReplicaId> Writable(NodeParts node, Ring ring) => Members(ring, member => node.Peers.IsReachable(member)
+        && (member == node.Context.Self || node.Administration.Reports?.LastSpaceOf(member)?.ReadOnlyBecause is null));
+
     /// <summary>Checks each member only once, because a large ring has tens of thousands of owner lists.</summary>
-    private static HashSet<ReplicaId> Reachable(PeerTable peers, Ring ring) =>
-        [.. ring.Members.Select(member => member.ReplicaId).Where(peers.IsReachable)];
+    private static HashSet<ReplicaId> Members(Ring ring, Func<ReplicaId, bool> predicate) =>
+        [.. ring.Members.Select(member => member.ReplicaId).Where(predicate)];
 
     private static int Count(HashSet<ReplicaId> reachable, ImmutableArray<RingMember> owners)
     {
