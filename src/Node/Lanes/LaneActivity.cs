@@ -26,6 +26,7 @@ internal sealed class LaneActivity
     // The latest frame that asked for an acknowledgment; 0 once the peer has sent it.
     private ulong _unacknowledged;
     private long _activeSince;
+    private long _tickedAt;
 
     public bool IsIdle { get; private set; }
 
@@ -52,6 +53,18 @@ internal sealed class LaneActivity
     public void Acknowledged(ulong through)
     {
         if (through >= _unacknowledged) _unacknowledged = 0;
+    }
+
+    /// <summary>Excludes a pause of this node from the peer's silence, because nothing was read meanwhile. Call it on every tick.</summary>
+    /// <param name="receivedAt">When the peer's latest message arrived.</param>
+    /// <param name="longestTick">How much of the time since the previous tick may count as silence, in milliseconds.</param>
+    /// <param name="now">In monotonic milliseconds.</param>
+    public void DiscountPause(long receivedAt, long longestTick, long now)
+    {
+        var silentSince = Math.Max(receivedAt, _activeSince);
+        var paused = now - Math.Max(silentSince, _tickedAt) - longestTick;
+        if (paused > 0) _activeSince = silentSince + paused;
+        _tickedAt = now;
     }
 
     /// <summary>Decides whether the lane is idle. Call it on every tick.</summary>

@@ -150,6 +150,23 @@ public sealed class PeerLaneActorTests : TestKit
         Assert.Equal((9ul, MessageKind.ReplicaRecord), Assert.Single(ExpectItems()) is var item ? (item.Number, item.Kind) : default);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Response_should_wait_for_the_outbound_direction_unless_the_peer_starts_a_new_session(bool isNewSession)
+    {
+        _lane.Tell(Hello());
+        var hello = Expect<LaneHello>();
+        _lane.Tell(FrameOf(ItemOf(9, new Get("a"))));
+        _lane.Tell(new WorkResponse(9, new NotEnoughReplicas(2, 1)));
+        if (isNewSession) _lane.Tell(Hello() with { Session = PeerSession + 1 });
+
+        _lane.Tell(new LaneWelcome(hello.Session, Hello()));
+        Work(1);
+
+        Assert.Equal(isNewSession ? 1ul : 9ul, ExpectItems().First().Number);
+    }
+
     [Fact]
     public void Clocks_should_be_compared_before_the_lane_opens_and_on_every_frame()
     {
@@ -215,13 +232,25 @@ public sealed class PeerLaneActorTests : TestKit
         Work(1);
         // Otherwise a tick that is already queued could see the new time and close the lane before the request is sent.
         ExpectItems();
-        _node.Time.Advance(TimeSpan.FromSeconds(3));
+        RunPastSilenceLimit();
 
         LostByAll();
         Assert.Contains("silent", Peer.Detail, StringComparison.Ordinal);
         Work(2);
         _coordinator.ExpectMsg<WorkResponse>(
             response => response.Number == 2 && response.Message is ReplicaRefusal { Reason: RefusalReason.Unreachable });
+    }
+
+    [Fact]
+    public void Pause_of_this_node_should_not_count_as_silence_of_the_peer()
+    {
+        Open();
+        _node.Time.Advance(TimeSpan.FromSeconds(10));
+        Tick();
+        Assert.True(Peer.IsOpen);
+
+        RunPastSilenceLimit();
+        LostByAll();
     }
 
     [Fact]
@@ -251,7 +280,7 @@ public sealed class PeerLaneActorTests : TestKit
         ExpectItems();
         Tick();
         Assert.True(Peer is { IsOpen: true, IsAsleep: false });
-        _node.Time.Advance(TimeSpan.FromSeconds(3));
+        RunPastSilenceLimit();
         LostByAll();
     }
 
@@ -276,7 +305,7 @@ public sealed class PeerLaneActorTests : TestKit
         _lane.Tell(hello, second);
         Assert.Equal(LaneVerdict.Occupied, second.ExpectMsg<LaneRefused>(Eventually.Limit).Verdict);
         Assert.Empty(Expect<LaneFrame>().Items);
-        _node.Time.Advance(TimeSpan.FromSeconds(3));
+        RunPastSilenceLimit();
         LostByAll();
         _lane.Tell(hello, second);
         second.ExpectMsg<LaneWelcome>(Eventually.Limit);
@@ -434,6 +463,16 @@ public sealed class PeerLaneActorTests : TestKit
         // The first welcome may have crossed a repeated hello.
         _lane.Tell(new LaneWelcome(session, GossipHello()));
         AwaitAssert(() => Assert.True(Peer.IsAsleep));
+    }
+
+    /// <summary>Advances the clock in small steps, because the lane takes one large step for a pause of its own.</summary>
+    private void RunPastSilenceLimit()
+    {
+        for (var step = 0; step < 12; step++)
+        {
+            _node.Time.Advance(TimeSpan.FromMilliseconds(250));
+            Tick();
+        }
     }
 
     /// <summary>Makes the lane handle a tick, and waits until it has.</summary>

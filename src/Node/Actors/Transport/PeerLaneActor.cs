@@ -28,7 +28,7 @@ namespace AkkaKv.Node;
 /// ConnectionMade, ConnectionNotMade              the result of that attempt, or of a retry while frames are sent as Akka messages
 /// LaneRefused         closes the outbound direction, and may stop this node
 /// LaneWork            a request for the peer     -> the peer's response, or a rejection from this lane
-/// WorkResponse        a response for the peer
+/// WorkResponse        a response for the peer; held while the outbound direction is closed
 /// Batch               of LaneWork or WorkResponse
 /// LanePump            sends the messages queued in this event loop iteration
 /// LaneAck             frees capacity for more frames
@@ -57,6 +57,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private readonly LaneFallback _fallback;
     private readonly LaneDelivery _delivery;
     private readonly LaneProtocol _lane;
+    private readonly HeldResponses _heldResponses;
     private readonly PeerDiskCheck _peerDisk;
     private readonly LocalDiskCheck _localDisk;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -89,6 +90,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _fallback = new LaneFallback(Self, _peer, _address, _log);
         _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, _address, _log);
         _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring) { PeerName = peer.Name };
+        _heldResponses = new HeldResponses(node.Settings.Lanes.QueueBytes);
         _peerDisk = new PeerDiskCheck(node, peers, _peer, _address, _lane.Outbox);
         _localDisk = new LocalDiskCheck(node, disk, life, _peer);
         peers.Outboxes[peer.ReplicaId] = _lane.Outbox;
@@ -101,6 +103,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
+
+    /// <summary>A longer gap between two ticks means that this process or its event loop was paused.</summary>
+    private long LongestTickMilliseconds => (long)(_node.Settings.LaneHeartbeat + (_node.Settings.LaneSilence / 4)).TotalMilliseconds;
 
     private bool IsOutboundOpen => _lane.Outbox.IsOpen;
 
@@ -141,11 +146,11 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
                 OnWork(work);
                 return true;
             case Batch<WorkResponse> batch:
-                foreach (var response in batch.Span) _lane.SendResponse(response);
+                foreach (var response in batch.Span) OnResponse(response);
                 batch.Dispose();
                 return true;
             case WorkResponse response:
-                _lane.SendResponse(response);
+                OnResponse(response);
                 return true;
             case LanePump:
                 OnPump();
@@ -264,6 +269,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         // The inbound direction was interrupted, so responses may be lost even if the outbound direction stayed open.
         if (_inboundSession != 0 && IsOutboundOpen) _delivery.NotifyLost();
         _lane.OpenInbound(hello.Session);
+        // The peer has already failed the requests of its previous session.
+        _heldResponses.Clear();
         PublishInbound(false, hello.RingEpoch);
         // The peer may hold hints for writes that this node missed. Assume that it does until it sends its hint report.
         _peers.CatchUp.Opened(_peer.ReplicaId);
@@ -339,6 +346,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peer.Activity.Open(Now);
         _frameSentAt = Now - LaneActivity.KeepAliveMilliseconds;
         _lane.Outbox.Open(welcome.Session, welcome.Self.Features);
+        _heldResponses.SendTo(_lane);
         PublishOutbound(true, "");
         _delivery.NotifyOpened();
         _log.Info("The lane to {0} is open", _peer.Name);
@@ -358,6 +366,12 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         if (_lane.SendRequest(work) is { } rejection) Sender.Tell(new WorkResponse(work.Number, rejection));
         else _peer.Activity.RequestSent(work.Deadline);
+    }
+
+    private void OnResponse(WorkResponse response)
+    {
+        if (IsOutboundOpen) _lane.SendResponse(response);
+        else _heldResponses.Add(response);
     }
 
     private void OnPump()
@@ -435,6 +449,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         var mayIdle = maySkipHellos && !_peers.Liveness.IsMonitored(_peer.ReplicaId, now);
         var hasNews = !maySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(_disk.Progress);
         if ((hasNews || !mayIdle) && now - _helloSentAt >= (hasNews ? ProgressMilliseconds : UnchangedHelloMilliseconds)) SendHello();
+        activity.DiscountPause(_peer.ReceivedAt, LongestTickMilliseconds, now);
         activity.Tick(mayIdle, now);
         SetAsleep(activity.IsIdle && !hasNews);
         var silent = activity.SilentFor(_peer.ReceivedAt, now);
