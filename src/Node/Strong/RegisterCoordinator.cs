@@ -273,7 +273,7 @@ internal sealed class RegisterCoordinator
 
         public void OnFailure(RegisterTally tally)
         {
-            if (tally.NotEnough is { } failure) call.Respond(failure);
+            if (tally.Failure is { } failure) call.Respond(failure);
             else coordinator.Propose(call);
         }
     }

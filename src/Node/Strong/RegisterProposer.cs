@@ -94,12 +94,12 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         else Finish(_promised, _proposed);
     }
 
-    /// <summary>Retries a failed round. If too few replicas are reachable, rejects the requests that cannot have taken effect.</summary>
+    /// <summary>Retries a failed round. If too few replicas have responded, rejects the requests that cannot have taken effect.</summary>
     void IBroadcastListener.OnFailure(RegisterTally tally)
     {
         _waiting.InsertRange(0, _batch);
         ClearBatch();
-        if (tally.NotEnough is { } failure) Reject(failure, onlyExpired: coordinator.Now >= _deadline);
+        if (tally.Failure is { } failure) Reject(failure, onlyExpired: coordinator.Now >= _deadline);
         BackOff();
     }
 

@@ -17,6 +17,7 @@ internal sealed class RegisterTally
     /// <summary>The last record that was decoded. Replicas usually return identical bytes.</summary>
     private (ReadOnlyMemory<byte> Bytes, RegisterRecord? Record) _decoded;
     private QuorumRequirement? _majority;
+    private bool _isClosed;
 
     private enum Vote
     {
@@ -53,13 +54,16 @@ internal sealed class RegisterTally
     /// <summary>True if a replica rejected the request because it knows a higher ballot or a newer ring.</summary>
     public bool IsPreempted => _votes.Exists(cast => cast.Vote == Vote.Preempted);
 
-    /// <summary>The error to return if too few replicas are reachable; null if the request failed for another reason.</summary>
-    public NotEnoughReplicas? NotEnough
+    /// <summary>The error to return if too few replicas are reachable or have responded in time; otherwise null.</summary>
+    public RequestFailure? Failure
     {
         get
         {
             var weakest = Majority.Weakest(group => group.Count(owner => VoteOf(owner).Vote != Vote.Absent));
-            return weakest.Shortfall > 0 ? Majority.NotEnough(weakest) : null;
+            if (weakest.Shortfall > 0) return Majority.NotEnough(weakest);
+            return _isClosed && !IsMajority(Vote.Yes, Vote.Preempted)
+                ? Majority.TimedOut(Majority.Weakest(group => group.Count(IsGrantedBy)))
+                : null;
         }
     }
 
@@ -126,7 +130,7 @@ internal sealed class RegisterTally
     {
         _votes.Clear();
         _records.Clear();
-        (_majority, _decoded, HighestRound) = (null, default, 0);
+        (_majority, _decoded, _isClosed, HighestRound) = (null, default, false, 0);
     }
 
     /// <summary>True if a replica has granted the request.</summary>
@@ -161,11 +165,8 @@ internal sealed class RegisterTally
         return [.. Majority.Groups.SelectMany(group => group.Owners).Where(owner => VoteOf(owner).Vote == Vote.Open).Distinct()];
     }
 
-    /// <summary>Marks all replicas that have not voted as absent, once the deadline has passed.</summary>
-    public void Close()
-    {
-        foreach (var owner in Reopen()) _votes.Add(new ReplicaVote(owner, Vote.Absent, null));
-    }
+    /// <summary>Records that the deadline has passed.</summary>
+    public void Close() => _isClosed = true;
 
     private (Vote Vote, RegisterRecord? Record) GrantedWith(ReadOnlyMemory<byte> record)
     {
