@@ -74,6 +74,8 @@ public static class HttpDoor
                 return;
             }
 
+            if (message is WriteRequest write && request.HasEmptyContext)
+                message = await MissingKeyContext.ResolveAsync(http, write).ConfigureAwait(false);
             var reply = await AskAsync(http, message, message.Timeout).ConfigureAwait(false);
             await RespondAsync(http, request, message, reply).ConfigureAwait(false);
         }

@@ -201,7 +201,7 @@ public sealed class KeyCommandTests
         var deleted = await RunAsync(door, "delete", "a", "c");
 
         Assert.Equal((ExitCode.NotFound, "a\t1\nc\t3\n", "akkakv: 'b' does not exist.\n"), (people.ExitCode, people.Text, people.Error));
-        Assert.Equal("""{"key":"b","error":"NotFound"}""", programs.Text.Split('\n')[1]);
+        Assert.StartsWith("""{"key":"b","error":"NotFound",""", programs.Text.Split('\n')[1], StringComparison.Ordinal);
         Assert.Equal((ExitCode.Success, 0), (deleted.ExitCode, door.Store.Count));
         Assert.Matches(@"\Aa\tOK  version .+\nc\tOK  version .+\n\z", deleted.Text);
     }

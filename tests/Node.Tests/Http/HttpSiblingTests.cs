@@ -52,6 +52,22 @@ public sealed class HttpSiblingTests(SharedCluster shared)
         Assert.Equal("pear", (await Http.GetAsync("/kv/empty-context-etag")).Json.GetProperty("value").GetString());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Put_with_an_empty_context_should_replace_a_tombstone(bool isMulti)
+    {
+        var key = $"empty-context-deleted-{isMulti}";
+        await Http.PutAsync($"/kv/{key}", "apple");
+        await Http.DeleteAsync($"/kv/{key}");
+
+        var writes = $$"""{"writes":[{"key":"{{key}}-other","value":"plum"},{"key":"{{key}}","context":"","value":"pear"}]}""";
+        if (isMulti) await Http.PostAsync("/kv:put", writes);
+        else await Http.PutAsync($"/kv/{key}", "pear", ("X-AkkaKv-Context", ""));
+
+        Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync($"/kv/{key}")).Status);
+    }
+
     [Fact]
     public async Task Put_with_the_context_of_the_siblings_should_merge_them()
     {

@@ -66,6 +66,9 @@ internal sealed class KvRequest
     /// <summary>Explains how a <c>+</c> in the query was interpreted. Empty if the query has none.</summary>
     public string PlusNote => _target.HasPlus ? "A '+' in the query is a literal plus sign. Use %20 for a space." : "";
 
+    /// <summary>True if the context header is present but empty.</summary>
+    public bool HasEmptyContext => HeaderOf(ContextHeader) is "";
+
     public TimeSpan? Timeout => _target.TextOf("timeout") is { } text
         ? int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
             ? TimeSpan.FromMilliseconds(milliseconds)
@@ -88,9 +91,6 @@ internal sealed class KvRequest
         }
     }
 
-    private ReadOnlyMemory<byte> WriteContext =>
-        HeaderOf(ContextHeader) is "" ? MissingKeyContext.ForWrite(_http.HttpContext, RequiredKey(), Condition()) : Context;
-
     /// <summary>Reads a put. Its value is the body or the parameter <c>value</c>.</summary>
     public async ValueTask<Put> ReadPutAsync()
     {
@@ -105,7 +105,7 @@ internal sealed class KvRequest
         {
             ContentType = inQuery is null ? _http.ContentType ?? "" : "",
             Timeout = Timeout,
-            Context = WriteContext,
+            Context = Context,
             W = Level("w"),
             IsStrict = Flag("strict"),
             WantsReplicas = Flag("replicas"),
@@ -119,7 +119,7 @@ internal sealed class KvRequest
     public Delete ReadDelete() => new(RequiredKey())
     {
         Timeout = Timeout,
-        Context = WriteContext,
+        Context = Context,
         W = Level("w"),
         IsStrict = Flag("strict"),
         WantsReplicas = Flag("replicas"),

@@ -49,11 +49,12 @@ internal sealed class MultiRequestReader
     {
         var w = Level("w", PutParameters);
         var defaultTtl = TtlParameter.Parse(_target.TextOf("ttl"));
-        var writes = await ReadAsync("writes", entry => Write(Checked(entry, WriteNames), w, defaultTtl)).ConfigureAwait(false);
-        return new MultiPut(writes) { Timeout = Timeout() };
+        var writes = await ReadAsync("writes", entry => (Write(Checked(entry, WriteNames), w, defaultTtl), HasEmptyContext(entry)))
+            .ConfigureAwait(false);
+        return await MissingKeyContext.ResolveAsync(_http.HttpContext, writes, Timeout()).ConfigureAwait(false);
     }
 
-    private WriteRequest Write(JsonElement entry, Consistency w, TimeSpan? defaultTtl)
+    private static WriteRequest Write(JsonElement entry, Consistency w, TimeSpan? defaultTtl)
     {
         var key = BytesOf(entry, "key");
         var id = TextOf(entry, "writeId") is not { } text ? null
@@ -65,10 +66,6 @@ internal sealed class MultiRequestReader
             JsonValueKind.False => false,
             _ => throw new BadHttpInput("delete must be true or false."),
         };
-        var condition = Condition(entry);
-        var context = TextOf(entry, "context") is { } token && string.IsNullOrWhiteSpace(token)
-            ? MissingKeyContext.ForWrite(_http.HttpContext, key, condition)
-            : ContextOf(entry);
         if (!isDelete)
         {
             return new Put(key, BytesOf(entry, "value"))
@@ -77,14 +74,14 @@ internal sealed class MultiRequestReader
                 TimeToLive = entry.TryGetProperty("ttl", out var ttl) ? TtlParameter.Parse(ttl.ToString()) : defaultTtl,
                 W = w,
                 WriteId = id,
-                Context = context,
-                Condition = condition,
+                Context = ContextOf(entry),
+                Condition = Condition(entry),
             };
         }
 
         if (ValueNames.FirstOrDefault(name => entry.TryGetProperty(name, out _)) is { } surplus)
             throw new BadHttpInput($"a delete cannot have {surplus}.");
-        return new Delete(key) { W = w, WriteId = id, Context = context, Condition = condition };
+        return new Delete(key) { W = w, WriteId = id, Context = ContextOf(entry), Condition = Condition(entry) };
     }
 
     private static WriteCondition Condition(JsonElement entry)
@@ -128,7 +125,7 @@ internal sealed class MultiRequestReader
             {
                 all.Add(read(entry));
             }
-            catch (Exception e) when (e is BadHttpInput { Failure: not NotReady } or InvalidOperationException)
+            catch (Exception e) when (e is BadHttpInput or InvalidOperationException)
             {
                 // JsonElement throws InvalidOperationException for property names that are not valid Unicode.
                 throw new BadHttpInput($"Entry {all.Count} of '{list}': {e.Message}");
@@ -200,6 +197,8 @@ internal sealed class MultiRequestReader
             throw new BadHttpInput($"{name}64 is not base64.");
         }
     }
+
+    private static bool HasEmptyContext(JsonElement entry) => TextOf(entry, "context") is { } text && string.IsNullOrWhiteSpace(text);
 
     private static ReadOnlyMemory<byte> ContextOf(JsonElement entry)
     {
