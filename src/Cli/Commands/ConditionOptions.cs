@@ -49,6 +49,6 @@ internal sealed partial class ConditionOptions
     private static string? InQuotes(string? etag) =>
         etag is null or "*" || etag.Contains('"', StringComparison.Ordinal) ? etag : $"\"{etag}\"";
 
-    [GeneratedRegex(@"\A(\d+|\[[\w.-]+,\d+\](,\[[\w.-]+,\d+\])*)\z")]
+    [GeneratedRegex(@"\A(\d+|\+?\[[\w.-]+,\d+\]([,+]\[[\w.-]+,\d+\])*)\z")]
     private static partial Regex Version();
 }

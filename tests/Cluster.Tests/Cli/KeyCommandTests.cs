@@ -49,15 +49,18 @@ public sealed class KeyCommandTests
         Assert.Equal(("DELETE", "2", "*"), (delete.Method, delete.Parameter("w"), delete.Headers["If-None-Match"]));
     }
 
-    [Fact]
-    public async Task Put_should_send_the_version_of_a_strong_key_and_an_empty_context()
+    [Theory]
+    [InlineData("7")]
+    [InlineData("+[n3,2]")]
+    [InlineData("[n1,1]+[n3,2]")]
+    public async Task Put_should_send_every_form_of_version_and_an_empty_context(string version)
     {
         await using var door = await FakeServer.OpenAsync();
 
-        await RunAsync(door, "put", "k", "v", "--if-version", "7", "--context", "");
+        await RunAsync(door, "put", "k", "v", "--if-version", version, "--context", "");
 
         var put = Assert.Single(door.Seen);
-        Assert.Equal(("7", ""), (put.Parameter("version"), put.Headers["X-AkkaKv-Context"]));
+        Assert.Equal((Uri.EscapeDataString(version), ""), (put.Parameter("version"), put.Headers["X-AkkaKv-Context"]));
     }
 
     [Fact]
