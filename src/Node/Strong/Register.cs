@@ -24,6 +24,9 @@ internal readonly record struct RegisterResponse(bool IsMade, ulong Revision)
 /// <param name="FencingToken">The revision at which the holder acquired the lease.</param>
 internal readonly record struct RegisterLease(Guid Holder, long DurationMilliseconds, ulong FencingToken);
 
+/// <summary>A change of a strong key's revision that leaves its value as it is.</summary>
+internal sealed record RevisionJump(ulong From, ulong To);
+
 /// <summary>The state that a strong key's replicas agree on: its value, its revision and its recent writes. Immutable.</summary>
 /// <remarks>
 /// <para>A write is a function of the register (<see cref="Apply"/>), as in CASPaxos (Rystsov, 2018). The replicas agree on the
@@ -53,6 +56,9 @@ internal sealed record Register
     /// Increases with every change and never decreases, even after a purge. Serves as the <c>ETag</c> and as the fencing token.
     /// </summary>
     public ulong Revision { get; init; }
+
+    /// <summary>The jump to the ring's revision floor, during the round that makes it. Not stored.</summary>
+    public RevisionJump? Jump { get; init; }
 
     /// <summary>True if the key has no value.</summary>
     public bool IsDeleted { get; init; } = true;
@@ -172,7 +178,8 @@ internal sealed record Register
         var id = write.WriteId.Value;
         if (held.IsDuplicate(id, out var original)) return (held, original);
 
-        var (made, result) = held.Meets(write.Condition) ? held.Make(write, id, now, isLeaseOver, terms) : default;
+        var isAllowed = held.Meets(write.Condition) || held.DeletesListedValue(write);
+        var (made, result) = isAllowed ? held.Make(write, id, now, isLeaseOver, terms) : default;
         if (made is not null)
         {
             var done = result with { IsMade = true, Revision = made.Revision };
@@ -193,6 +200,13 @@ internal sealed record Register
         WriteConditionKind.VersionIs => !IsDeleted && condition.Text == Version,
         _ => throw new NotSupportedException($"Strong keys do not support the condition {condition.Kind}."),
     };
+
+    /// <summary>
+    /// A listing runs no round, so it shows the revision from before the jump. A delete that is conditional on that revision removes only
+    /// the value that its client has seen.
+    /// </summary>
+    private bool DeletesListedValue(WriteRequest write) =>
+        write is Delete && Jump?.To == Revision && (this with { Revision = Jump.From }).Meets(write.Condition);
 
     /// <summary>Applies a write whose condition is met. The register is null if the current value or lease rules the write out.</summary>
     private (Register? Made, RegisterResponse Answer) Make(WriteRequest write, WriteId id, long now, bool isLeaseOver, LeaseTerms terms)

@@ -167,7 +167,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         if (held.Revision < revisionFloor)
         {
             // A recovery may have lost later revisions. The replicas must accept the raised revision before a client sees it.
-            held = held with { Revision = revisionFloor };
+            held = held with { Revision = revisionFloor, Jump = new RevisionJump(held.Revision, revisionFloor) };
             if (!held.IsDeleted) informed = 0;
         }
 
