@@ -104,14 +104,14 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair, streams, replicaClient, settler), "transfers");
         administration.Changes = new RingChanges(changes);
         Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicaClient, settler, administration.Changes), "disks");
-        administration.Restores = new RestoreCoordinator(
-            node, disk, peers, traffic.Router, administration.Changes, streams, replicaClient.AskAsync);
         administration.Explainer = new KeyExplainer(node.Self, replicaClient.AskAsync);
         administration.Export = new RangeExport(new NodeExportSource(parts, path, streams, replicaClient));
         administration.LastBackup = new LastBackup(node, replicaClient.AskAsync);
         var system = Context.System;
         administration.Reports = new MemberReports(
             node, peers, (member, query) => LoadReporterActor.AskAsync(system, peers.Addresses.Of(member), query));
+        administration.Restores = new RestoreCoordinator(
+            node, disk, peers, traffic.Router, administration.Changes, streams, replicaClient.AskAsync, administration.Reports);
         _ringSubscribers = [repairs, changes, transfers];
 
         Props ClientLane(IActorRef client, LaneHello hello) =>

@@ -29,6 +29,40 @@ internal sealed class ChunkWriter(
     /// <summary>Enough writes to share their syncs, but well below the lowest limit of admission control.</summary>
     private const int ConcurrentStrongWrites = 64;
 
+    /// <summary>Ten times the clock offset that nodes tolerate.</summary>
+    private const long ClockMarginMilliseconds = 10_000;
+
+    /// <summary>Sends a load without rows to each owner, which checks its stream connection and its free space.</summary>
+    /// <exception cref="RestoreException">An owner would reject a chunk.</exception>
+    public Task ProbeAsync(Ring ring, CancellationToken cancellation)
+    {
+        var partitions = ring.Document.Partitions.Length;
+        return Task.WhenAll(Enumerable.Range(0, partitions)
+            .SelectMany(partition => ring.OwnersOf(partition).Select(owner => (owner.ReplicaId, Partition: partition)))
+            .DistinctBy(owner => owner.ReplicaId)
+            .Select(owner => SendAsync(owner.ReplicaId, owner.Partition)));
+
+        async Task SendAsync(ReplicaId owner, int partition)
+        {
+            var load = new RestoreLoad(RestoreId: 1, new(shape.RepairRangeOf(shape.RangeOf(partition, partitions)))
+            {
+                From = RowKey.First(ring.StartOf(partition)),
+                Until = RowKey.EndOf(ring.StartOf(partition)),
+                FenceEpoch = ring.Epoch,
+            });
+            try
+            {
+                await sender.SendAsync(owner, load, [new ReplicaRows([], IsEnd: true)], cancellation).ConfigureAwait(false);
+            }
+            catch (RepairException e)
+            {
+                // A ring that is still spreading only delays a chunk.
+                if (e.Refusal.Reason != RefusalReason.StaleRing)
+                    throw RestoreException.Unavailable($"{ring.NameOf(owner)} cannot store restored keys: {e.Refusal.Detail}.");
+            }
+        }
+    }
+
     /// <summary>Completes once all keys of the chunk are durable.</summary>
     /// <exception cref="RestoreException">Some keys may not be stored.</exception>
     public async Task WriteAsync(RestoreChunk chunk, RestoreState restore, Ring ring, CancellationToken cancellation)
@@ -36,25 +70,28 @@ internal sealed class ChunkWriter(
         await Parallel.ForEachAsync(
             chunk.Partitions,
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentPartitions, CancellationToken = cancellation },
-            (part, token) => new ValueTask(LoadAsync(part.Partition, part.Rows, restore.Id, ring, token))).ConfigureAwait(false);
+            (part, token) => new ValueTask(LoadAsync(part.Partition, part.Rows, restore, ring, token))).ConfigureAwait(false);
         await Parallel.ForEachAsync(
             chunk.StrongWrites,
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentStrongWrites, CancellationToken = cancellation },
             (put, _) => PutAsync(put, restore)).ConfigureAwait(false);
     }
 
-    private Task LoadAsync(int partition, List<ReplicaRow> rows, uint restoreId, Ring ring, CancellationToken cancellation)
+    private Task LoadAsync(int partition, List<ReplicaRow> rows, RestoreState restore, Ring ring, CancellationToken cancellation)
     {
         var (tokens, leaves) = (ring.RangeOf(partition), shape.RangeOf(partition, ring.Document.Partitions.Length));
-        var load = new RestoreLoad(restoreId, new(shape.RepairRangeOf(leaves))
+        var load = new RestoreLoad(restore.Id, new(shape.RepairRangeOf(leaves))
         {
             From = RowKey.First(RowKey.TokenOf(rows[0].RowKey.Span)),
             Until = RowKey.EndOf(RowKey.TokenOf(rows[^1].RowKey.Span)),
             FenceEpoch = ring.Epoch,
             // A delayed load must not bring back a key that was restored, deleted and purged in the meantime.
             PurgeNumber = purges.Of(tokens).Number,
-        });
-        var frames = FramesOf(rows);
+        })
+        {
+            KeepsValues = !restore.Overwrite,
+        };
+        var frames = FramesOf(restore.Overwrite ? rows : rows.ConvertAll(row => Backdated(row, restore, ring)));
         return Task.WhenAll(ring.WriteOwnerIdsOf(partition).Where(owner => ring.MemberOf(owner) is not null).Select(SendAsync));
 
         async Task SendAsync(ReplicaId owner)
@@ -79,6 +116,14 @@ internal sealed class ChunkWriter(
         // The key has seen later write IDs, and no longer knows whether it has seen this one. The router then assigns a new ID.
         if (reply is StaleWrite) reply = await ask(put).ConfigureAwait(false);
         if (reply is RequestFailure failure and not PreconditionFailed) throw RestoreException.Of("A strong key was not restored", failure);
+    }
+
+    /// <summary>If the source cluster's clock was ahead, its timestamp would hide a client's concurrent write.</summary>
+    private static ReplicaRow Backdated(ReplicaRow row, RestoreState restore, Ring ring)
+    {
+        if (ring.Conflicts.Of(RowKey.KeyOf(row.RowKey).Span) != ConflictPolicy.LastWriteWins) return row;
+        var latest = HybridTimestamp.Of(restore.StartedAt.ToUnixTimeMilliseconds() - ClockMarginMilliseconds);
+        return new ReplicaRow(row.RowKey, RestoredRecord.Backdated(row.Record, latest));
     }
 
     private static List<ReplicaRows> FramesOf(List<ReplicaRow> rows)

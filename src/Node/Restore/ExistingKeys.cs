@@ -22,7 +22,7 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
     /// <summary>For each partition. The total stays well below the lowest limit of admission control.</summary>
     private const int ConcurrentReads = 16;
 
-    /// <summary>Reads from all owners, because a restored row supersedes whatever any of them holds.</summary>
+    /// <summary>Reads from all owners, because a write may have reached only one of them.</summary>
     /// <returns>The keys in token order.</returns>
     /// <exception cref="RestoreException">A key cannot be read.</exception>
     public async Task<IReadOnlyList<ExistingKey>> FindAsync(RestoreChunk chunk, Ring ring, byte[] prefix, CancellationToken cancellation)
@@ -43,16 +43,16 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
         {
             var reply = await ask(new Get(RowKey.KeyOf(row.RowKey)) { R = Consistency.All, IsStrict = true }).ConfigureAwait(false);
             if (reply is RequestFailure failure) throw RestoreException.Of("A key cannot be compared with the backup", failure);
-            if (reply is Found current) found.Add(new ExistingKey(row, IsConflict: !IsRestored(current.Versions, row)));
+            if (reply is Found current) found.Add(new ExistingKey(row, IsConflict: !IsRestored(current.Versions, row, ring)));
         }
     }
 
     /// <summary>True if a read has returned what it would return after the row has been restored.</summary>
-    private static bool IsRestored(ImmutableArray<VersionedValue> current, ReplicaRow row)
+    private static bool IsRestored(ImmutableArray<VersionedValue> current, ReplicaRow row, Ring ring)
     {
-        var backup = RecordCodec.Decode(row.Record).Versions;
-        // A read hides siblings that have expired or lost under last-write-wins. Only the timestamp distinguishes the remaining version
-        // from a client's write that has resolved the siblings to the same value.
+        var backup = RecordCodec.Decode(row.Record).Resolve(ring.Conflicts.Of(RowKey.KeyOf(row.RowKey).Span)).Versions;
+        // A read hides siblings that have expired. Only the timestamp distinguishes the remaining version from a client's write that has
+        // resolved the siblings to the same value.
         var hasAll = current.Length == backup.Length;
         return current.Where(version => !version.IsDeleted).All(version => backup.Any(original =>
             !original.IsTombstone

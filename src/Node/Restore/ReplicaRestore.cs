@@ -8,7 +8,9 @@ namespace AkkaKv.Node;
 /// <param name="loader">Stores the new records.</param>
 /// <param name="ring">Returns this node's ring.</param>
 /// <param name="requireFreeSpace">Throws <see cref="RepairException"/> if the disk is nearly full.</param>
-internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func<Ring> ring, Action requireFreeSpace) : IRestoreTarget
+/// <param name="time">The clock.</param>
+internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func<Ring> ring, Action requireFreeSpace, TimeProvider time)
+    : IRestoreTarget
 {
     /// <inheritdoc/>
     public async Task LoadAsync(RestoreLoad load, Func<ValueTask<ReplicaRows>> next, CancellationToken cancellation)
@@ -25,7 +27,10 @@ internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func
             var frame = await next().ConfigureAwait(false);
             foreach (var (rowKey, record) in frame.Rows)
             {
-                if (RestoredRecord.Of(record, isEmpty ? null : StoredAt(rowKey), load.RestoreId) is { } restored)
+                // The restored versions supersede exactly this record, so the check must use the same read.
+                var stored = isEmpty ? null : StoredAt(rowKey);
+                if (load.KeepsValues && stored is { } held && HasClientValue(rowKey, held)) continue;
+                if (RestoredRecord.Of(record, stored, load.RestoreId) is { } restored)
                     bulk.Add(rowKey.Span, restored, load.Rows.PurgeNumber);
             }
 
@@ -38,6 +43,9 @@ internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func
         if (RingFence.ChangedIn(ring(), range) > load.Rows.FenceEpoch)
             throw new RepairException(new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed"));
     }
+
+    private bool HasClientValue(ReadOnlyMemory<byte> rowKey, ReadOnlyMemory<byte> stored) =>
+        RestoredRecord.HasClientValue(RecordCodec.Decode(stored), ring().Conflicts.Of(RowKey.KeyOf(rowKey).Span), time.GetUtcNow());
 
     private ReadOnlyMemory<byte>? StoredAt(ReadOnlyMemory<byte> rowKey) => RowKey.IsRecord(rowKey.Span)
         ? Read(() => rows.Get(rowKey))

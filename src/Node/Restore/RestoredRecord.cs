@@ -47,6 +47,19 @@ internal static class RestoredRecord
         return RecordCodec.Encode(new Record(past.With(versions[^1].Dot), versions));
     }
 
+    /// <summary>True if a read of the record returns a value that no restore has written.</summary>
+    public static bool HasClientValue(Record stored, ConflictPolicy policy, DateTimeOffset now) =>
+        stored.Resolve(policy).Versions.Any(version => !version.IsDeletedAt(now) && version.Dot.Actor.Replica != VersionActor.Restore);
+
+    /// <summary>Returns a last-write-wins record with the same value, which loses to every write after the given time.</summary>
+    public static ReadOnlyMemory<byte> Backdated(ReadOnlyMemory<byte> backup, HybridTimestamp latest)
+    {
+        var record = RecordCodec.Decode(backup);
+        if (record.LatestTimestamp <= latest) return backup;
+        var winner = record.Resolve(ConflictPolicy.LastWriteWins).Versions[0];
+        return RecordCodec.Encode(new Record(record.Vector, [winner with { Timestamp = latest, Past = VersionVector.Empty }]));
+    }
+
     /// <summary>The original write ID would hide the version wherever the record remembers that write as a superseded retry.</summary>
     private static WriteId WriteIdOf(Dot dot) => new(new Guid((int)dot.Actor.Epoch, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), dot.Counter);
 }

@@ -5,7 +5,11 @@ namespace AkkaKv.Node;
 /// <summary>Announces rows of a backup to one of their partition's owners.</summary>
 /// <param name="RestoreId">The restore, which is also the dot epoch of its versions.</param>
 /// <param name="Rows">The partition, the bounds of the rows, the sender's ring epoch and the sender's purge number.</param>
-internal sealed record RestoreLoad(uint RestoreId, RowStreamRequest Rows);
+internal sealed record RestoreLoad(uint RestoreId, RowStreamRequest Rows)
+{
+    /// <summary>True to skip the keys that have a client's value. Requires <see cref="NodeFeature.RestoreConflicts"/>.</summary>
+    public bool KeepsValues { get; init; }
+}
 
 /// <summary>Stores the rows of a backup on this node.</summary>
 internal interface IRestoreTarget

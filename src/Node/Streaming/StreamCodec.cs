@@ -24,6 +24,7 @@ internal static class StreamCodec
     public static void Write(StreamChannel channel, RestoreLoad load)
     {
         var wire = ToWire(load.Rows);
+        wire.KeepsValues = load.KeepsValues;
         var body = channel.Prepare(FrameKind.Load, sizeof(uint) + wire.CalculateSize());
         BinaryPrimitives.WriteUInt32LittleEndian(body, load.RestoreId);
         wire.WriteTo(body[sizeof(uint)..]);
@@ -95,7 +96,7 @@ internal static class StreamCodec
         var restoreId = BinaryPrimitives.ReadUInt32LittleEndian(Take(ref body, sizeof(uint)).Span);
         var rows = ReadRequest(body);
         return restoreId != 0 && rows is { FenceEpoch: not null, From.Length: RowKey.TokenBytes, Until.Length: >= RowKey.TokenBytes }
-            ? new RestoreLoad(restoreId, rows)
+            ? new RestoreLoad(restoreId, rows) { KeepsValues = Wire.RowStreamRequest.Parser.ParseFrom(body.Span).KeepsValues }
             : throw new InvalidDataException("the load does not specify a restore, a ring and a range of rows");
     }
 

@@ -1,6 +1,9 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using AkkaKv.Protocol;
+using AkkaKv.Storage;
+using AkkaKv.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using static AkkaKv.Node.Tests.TestRestores;
 using Record = AkkaKv.Protocol.Record;
 
@@ -144,6 +147,55 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
         Assert.Equal([value], await ValuesAsync($"{prefix}1"));
     }
 
+    [Theory]
+    [InlineData(ConflictPolicy.KeepConcurrent)]
+    [InlineData(ConflictPolicy.LastWriteWins)]
+    [InlineData(ConflictPolicy.Strong)]
+    public async Task Chunk_without_overwrite_should_keep_values_that_clients_write_while_it_is_stored(ConflictPolicy policy)
+    {
+        var prefix = policy == ConflictPolicy.Strong ? "siblings/race/" : $"race/{policy}/";
+        var keys = Enumerable.Range(0, 100).Select(number => $"{prefix}{number}").ToList();
+        // The source cluster's clock was ahead. Siblings make even a strong key take the bulk load.
+        var (record, ahead) = (RecordOf("a", "b"), HybridTimestamp.Of(DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds()));
+        record = new Record(record.Vector, record.Siblings.Select(version => version with { Timestamp = ahead }));
+        var id = await BeginAsync(Request(Ring((prefix, policy)), prefix) with { SkipExisting = true });
+        await WriteAsync(id, Chunk(($"{prefix}first", record)));
+
+        var storing = WriteAsync(id, Chunk(keys.Select(key => (key, record))));
+        var written = new List<string>();
+        foreach (var key in keys.TakeWhile(_ => !storing.IsCompleted))
+        {
+            if ((await Http.PutAsync($"/kv/{key}", "client")).Status < HttpStatusCode.BadRequest) written.Add(key);
+        }
+
+        await storing;
+        foreach (var key in written) Assert.Contains("\"client\"", (await Http.GetAsync($"/kv/{key}?r=all")).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Check_should_fail_while_another_node_is_read_only()
+    {
+        var disk = _cluster[1].Running.Parts.Disk;
+        var request = Request(prefix: "full/");
+        await WriteAsync(await BeginAsync(request), Chunk(("full/1", RecordOf("a"))));
+        fixture.Files.OnCall = call =>
+            call.Operation == IoOperation.Append && Path.GetFileName(call.Path) == "ring.new" ? IoFault.Fail : IoFault.None;
+        try
+        {
+            await BeginAsync(request);
+            await Eventually.HoldsAsync(() => !disk.AcceptsWrites, "n2 is read-only");
+
+            var refused = await Http.PostAsync("/cluster/restore:check", BodyOf(request));
+
+            Assert.Contains("are down or read-only: n2.", refused.Text, StringComparison.Ordinal);
+        }
+        finally
+        {
+            fixture.Files.OnCall = null;
+            await Eventually.HoldsAsync(() => disk.AcceptsWrites, "n2 accepts writes");
+        }
+    }
+
     [Fact]
     public async Task Every_node_should_report_an_unfinished_restore_until_it_is_aborted()
     {
@@ -241,8 +293,15 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     {
         internal TestCluster Cluster { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(
-            hocon: """akkakv.cluster { partitions = 16, consistency.strong = ["again/strong/", "siblings/"] }""");
+        /// <summary>The disk of n2.</summary>
+        internal FaultInjectionFileSystem Files { get; } = new();
+
+        public async Task InitializeAsync()
+        {
+            Cluster = new TestCluster(3, """akkakv.cluster { partitions = 16, consistency.strong = ["again/strong/", "siblings/"] }""");
+            Cluster[1].Configure = services => services.AddSingleton<IFileSystem>(Files);
+            await Cluster.StartAllAsync();
+        }
 
         public Task DisposeAsync() => Cluster.DisposeAsync().AsTask();
     }

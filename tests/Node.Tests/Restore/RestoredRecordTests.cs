@@ -67,6 +67,31 @@ public sealed class RestoredRecordTests
         Assert.Equal(["backup"], ValuesOf(Record.Merge(stored, Restore(backup, stored, restoreId: 6)!)));
     }
 
+    [Fact]
+    public void Only_a_visible_value_of_a_client_should_keep_a_key_from_being_restored()
+    {
+        var written = RecordOf("a", "b");
+        var deleted = new Record(written.Vector, [written.Siblings[0], written.Siblings[1] with { IsTombstone = true, Value = default }]);
+        var expired = new Record(written.Vector, [written.Siblings[0] with { ExpiresAtUnixMilliseconds = 1 }]);
+
+        Assert.True(RestoredRecord.HasClientValue(deleted, ConflictPolicy.KeepConcurrent, TakenAt));
+        Assert.False(RestoredRecord.HasClientValue(deleted, ConflictPolicy.LastWriteWins, TakenAt));
+        Assert.False(RestoredRecord.HasClientValue(expired, ConflictPolicy.KeepConcurrent, TakenAt));
+        Assert.False(RestoredRecord.HasClientValue(Restore(written, stored: null, restoreId: 5)!, ConflictPolicy.KeepConcurrent, TakenAt));
+    }
+
+    [Fact]
+    public void Backdated_record_should_keep_its_winner_and_lose_to_a_concurrent_write()
+    {
+        var earlier = HybridTimestamp.Of(TakenAt.ToUnixTimeMilliseconds() - 1);
+        var backup = RecordCodec.Decode(RestoredRecord.Backdated(RecordCodec.Encode(RecordOf("loser", "winner")), earlier));
+
+        var restored = Restore(backup, stored: null, restoreId: 5)!;
+
+        Assert.Equal(["winner"], ValuesOf(restored));
+        Assert.Equal(["client"], ValuesOf(Record.Merge(restored, RecordOf(10, "client")).Resolve(ConflictPolicy.LastWriteWins)));
+    }
+
     private static Record? Restore(Record backup, Record? stored, uint restoreId)
     {
         var row = stored is null ? default(ReadOnlyMemory<byte>?) : RecordCodec.Encode(stored);

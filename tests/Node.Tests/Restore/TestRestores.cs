@@ -27,6 +27,7 @@ internal static class TestRestores
         HighestRevision = request.HighestRevision,
         Prefix64 = Convert.ToBase64String(request.Prefix.AsSpan()),
         Overwrite = request.Overwrite,
+        SkipExisting = request.SkipExisting,
     }));
 
     /// <summary>A record whose values were written concurrently, on different replicas.</summary>

@@ -26,7 +26,7 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
         Throttle = node.Settings.Transfers.IsAdaptive ? new StreamThrottle(traffic.Load, node.Time) : null;
         var sent = new MeteredLimiter(long.MaxValue, node.Time, Throttle, bytes => node.Meters.StreamedBytes.Add(bytes));
         var rows = new StoreRows(disk.Stores);
-        _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace);
+        _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace, node.Time);
         Server = new StreamServer(rows, disk.Directory.Purges, peers.Sessions, RefusalOf, sent) { Restores = _restore };
         _client = new StreamClient(peers.Sessions, ConnectAsync, node.Time);
         _pages = new PagedRowSource(send);

@@ -102,11 +102,12 @@ internal static class RestoreEndpoints
     private static async Task<RestoreResponse> FinishAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
         var request = await ReadRequestAsync(http).ConfigureAwait(false);
+        var before = node.Context.Ring!.Document.Access;
         var state = await restores.FinishAsync(IdOf(http), request, RestoreUsersAsync).ConfigureAwait(false);
         var ring = node.Context.Ring!.Document;
         return Describe(node, state) with
         {
-            Users = request.Prefix.IsEmpty ? [.. RestoreUsers.Restored(ring.Access, request)] : [],
+            Users = [.. RestoreUsers.Restored(ring.Access, request).Where(name => before.Find(name) is null)],
             Warnings =
             [
                 .. RestoreRing.SkippedRules(ring, request).Select(rule =>
@@ -180,7 +181,11 @@ internal static class RestoreEndpoints
     private static RestoreResponse Describe(NodeParts node, RestoreState? state)
     {
         var ring = node.Context.Ring!;
-        var response = new RestoreResponse { RevisionFloor = ring.Document.RevisionFloor };
+        var response = new RestoreResponse
+        {
+            RevisionFloor = ring.Document.RevisionFloor,
+            ComparesKeys = node.Administration.Restores!.ComparesKeys,
+        };
         return state is null ? response : response with
         {
             State = state.IsAborted ? RestoreResponse.Aborted

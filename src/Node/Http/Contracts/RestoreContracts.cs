@@ -56,10 +56,13 @@ internal sealed record RestoreResponse
     [Description("For check and begin: whether the request repeats an unfinished restore. Earlier releases omit it, and resume instead.")]
     public bool? IsRepeat { get; set; }
 
+    [Description("Whether all nodes can keep existing keys, as skipExisting requires. Earlier releases cannot, and omit it.")]
+    public bool ComparesKeys { get; set; }
+
     [Description("The lowest revision and fencing token that the cluster issues from now on.")]
     public long RevisionFloor { get; set; }
 
-    [Description("When a restore finishes: the backup's users that the cluster now has, with the same passwords and grants.")]
+    [Description("When a restore finishes: the backup's users that this request has added.")]
     public IReadOnlyList<string>? Users { get; set; }
 
     [Description("How the cluster's rules or access control differ from the backup's.")]

@@ -30,15 +30,16 @@ internal sealed class RestoreCoordinator
     private readonly PeerTable _peers;
     private readonly RouterHandle _router;
     private readonly RingChanges _changes;
+    private readonly MemberReports _reports;
     private readonly ChunkWriter _writer;
     private readonly ExistingKeys _existing;
     private int _chunks;
 
     public RestoreCoordinator(
         NodeContext node, NodeDisk disk, PeerTable peers, RouterHandle router, RingChanges changes, IRestoreSender sender,
-        SendToReplica send)
+        SendToReplica send, MemberReports reports)
     {
-        (_node, _peers, _router, _changes) = (node, peers, router, changes);
+        (_node, _peers, _router, _changes, _reports) = (node, peers, router, changes, reports);
         _writer = new ChunkWriter(sender, disk.Directory.Purges, AskAsync, new LeafShape(node.Settings.Repair.LeafBits));
         _existing = new ExistingKeys(send, AskAsync);
         Last = new LastRestore(node, send);
@@ -46,6 +47,9 @@ internal sealed class RestoreCoordinator
 
     /// <summary>The latest restore, for the findings and the metrics.</summary>
     public LastRestore Last { get; }
+
+    /// <summary>False while a member runs a release that restores a key without checking whether it exists.</summary>
+    public bool ComparesKeys => _peers.Features.AllKnow(NodeFeature.RestoreConflicts);
 
     private long Now => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -56,18 +60,20 @@ internal sealed class RestoreCoordinator
     public async Task<RestoreState?> CheckAsync(RestoreRequest request, CancellationToken cancellation)
     {
         var ring = _node.Ring!;
-        if (ring.Members.Where(member => !_peers.IsReachable(member.ReplicaId)).Select(member => member.Name).ToList() is [_, ..] down)
+        await _reports.RefreshAsync(ring).ConfigureAwait(false);
+        if (ring.Members.Where(member => !IsWritable(member.ReplicaId)).Select(member => member.Name).ToList() is [_, ..] down)
         {
             throw RestoreException.Unavailable(
                 $"A restore writes to every replica, but these nodes are down or read-only: {string.Join(", ", down)}.");
         }
 
         _peers.Features.Check(ring.Document, RingFor(request)(ring.Document)!);
+        await _writer.ProbeAsync(ring, cancellation).ConfigureAwait(false);
         var unfinished = await ReadAsync().ConfigureAwait(false) is { HasEnded: false } latest ? latest : null;
         var repeated = unfinished?.Matches(request) == true ? unfinished : null;
         var expectsKeys = repeated is not null || request.SkipExisting;
         // Any node may receive a chunk, and one of an earlier release would store it without comparing it.
-        if (request.Overwrite || (expectsKeys && _peers.Features.AllKnow(NodeFeature.RestoreConflicts))) return repeated;
+        if (request.Overwrite || (expectsKeys && ComparesKeys)) return repeated;
         if (!await HasKeysAsync(request, cancellation).ConfigureAwait(false)) return repeated;
         var keys = request.Prefix.IsEmpty ? "keys" : $"keys that begin with '{Encoding.UTF8.GetString(request.Prefix.AsSpan())}'";
         var remark = expectsKeys ? " They cannot be compared with the backup until all nodes are upgraded."
@@ -184,6 +190,8 @@ internal sealed class RestoreCoordinator
             Interlocked.Decrement(ref _chunks);
         }
     }
+
+    private bool IsWritable(ReplicaId member) => _peers.IsReachable(member) && _reports.LastSpaceOf(member) is not { ReadOnlyStores: > 0 };
 
     /// <summary>Returns this node's ring, provided that the rules of the restore are in effect in it.</summary>
     private Ring RingWithRules(uint id) => _node.Ring is { Conflicts.HasBecoming: false } ring && ring.Epoch >= id
