@@ -1,13 +1,28 @@
+using AkkaKv.Node;
+
 namespace AkkaKv.Cli;
 
-/// <summary>Deletes what a target no longer needs after a backup has been committed.</summary>
+/// <summary>Deletes what a target no longer needs.</summary>
 /// <param name="source">The cluster.</param>
 /// <param name="repository">The target.</param>
 /// <param name="held">The target's lock.</param>
-/// <param name="warn">Receives a message for each damaged backup that is found.</param>
+/// <param name="warn">Receives a message for each backup that is damaged or kept beyond the limit.</param>
 internal sealed class BackupCleanup(IBackupSource source, BackupRepository repository, IBackupLock held, Action<string> warn)
 {
     private const int ParallelDeletes = 8;
+
+    /// <summary>Before a run, deletes the files of abandoned backups, which may be what has filled the target.</summary>
+    public async Task FreeSpaceAsync(BackupPlan plan, CancellationToken cancellation)
+    {
+        try
+        {
+            await DeleteUnusedAsync(plan.Checkpoint, cancellation);
+        }
+        catch (CliException)
+        {
+            // The backup may still fit. The cleanup after it tries again, and reports a failure.
+        }
+    }
 
     /// <summary>Deletes manifests before their files, so an interruption leaves only unused files, which the next run deletes.</summary>
     /// <param name="latest">The new backup.</param>
@@ -26,6 +41,11 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
             await repository.DeleteManifestAsync(id, cancellation);
         }
 
+        await DeleteUnusedAsync(latest, cancellation);
+        return expired;
+    }
+
+    private async Task DeleteUnusedAsync(BackupManifest latest, CancellationToken cancellation) =>
         await Parallel.ForEachAsync(
             await repository.FindUnusedAsync(latest, cancellation),
             new ParallelOptions { MaxDegreeOfParallelism = ParallelDeletes, CancellationToken = cancellation },
@@ -34,8 +54,6 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
                 held.EnsureHeld();
                 await repository.Target.DeleteAsync(name, token);
             });
-        return expired;
-    }
 
     /// <summary>A backup counts toward the limit only once this run has read all of it.</summary>
     private async Task<IReadOnlyList<string>> FindExpiredAsync(BackupManifest latest, int keep, CancellationToken cancellation)
@@ -43,17 +61,41 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
         var backups = (await BackupSummary.ListAsync(repository, checksFiles: false, cancellation)).ToList();
         // Damage can only reduce what expires, so most runs need to read nothing.
         if (Retention.Expired(backups, latest.ClusterId, keep).Count == 0) return [];
-        var restoring = await source.FindUnfinishedRestoreAsync(cancellation);
-        var (verifier, intact) = (new BackupVerifier(repository), 0);
-        for (var index = backups.Count - 1; index >= 0 && intact < keep; index--)
+        var restore = await source.ReadRestoreAsync(cancellation);
+        var (verifier, complete) = (new BackupVerifier(repository), 0);
+        for (var index = backups.Count - 1; index >= 0 && complete < keep; index--)
         {
             if (backups[index].ClusterId != latest.ClusterId && backups[index].Id != latest.Id) continue;
             var backup = backups[index] = await verifier.VerifyAsync(backups[index], cancellation);
-            if (backup.Problem is null) intact++;
+            if (backup.Problem is null) complete += backup.IsComplete ? 1 : 0;
             else if (backup.Id != latest.Id) warn($"{backup.Problem} It does not count toward --keep.");
             else throw BackupRepository.Damaged(latest.Id, $"it cannot be read back, so no backup was deleted ({backup.Problem})");
         }
 
-        return Retention.Expired(backups, latest.ClusterId, keep, pinned: backups.Find(backup => restoring?.IsOf(backup.Id) == true)?.Id);
+        var restoring = backups.Find(backup => UnfinishedRestore.Of(restore)?.IsOf(backup.Id) == true)?.Id;
+        var expired = Retention.Expired(backups, latest.ClusterId, keep, restoring);
+        if (restore.State != RestoreResponse.Aborted) return expired;
+
+        // The cluster may still lack the keys that the restore did not store.
+        var own = backups.FindAll(backup => backup.ClusterId == latest.ClusterId);
+        string?[] pinned =
+        [
+            own.Find(backup => UnfinishedRestore.IsNameOf(restore.BackupId, backup.Id))?.Id,
+            await FindIntactBeforeAsync(restore, own, verifier, cancellation),
+        ];
+        foreach (var id in pinned.Intersect(expired)) warn($"Backup {id} is kept, because the cluster's latest restore was aborted.");
+        return Retention.Expired(backups, latest.ClusterId, keep, pinned);
+    }
+
+    private static async Task<string?> FindIntactBeforeAsync(
+        RestoreResponse aborted, List<BackupSummary> candidates, BackupVerifier verifier, CancellationToken cancellation)
+    {
+        while (RestoreOverlap.LastBeforeAborted(candidates, aborted) is { } backup)
+        {
+            if ((await verifier.VerifyAsync(backup, cancellation)).IsComplete) return backup.Id;
+            candidates.Remove(backup);
+        }
+
+        return null;
     }
 }

@@ -5,7 +5,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cli;
 
 /// <summary>What a backup stores in addition to the keys, as of a moment on a node's clock.</summary>
-internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, RingDocument Ring, ulong MinimumFencingToken);
+internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, RingDocument Ring, ulong MinimumFencingToken)
+{
+    /// <summary>The latest restore, whose state may be "none"; null if it cannot be read.</summary>
+    public RestoreResponse? Restore { get; init; }
+}
 
 /// <summary>The cluster as a backup sees it. Failures throw <see cref="CliException"/>. Thread-safe.</summary>
 internal interface IBackupSource
@@ -18,8 +22,8 @@ internal interface IBackupSource
     Task<ReadOnlyMemory<byte>> ExportAsync(
         Guid cluster, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
 
-    /// <summary>Returns null if no restore is running or interrupted.</summary>
-    Task<UnfinishedRestore?> FindUnfinishedRestoreAsync(CancellationToken cancellation);
+    /// <summary>Returns the cluster's latest restore.</summary>
+    Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation);
 
     /// <summary>Updates the cluster's status and metrics.</summary>
     Task RecordAsync(BackupManifest manifest, CancellationToken cancellation);
@@ -35,7 +39,20 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
 
     public async Task<ClusterMetadata> DescribeAsync(Guid? cluster, CancellationToken cancellation)
     {
-        var response = await SendAsync(Post("metadata", cluster), cancellation);
+        var metadata = ReadMetadata(await SendAsync(Post("metadata", cluster), cancellation));
+        try
+        {
+            return metadata with { Restore = await ReadRestoreAsync(cancellation) };
+        }
+        catch (CliException)
+        {
+            // The state needs a quorum of its owners, which a backup may not. The ring shows whether there has ever been a restore.
+            return metadata with { Restore = metadata.Ring.Features.Contains(NodeFeature.Restore) ? null : new RestoreResponse() };
+        }
+    }
+
+    private static ClusterMetadata ReadMetadata(KvResponse response)
+    {
         var metadata = AdminQuery.Read<BackupMetadataResponse>(response);
         try
         {
@@ -62,8 +79,8 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         return (await SendAsync(request, cancellation)).Body;
     }
 
-    public Task<UnfinishedRestore?> FindUnfinishedRestoreAsync(CancellationToken cancellation) =>
-        RestoreApi.FindUnfinishedAsync(client, timeout, cancellation);
+    public Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation) =>
+        RestoreApi.ReadLatestAsync(client, timeout, cancellation);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => SendAsync(
         Post("record", manifest.ClusterId) with

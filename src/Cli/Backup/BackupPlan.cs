@@ -14,7 +14,7 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
     /// <param name="cluster">The cluster.</param>
     /// <param name="isFull">True if the backup must not build on another one.</param>
     /// <param name="now">The local time.</param>
-    /// <param name="warn">Receives a message if the previous backup is damaged.</param>
+    /// <param name="warn">Receives a message if the previous backup is damaged or discarded.</param>
     /// <param name="cancellation">Cancels the reads.</param>
     public static async Task<BackupPlan> ChooseAsync(
         BackupRepository repository, ClusterMetadata cluster, bool isFull, DateTimeOffset now, Action<string> warn,
@@ -25,12 +25,12 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
             && found.ClusterId == cluster.Ring.ClusterId
             && found.DecodeRing().Generation == cluster.Ring.Generation
             && now - found.CheckpointedAt <= ResumeWindow
+            // Start over if that makes a partial backup complete.
+            && (RestoreOverlap.ReasonOf(found, cluster.Restore) is null || RestoreOverlap.ReasonOf(cluster.Restore) is not null)
             && ids.All(id => BackupId.Order.Compare(id, found.Id) < 0)
                 ? found
                 : null;
-        var parent = isFull || checkpoint is { ParentId: null }
-            ? null
-            : await FindParentAsync(repository, ids, cluster, warn, cancellation);
+        var parent = isFull ? null : await FindParentAsync(repository, ids, cluster, warn, cancellation);
         if (checkpoint is not null && checkpoint.ParentId == parent?.Manifest.Id)
         {
             var intact = await checkpoint.Segments.ToAsyncEnumerable()
@@ -39,12 +39,16 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
             return new BackupPlan(checkpoint with { Segments = intact }, parent, IsResumed: true);
         }
 
+        if (checkpoint is { ParentId: null })
+            warn($"The unfinished full backup {checkpoint.Id} is discarded, because this run does not have --full.");
         var backup = new BackupManifest
         {
             Id = BackupId.After(ids, cluster.Time),
             ParentId = parent?.Manifest.Id,
             ClusterId = cluster.Ring.ClusterId,
             StartedAt = cluster.Time,
+            LastRestoreId = cluster.Restore?.Id,
+            PartialReason = RestoreOverlap.ReasonOf(cluster.Restore),
             HighestRevision = cluster.MinimumFencingToken,
             Ring = cluster.EncodedRing,
             Segments = [],

@@ -72,7 +72,12 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
     {
         // Store the newer ring. The first one may have come from a node that had not yet received the latest change.
         var cluster = await source.DescribeAsync(plan.Checkpoint.ClusterId, cancellation);
-        var manifest = Current() with { CompletedAt = cluster.Time, CheckpointedAt = null };
+        var manifest = Current() with
+        {
+            CompletedAt = cluster.Time,
+            CheckpointedAt = null,
+            PartialReason = RestoreOverlap.ReasonOf(plan.Checkpoint, cluster.Restore),
+        };
         if (cluster.Ring.Epoch > manifest.DecodeRing().Epoch) manifest = manifest with { Ring = cluster.EncodedRing };
         if (await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..])
         {

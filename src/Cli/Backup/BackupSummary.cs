@@ -20,12 +20,21 @@ internal sealed record BackupSummary(string Id)
     /// <summary>Why the backup cannot be restored; null if no damage has been found.</summary>
     public string? Problem { get; init; }
 
+    /// <inheritdoc cref="BackupManifest.PartialReason"/>
+    public string? PartialReason { get; init; }
+
+    /// <summary>True if the backup is neither damaged nor partial.</summary>
+    public bool IsComplete => Problem is null && PartialReason is null;
+
+    public static string PartialWarning(string id, string reason) => $"Backup {id} may lack keys, because {reason}.";
+
     public static BackupSummary Of(BackupManifest manifest) => new(manifest.Id)
     {
         ParentId = manifest.ParentId,
         ClusterId = manifest.ClusterId,
         StartedAt = manifest.StartedAt,
         CompletedAt = manifest.CompletedAt!.Value,
+        PartialReason = manifest.PartialReason,
         Keys = manifest.Keys,
         StoredBytes = manifest.StoredBytes,
     };

@@ -4,23 +4,24 @@ namespace AkkaKv.Cli;
 internal static class Retention
 {
     /// <summary>
-    /// Keeps the newest intact backups and everything that they build on. Backups of other clusters are never deleted, so a new, empty
+    /// Keeps the newest complete backups and everything that they build on. Backups of other clusters are never deleted, so a new, empty
     /// cluster cannot displace the backups from which it should be restored.
     /// </summary>
     /// <param name="backups">All backups, oldest first.</param>
     /// <param name="cluster">The cluster whose backups expire.</param>
     /// <param name="keep">The number of backups to keep; at least 1.</param>
-    /// <param name="pinned">A backup that is being restored, which stays whatever its age.</param>
+    /// <param name="pinned">Backups that stay whatever their age.</param>
     /// <returns>The IDs, newest first. Deleting them in this order never leaves a backup without its parent.</returns>
-    public static IReadOnlyList<string> Expired(IReadOnlyList<BackupSummary> backups, Guid cluster, int keep, string? pinned = null)
+    public static IReadOnlyList<string> Expired(
+        IReadOnlyList<BackupSummary> backups, Guid cluster, int keep, params IEnumerable<string?> pinned)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        var (expired, needed) = (new List<string>(), new HashSet<string?> { pinned });
+        var (expired, needed) = (new List<string>(), new HashSet<string?>(pinned));
         foreach (var backup in backups.Reverse().Where(backup => backup.ClusterId == cluster))
         {
             if (keep > 0 || needed.Contains(backup.Id)) needed.Add(backup.ParentId);
             else expired.Add(backup.Id);
-            if (backup.Problem is null) keep--;
+            if (backup.IsComplete) keep--;
         }
 
         return expired;

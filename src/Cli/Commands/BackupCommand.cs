@@ -29,6 +29,7 @@ internal static class BackupCommand
     {
         writer.WriteString("id", backup.Id);
         if (backup.Problem is not null) writer.WriteString("problem", backup.Problem);
+        if (backup.PartialReason is not null) writer.WriteString("partialReason", backup.PartialReason);
         if (backup.ClusterId is not { } cluster) return;
         writer.WriteString("clusterId", cluster);
         if (backup.ParentId is not null) writer.WriteString("parentId", backup.ParentId);

@@ -26,20 +26,22 @@ internal static class BackupCreateCommand
             var report = new Report(terminal, client.IsJson(parsed));
 
             var cluster = await source.DescribeAsync(cluster: null, cancellation);
-            await WarnOfRestoreAsync(source, report, cancellation);
             await using var held = await target.LockAsync(cancellation);
             var plan = await BackupPlan.ChooseAsync(
                 repository, cluster, parsed.GetValue(full), terminal.Time.GetUtcNow(), report.Warn, cancellation);
             report.Starting(plan);
+            var cleanup = new BackupCleanup(source, repository, held, report.Warn);
+            await cleanup.FreeSpaceAsync(plan, cancellation);
             var run = new BackupRun(source, repository, held, plan, terminal.Time);
             var running = run.RunAsync(cancellation);
             await BackupDisplay.FollowAsync(
                 terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
             var manifest = await running;
+            if (manifest.PartialReason is { } reason)
+                report.Warn($"{BackupSummary.PartialWarning(manifest.Id, reason)} It does not count toward --keep.");
 
             // The backup exists now, so later failures must not hide that, unless they show that it is damaged.
             IReadOnlyList<string> deleted = [];
-            var cleanup = new BackupCleanup(source, repository, held, report.Warn);
             var isClean = await report.TryAsync("old files were not deleted", async () =>
                 deleted = await cleanup.RunAsync(manifest, parsed.GetValue(keep) is > 0 and var count ? count : null, cancellation));
             var isRecorded = await report.TryAsync(
@@ -48,19 +50,6 @@ internal static class BackupCreateCommand
             return (int)(isRecorded && isClean ? ExitCode.Success : ExitCode.Failed);
         });
         return command;
-    }
-
-    private static async Task WarnOfRestoreAsync(BackupClient source, Report report, CancellationToken cancellation)
-    {
-        try
-        {
-            if (await source.FindUnfinishedRestoreAsync(cancellation) is { } restore)
-                report.Warn($"A restore of backup {restore.BackupName} is unfinished, so the new backup may lack some of its keys.");
-        }
-        catch (CliException)
-        {
-            // The warning is optional. The backup itself reports the nodes that it needs and cannot reach.
-        }
     }
 
     /// <summary>Prints notices as they occur or, with --json, as part of the result.</summary>

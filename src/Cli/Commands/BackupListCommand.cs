@@ -31,6 +31,8 @@ internal static class BackupListCommand
         else terminal.OutputConsole().Write(TableOf(backups));
         if (unfinished is not null) terminal.WriteLine($"Backup {unfinished} is still running or was interrupted.");
         foreach (var problem in backups.Select(backup => backup.Problem).OfType<string>()) terminal.Warn(problem);
+        foreach (var backup in backups.Where(backup => backup.PartialReason is not null))
+            terminal.Warn(BackupSummary.PartialWarning(backup.Id, backup.PartialReason!));
     }
 
     private static Table TableOf(IReadOnlyList<BackupSummary> backups)
@@ -39,7 +41,10 @@ internal static class BackupListCommand
         foreach (var column in table.Columns.Skip(3)) column.RightAligned();
         foreach (var backup in backups)
         {
-            var type = backup.Problem is not null ? "[red]damaged[/]" : backup.ParentId is null ? "full" : "incremental";
+            var type = backup.Problem is not null ? "[red]damaged[/]"
+                : backup.PartialReason is not null ? "[yellow]partial[/]"
+                : backup.ParentId is null ? "full"
+                : "incremental";
             var duration = Units.Seconds(Math.Max(0, (backup.CompletedAt - backup.StartedAt).TotalSeconds));
             if (backup.ClusterId is not { } cluster) table.AddRow(backup.Id, type);
             else table.AddRow(backup.Id, type, cluster.ToString()[..8], duration, $"{backup.Keys:N0}", Units.Bytes(backup.StoredBytes));

@@ -49,12 +49,12 @@ internal static class BackupRestoreCommand
             var repository = new BackupRepository(target);
             var backups = parsed.GetValue(id) is null ? await BackupSummary.ListAsync(repository, checksFiles: false, cancellation) : [];
             var chain = await repository.OpenAsync(parsed.GetValue(id) ?? LatestOf(backups, repository), cancellation);
-            var unfinished = await RestoreApi.FindUnfinishedAsync(connection, timeout, cancellation);
-            if (backups.Count > 0) BackupChoice.RequireUnambiguous(backups, unfinished);
+            var latest = await RestoreApi.ReadLatestAsync(connection, timeout, cancellation);
+            if (backups.Count > 0) BackupChoice.RequireUnambiguous(backups, latest);
 
-            var api = new RestoreApi(connection, chain.Manifest, options, unfinished, timeout);
+            var api = new RestoreApi(connection, chain.Manifest, options, latest, timeout);
             var report = await new RestoreRun(chain, options, api, terminal, isJson).RunAsync(cancellation);
-            report = report with { Warnings = [.. Warnings(report, chain.Manifest, backups, unfinished), .. report.Warnings] };
+            report = report with { Warnings = [.. Warnings(report, chain.Manifest, backups, latest), .. report.Warnings] };
             if (isJson) terminal.WriteJsonLine(report.WriteJson);
             else report.Print(terminal);
             return (int)ExitCode.Success;
@@ -66,12 +66,15 @@ internal static class BackupRestoreCommand
         backups is [.., var latest] ? latest.Id : throw repository.NoBackups();
 
     private static IEnumerable<string> Warnings(
-        RestoreReport report, BackupManifest manifest, IReadOnlyList<BackupSummary> backups, UnfinishedRestore? unfinished)
+        RestoreReport report, BackupManifest manifest, IReadOnlyList<BackupSummary> backups, RestoreResponse latest)
     {
         if (manifest.Keys == 0) yield return "The backup has no keys.";
+        if (manifest.PartialReason is { } reason) yield return BackupSummary.PartialWarning(manifest.Id, reason);
+        if (!latest.ComparesKeys && !report.Options.Overwrite)
+            yield return "Nodes of an earlier release can replace keys that clients create during a restore.";
         foreach (var unreadable in backups.Where(backup => backup.ClusterId is null))
             yield return $"{unreadable.Problem} It may be from another cluster than the latest backup.";
-        if (unfinished is not null && !report.IsRepeat)
+        if (UnfinishedRestore.Of(latest) is { } unfinished && !report.IsRepeat)
         {
             yield return $"This restore replaces an unfinished one of backup {unfinished.BackupName}. If that one covered other keys, "
                 + "they may still be missing.";

@@ -11,10 +11,10 @@ namespace AkkaKv.Cli;
 /// <param name="client">The connection.</param>
 /// <param name="manifest">The backup.</param>
 /// <param name="options">What to restore.</param>
-/// <param name="unfinished">The cluster's unfinished restore, if any.</param>
+/// <param name="latest">The cluster's latest restore.</param>
 /// <param name="timeout">How long each request is retried.</param>
 internal sealed class RestoreApi(
-    KvClient client, BackupManifest manifest, RestoreOptions options, UnfinishedRestore? unfinished, TimeSpan timeout)
+    KvClient client, BackupManifest manifest, RestoreOptions options, RestoreResponse latest, TimeSpan timeout)
 {
     public const string NotEmptyError = "NotEmpty";
 
@@ -29,12 +29,15 @@ internal sealed class RestoreApi(
 
     private string _backupName = manifest.Id;
 
-    public static CliException NotEmpty(string message) => new(
-        ExitCode.Failed, message,
-        "Add --skip-existing to restore only the missing keys, or --overwrite to replace the keys that are in the backup.", NotEmptyError);
+    /// <summary>How the operator can proceed after <see cref="NotEmptyError"/>.</summary>
+    public string NotEmptyAdvice => latest.ComparesKeys
+        ? "Add --skip-existing to restore only the missing keys, or --overwrite to replace the keys that are in the backup."
+        : "Upgrade all nodes, delete the keys, or add --overwrite to replace the keys that are in the backup.";
 
-    public static async Task<UnfinishedRestore?> FindUnfinishedAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>
-        UnfinishedRestore.Of(await SendBrieflyAsync(client, LatestRestore, timeout, cancellation));
+    public static CliException NotEmpty(string message, string? advice = null) => new(ExitCode.Failed, message, advice, NotEmptyError);
+
+    public static Task<RestoreResponse> ReadLatestAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>
+        SendBrieflyAsync(client, LatestRestore, timeout, cancellation);
 
     /// <summary>Ends the cluster's unfinished restore, if any, and returns its latest restore.</summary>
     public static async Task<RestoreResponse> AbortAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>
@@ -64,7 +67,8 @@ internal sealed class RestoreApi(
     private async Task<RestoreResponse> WithoutResumingAsync(Func<Task<RestoreResponse>> step)
     {
         var response = await step();
-        if (unfinished is null || response.Id != unfinished.Id || response.IsRepeat is not null) return response;
+        if (UnfinishedRestore.Of(latest) is not { } unfinished || response.Id != unfinished.Id || response.IsRepeat is not null)
+            return response;
         _backupName = unfinished.AliasOf(manifest.Id);
         try
         {
@@ -72,10 +76,8 @@ internal sealed class RestoreApi(
         }
         catch (CliException e) when (e.Error == NotEmptyError)
         {
-            throw new CliException(
-                ExitCode.Failed,
-                "The restore was interrupted, and a node of an earlier release cannot tell whether clients have written keys since.",
-                "Upgrade all nodes, delete the keys, or add --overwrite to replace the keys that are in the backup.", NotEmptyError);
+            throw NotEmpty(
+                "The restore was interrupted, and a node of an earlier release cannot tell whether clients have written keys since.");
         }
     }
 

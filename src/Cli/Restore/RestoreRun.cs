@@ -16,6 +16,18 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
     /// <exception cref="CliException">The restore has failed, or in a dry run, would fail.</exception>
     public async Task<RestoreReport> RunAsync(CancellationToken cancellation)
     {
+        try
+        {
+            return await RunStepsAsync(cancellation);
+        }
+        catch (CliException e) when (e.Error == RestoreApi.NotEmptyError)
+        {
+            throw RestoreApi.NotEmpty(e.Message, api.NotEmptyAdvice);
+        }
+    }
+
+    private async Task<RestoreReport> RunStepsAsync(CancellationToken cancellation)
+    {
         var check = await api.CheckAsync(cancellation);
         var started = terminal.Time.GetTimestamp();
         await VerifyAsync(cancellation);

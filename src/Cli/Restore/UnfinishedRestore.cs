@@ -11,7 +11,10 @@ internal sealed record UnfinishedRestore(long Id, string BackupName)
     public static UnfinishedRestore? Of(RestoreResponse latest) =>
         latest is { State: RestoreResponse.Preparing or RestoreResponse.Running, Id: { } id, BackupId: { } name } ? new(id, name) : null;
 
-    public bool IsOf(string backupId) => BackupName.StartsWith(backupId, StringComparison.Ordinal);
+    /// <summary>True if a name is a backup's ID or one of its aliases.</summary>
+    public static bool IsNameOf(string? name, string backupId) => name?.StartsWith(backupId, StringComparison.Ordinal) == true;
+
+    public bool IsOf(string backupId) => IsNameOf(BackupName, backupId);
 
     /// <summary>A name for the backup that differs from the one in this restore.</summary>
     public string AliasOf(string backupId) => $"{backupId}-{Id}";

@@ -157,15 +157,68 @@ public sealed class BackupRunTests : IDisposable
     public async Task Resumed_backup_should_replace_files_that_were_corrupted_in_between()
     {
         _cluster.Fill(100);
-        var backup = await _cluster.CreateAsync(_target);
-        var repository = new BackupRepository(_target);
-        await repository.DeleteManifestAsync(backup.Id, CancellationToken.None);
-        await repository.WriteCheckpointAsync(
-            backup with { CompletedAt = null, CheckpointedAt = _cluster.Time.GetUtcNow() }, CancellationToken.None);
+        var backup = await InterruptFullBackupAsync();
         _target.Objects[$"data/{backup.Id}/{backup.Segments[0].Data!.Sha256}"][^1] ^= 1;
 
         Assert.Equal(backup.Id, (await _cluster.CreateAsync(_target)).Id);
 
+        Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
+    }
+
+    [Theory]
+    [InlineData(RestoreResponse.Running, RestoreResponse.Running, true)]
+    [InlineData(RestoreResponse.Running, RestoreResponse.Complete, true)]
+    [InlineData(null, RestoreResponse.Preparing, true)]
+    [InlineData(null, RestoreResponse.Complete, true)]
+    [InlineData(null, RestoreResponse.Aborted, true)]
+    [InlineData(RestoreResponse.Aborted, RestoreResponse.Aborted, false)]
+    public async Task Backup_of_a_partly_restored_cluster_should_not_displace_a_complete_one(string? atStart, string atEnd, bool isPartial)
+    {
+        var repository = new BackupRepository(_target);
+        _cluster.Fill(10);
+        await _cluster.CreateAsync(_target);
+        var complete = await _cluster.CreateAsync(_target, isFull: true);
+        var restore = new RestoreResponse { Id = 7, BackupId = "other", StartedAt = complete.StartedAt.AddMilliseconds(1) };
+        if (atStart is not null) _cluster.Restore = restore with { State = atStart };
+        _cluster.OnExport = _ => _cluster.Restore = restore with { State = atEnd };
+
+        var latest = await _cluster.CreateAsync(_target, isFull: true, keep: 1);
+
+        var backups = await BackupSummary.ListAsync(repository, checksFiles: false, CancellationToken.None);
+        Assert.Equal([(complete.Id, true), (latest.Id, !isPartial)], backups.Select(backup => (backup.Id, backup.IsComplete)));
+        var refusal = Assert.Throws<CliException>(() => BackupChoice.RequireUnambiguous(backups, _cluster.Restore));
+        Assert.Contains(complete.Id, refusal.Message, StringComparison.Ordinal);
+
+        (_cluster.Restore, _cluster.OnExport) = (restore with { Id = 8, State = RestoreResponse.Complete }, _ => { });
+        var next = await _cluster.CreateAsync(_target, isFull: true, keep: 1);
+        Assert.Equal([next.Id], await repository.ListIdsAsync(CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Interrupted_backup_should_start_over_after_a_restore()
+    {
+        await InterruptFullBackupAsync();
+        _cluster.Fill(10);
+        _cluster.Restore = new RestoreResponse { Id = 7, State = RestoreResponse.Complete };
+
+        Assert.Null((await _cluster.CreateAsync(_target)).PartialReason);
+
+        Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Failed_full_backup_should_resume_only_with_the_full_option_and_otherwise_free_its_space(bool isFull)
+    {
+        _cluster.Fill(100);
+        var first = await _cluster.CreateAsync(_target);
+        var failed = await InterruptFullBackupAsync();
+        _cluster.OnExport = _ => Assert.DoesNotContain(_target.Objects.Keys, name => name.Contains(failed.Id, StringComparison.Ordinal));
+
+        var next = await _cluster.CreateAsync(_target, isFull);
+
+        Assert.Equal((isFull, isFull ? null : first.Id), (next.Id == failed.Id, next.ParentId));
         Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
     }
 
@@ -242,5 +295,16 @@ public sealed class BackupRunTests : IDisposable
         }
 
         held.EnsureHeld();
+    }
+
+    /// <summary>Leaves a backup that has stored all of its segments, but not its manifest.</summary>
+    private async Task<BackupManifest> InterruptFullBackupAsync()
+    {
+        var backup = await _cluster.CreateAsync(_target, isFull: true);
+        var repository = new BackupRepository(_target);
+        await repository.DeleteManifestAsync(backup.Id, CancellationToken.None);
+        await repository.WriteCheckpointAsync(
+            backup with { CompletedAt = null, CheckpointedAt = _cluster.Time.GetUtcNow() }, CancellationToken.None);
+        return backup;
     }
 }

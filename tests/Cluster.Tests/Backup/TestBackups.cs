@@ -26,6 +26,9 @@ internal sealed class TestBackups : IBackupSource
     /// <summary>Changes each response in transit.</summary>
     public Func<byte[], byte[]> Tamper { get; set; } = response => response;
 
+    /// <summary>The cluster's latest restore.</summary>
+    public RestoreResponse Restore { get; set; } = new();
+
     public int Exports => _exports;
 
     public static async Task<Dictionary<string, string>> ReadAsync(IBackupTarget target, string? id = null)
@@ -53,8 +56,10 @@ internal sealed class TestBackups : IBackupSource
         await using var held = await target.LockAsync(CancellationToken.None);
         var cluster = await DescribeAsync(null, CancellationToken.None);
         var plan = await BackupPlan.ChooseAsync(repository, cluster, isFull, Time.GetUtcNow(), Warnings.Add, CancellationToken.None);
+        var cleanup = new BackupCleanup(this, repository, held, Warnings.Add);
+        await cleanup.FreeSpaceAsync(plan, CancellationToken.None);
         var manifest = await new BackupRun(this, repository, held, plan, Time).RunAsync(CancellationToken.None);
-        await new BackupCleanup(this, repository, held, Warnings.Add).RunAsync(manifest, keep, CancellationToken.None);
+        await cleanup.RunAsync(manifest, keep, CancellationToken.None);
         return manifest;
     }
 
@@ -71,7 +76,7 @@ internal sealed class TestBackups : IBackupSource
             ReadQuorum = 2,
             ContextKey = [],
         };
-        return Task.FromResult(new ClusterMetadata(Time.GetUtcNow(), RingCodec.Encode(ring), ring, MinimumFencingToken: 1));
+        return Task.FromResult(new ClusterMetadata(Time.GetUtcNow(), RingCodec.Encode(ring), ring, MinimumFencingToken: 1) { Restore = Restore });
     }
 
     public Task<ReadOnlyMemory<byte>> ExportAsync(Guid cluster, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
@@ -98,8 +103,7 @@ internal sealed class TestBackups : IBackupSource
         return Task.FromResult<ReadOnlyMemory<byte>>(Tamper(response));
     }
 
-    public Task<UnfinishedRestore?> FindUnfinishedRestoreAsync(CancellationToken cancellation) =>
-        Task.FromResult<UnfinishedRestore?>(null);
+    public Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation) => Task.FromResult(Restore);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => Task.CompletedTask;
 

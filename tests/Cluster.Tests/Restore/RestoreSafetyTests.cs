@@ -93,6 +93,50 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
         Assert.Equal(rules, (await _user.Cluster.JsonAsync("cluster", "rules")).GetRawText());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Error_should_suggest_skip_existing_only_if_the_nodes_support_it(bool isEarlierRelease)
+    {
+        _user.IsEarlierRelease = isEarlierRelease;
+        await _user.Cluster.PutAsync(("a/1", "new"));
+
+        var refused = await RestoreAsync();
+
+        Assert.Contains("--overwrite", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(!isEarlierRelease, refused.Error.Contains("--skip-existing", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Strong_keys_that_a_restore_did_not_write_should_be_deletable_by_prefix()
+    {
+        await _user.Cluster.PutAsync(("s/other", "new"));
+        Assert.Equal(ExitCode.Success, (await RestoreAsync("--prefix", "a/")).ExitCode);
+
+        var result = await _user.Cluster.JsonAsync("delete", "--prefix", "s/", "--yes");
+
+        Assert.Equal(1, result.GetProperty("deleted").GetInt32());
+    }
+
+    [Fact]
+    public async Task Application_key_under_the_reserved_prefix_should_be_restored_and_exported()
+    {
+        // Clients can no longer write such a key, so it comes from a generated backup, which borrows the ring of a real one.
+        using var folder = new TemporaryFolder();
+        var id = (await _user.Cluster.JsonAsync("backup", "create", folder["backups"])).GetProperty("id").GetString()!;
+        using var target = new DirectoryTarget(folder["backups"]);
+        var repository = new BackupRepository(target);
+        var real = (await repository.ReadManifestAsync(id, CancellationToken.None))!;
+        var generated = await new TestBackups { Rows = { ["\0akkakv/mine"] = "apple" } }.CreateAsync(target);
+        await repository.WriteManifestAsync(generated with { ClusterId = real.ClusterId, Ring = real.Ring }, CancellationToken.None);
+        await _user.Cluster.JsonAsync("backup", "restore", folder["backups"], "--id", generated.Id);
+
+        await _user.Cluster.JsonAsync("export", folder["keys.jsonl"]);
+
+        var line = Assert.Single(await File.ReadAllLinesAsync(folder["keys.jsonl"]));
+        Assert.Matches(@"\\u0000akkakv/mine.*apple", line);
+    }
+
     [Fact]
     public async Task Prefix_that_matches_nothing_should_fail()
     {

@@ -171,6 +171,7 @@ public sealed class RestoreTests : IDisposable
         Assert.Matches("^Restored 1 key .*\nUsers: app\n$", run.Text);
         Assert.Contains("not restored, because this cluster has its own: root.", run.Error, StringComparison.Ordinal);
         Assert.Equal("enforced", (await target.JsonAsync("user", "list")).GetProperty("mode").GetString());
+        Assert.Empty((await target.JsonAsync("backup", "restore", Target, "--skip-existing")).GetProperty("users").EnumerateArray());
         (target.Environment["AKKAKV_USER"], target.Environment["AKKAKV_PASSWORD"]) = ("app", "app password");
         Assert.Equal("value", (await target.JsonAsync("get", "app/key")).GetProperty("value").GetString());
         var denied = await target.RunAsync("backup", "restore", Target, "--overwrite", "--json");

@@ -64,6 +64,12 @@ internal sealed record BackupManifest
     /// <summary>When a checkpoint was written, according to the writer's clock; null for a completed backup.</summary>
     public DateTimeOffset? CheckpointedAt { get; init; }
 
+    /// <summary>The cluster's latest restore when the backup began; null if there was none, or if it is unknown.</summary>
+    public long? LastRestoreId { get; init; }
+
+    /// <summary>Why the backup may lack keys (<see cref="RestoreOverlap"/>), as a clause; null for a complete backup.</summary>
+    public string? PartialReason { get; init; }
+
     /// <summary>The highest revision or fencing token of any strong key, including deleted and purged keys.</summary>
     [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
     public required ulong HighestRevision { get; init; }

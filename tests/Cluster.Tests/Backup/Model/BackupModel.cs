@@ -123,13 +123,14 @@ internal sealed class BackupModel(BackupOperator user, Random random)
         if (created is not null)
         {
             Require(created.IsIntact, "The new backup cannot be restored.");
+            Require(created.IsPartial == restoring is not null, "A backup must be partial if and only if a restore was unfinished.");
             _damaged.Remove(created.Id);
             _contents[created.Id] = run.Output.Length > 0 && !run.Json.GetProperty("resumed").GetBoolean() ? [rows] : [.. _attempts];
             if (run.ExitCode == ExitCode.Success) _attempts.Clear();
         }
 
         var intact = before.Append(created).OfType<ListedBackup>().Where(backup => backup.IsIntact).ToList();
-        var kept = intact.Where(backup => backup.ClusterId == cluster).TakeLast(keep ?? int.MaxValue)
+        var kept = intact.Where(backup => backup.ClusterId == cluster && !backup.IsPartial).TakeLast(keep ?? int.MaxValue)
             .Concat(intact.Where(backup => backup.ClusterId != cluster || restoring?.Contains(backup.Id, StringComparison.Ordinal) == true));
         foreach (var backup in kept) Require(after.Contains(backup), $"The intact backup {backup.Id} was not kept.");
     }
@@ -192,6 +193,7 @@ internal sealed class BackupModel(BackupOperator user, Random random)
                 choice.Id is not null || backups.Select(listed => listed.ClusterId).OfType<string>().Distinct().Count() == 1,
                 "The restore chose between the backups of several clusters.");
             Require(backup is { IsIntact: true }, "A damaged backup was restored.");
+            Require(choice.Id is not null || backup is { IsPartial: false }, "The restore chose a partial backup.");
             Require(isComplete, "The restore succeeded, but skipped keys.");
             Require(choice.Prefix == "" || states.Any(state => state.Keys.Any(choice.Covers)), "A prefix that matches nothing succeeded.");
             Require(!isUnfinished, "The status shows a restore that has succeeded as unfinished.");

@@ -77,7 +77,8 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
                 backup.GetProperty("id").GetString()!,
                 backup.TryGetProperty("clusterId", out var cluster) ? cluster.GetString() : null,
                 backup.TryGetProperty("parentId", out var parent) ? parent.GetString() : null,
-                IsIntact: !backup.TryGetProperty("problem", out _))),
+                IsIntact: !backup.TryGetProperty("problem", out _),
+                IsPartial: backup.TryGetProperty("partialReason", out _))),
         ];
     }
 
@@ -112,4 +113,4 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
 }
 
 /// <summary>A backup as <c>list</c> or <c>verify</c> shows it.</summary>
-internal sealed record ListedBackup(string Id, string? ClusterId, string? ParentId, bool IsIntact);
+internal sealed record ListedBackup(string Id, string? ClusterId, string? ParentId, bool IsIntact, bool IsPartial);

@@ -84,8 +84,8 @@ internal sealed class RestoreProxy(string node, Fault fault) : IAsyncDisposable
         message.Content = new ByteArrayContent(body);
         using var response = await Client.SendAsync(message);
         var content = await response.Content.ReadAsByteArrayAsync();
-        if (IsEarlierRelease && response.IsSuccessStatusCode && step is "check" or "begin")
-            content = ApiJson.Serialize(ApiJson.Deserialize<RestoreResponse>(content) with { IsRepeat = null });
+        if (IsEarlierRelease && response.IsSuccessStatusCode && step is "check" or "begin" or "/cluster/restore")
+            content = ApiJson.Serialize(ApiJson.Deserialize<RestoreResponse>(content) with { IsRepeat = null, ComparesKeys = false });
         return (response.StatusCode, content);
     }
 }
