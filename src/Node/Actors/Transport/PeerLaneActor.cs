@@ -269,6 +269,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         // The inbound direction was interrupted, so responses may be lost even if the outbound direction stayed open.
         if (_inboundSession != 0 && IsOutboundOpen) _delivery.NotifyLost();
         _lane.OpenInbound(hello.Session);
+        _lane.ObserveClock(hello.PhysicalMilliseconds);
         // The peer has already failed the requests of its previous session.
         _heldResponses.Clear();
         PublishInbound(false, hello.RingEpoch);
