@@ -41,9 +41,9 @@ public sealed class ControlSerializer : Serializer
 
     /// <summary>
     /// Created without the actor system, so that it ignores the application's <c>HyperionSerializerSetup</c>. All nodes must use the same
-    /// settings.
+    /// settings. Shared, because it compiles code for each type, and Akka recreates its serializers whenever an extension adds settings.
     /// </summary>
-    private readonly HyperionSerializer _hyperion = new(null!, new HyperionSerializerSettings(
+    private static readonly HyperionSerializer Shared = new(null!, new HyperionSerializerSettings(
         preserveObjectReferences: false,
         versionTolerance: true,
         knownTypesProvider: typeof(ControlTypes),
@@ -69,7 +69,7 @@ public sealed class ControlSerializer : Serializer
     {
         if (obj is not IControlMessage || !KnownTypes.Contains(obj.GetType()))
             throw new SerializationException($"{obj.GetType()} is not a control message.");
-        return _hyperion.ToBinary(obj);
+        return Shared.ToBinary(obj);
     }
 
     /// <inheritdoc/>
@@ -78,7 +78,7 @@ public sealed class ControlSerializer : Serializer
         try
         {
             Shape.Check(bytes);
-            return _hyperion.FromBinary(bytes, typeof(object)) as IControlMessage
+            return Shared.FromBinary(bytes, typeof(object)) as IControlMessage
                 ?? throw new SerializationException("The bytes are not a control message.");
         }
         catch (Exception e) when (e is not SerializationException)
