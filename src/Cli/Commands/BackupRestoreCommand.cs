@@ -76,8 +76,8 @@ internal static class BackupRestoreCommand
             yield return $"{unreadable.Problem} It may be from another cluster than the latest backup.";
         if (UnfinishedRestore.Of(latest) is { } unfinished && !report.IsRepeat)
         {
-            yield return $"This restore replaces an unfinished one of backup {unfinished.BackupName}. If that one covered other keys, "
-                + "they may still be missing.";
+            yield return $"An earlier restore of backup {unfinished.BackupName} did not finish. Its keys may still be missing, unless "
+                + "this restore includes them. See `akkakv status`.";
         }
     }
 

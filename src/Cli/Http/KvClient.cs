@@ -270,7 +270,7 @@ internal sealed class KvClient : IDisposable
         if (lastError is not null)
         {
             var (error, message) = lastError.Error;
-            const string NextStep = "The request timed out. Run `akkakv status` to see which nodes are down.";
+            const string NextStep = "Retries failed until the timeout. Run `akkakv status` to see which nodes are down or read-only.";
             return new CliException(ExitCode.Unavailable, message, NextStep, error);
         }
 

@@ -7,6 +7,9 @@ namespace AkkaKv.Node;
 /// <summary>The cluster's latest restore. It is stored in a reserved key, so that any node can serve its steps.</summary>
 internal sealed record RestoreState
 {
+    /// <summary>No restore begins if it would leave more than this many unfinished.</summary>
+    public const int InterruptedLimit = 32;
+
     public static ReadOnlyMemory<byte> Key { get; } = "\0akkakv/restore"u8.ToArray();
 
     /// <summary>The epoch of the ring with which the restore began. No two restores of a cluster share one.</summary>
@@ -38,6 +41,15 @@ internal sealed record RestoreState
 
     public bool IsAborted { get; init; }
 
+    /// <summary>Earlier unfinished restores with keys outside this one's prefix, oldest first; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RestoreState[]? Interrupted { get; init; }
+
+    /// <summary>The restores whose keys may be missing, oldest first.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<RestoreState> Unfinished =>
+        HasEnded ? Interrupted ?? [] : [.. Interrupted ?? [], this with { Interrupted = null }];
+
     /// <summary>Identifies the restore's write to each strong key, so that a repeated one has no effect.</summary>
     [JsonIgnore]
     public WriteId WriteId => new(Writer, HybridTimestamp.Of(StartedAt.ToUnixTimeMilliseconds()).Value);
@@ -50,6 +62,13 @@ internal sealed record RestoreState
     public bool Matches(RestoreRequest request) =>
         SourceCluster == request.Source.ClusterId && BackupId == request.BackupId && Overwrite == request.Overwrite
         && Prefix.AsSpan().SequenceEqual(request.Prefix.AsSpan());
+
+    /// <summary>The restores that remain unfinished even after one with this prefix has succeeded; null if there are none.</summary>
+    public RestoreState[]? UnfinishedOutside(byte[] prefix) =>
+        Unfinished.Where(restore => !restore.Prefix.AsSpan().StartsWith(prefix)).ToArray() is [_, ..] others ? others : null;
+
+    /// <summary>Ends all unfinished restores. The result describes the oldest, because keys may have been missing since it began.</summary>
+    public RestoreState Aborted() => Unfinished[0] with { Id = Id, HasEnded = true, IsAborted = true };
 
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, RestoreStateJson.Default.RestoreState);
 

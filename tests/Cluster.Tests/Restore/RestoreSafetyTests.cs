@@ -78,6 +78,24 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
         Assert.Equal(rows, await _user.Cluster.RowsAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Restore_of_a_prefix_should_leave_a_wider_restore_unfinished(bool isAborted)
+    {
+        await InterruptAsync();
+        Assert.Equal(ExitCode.Success, (await RestoreAsync("--prefix", "a/1", "--overwrite")).ExitCode);
+        Assert.Contains(_id, await _user.UnfinishedRestoreAsync(), StringComparison.Ordinal);
+        if (isAborted) await _user.Cluster.JsonAsync("backup", "restore", "--abort");
+        Assert.Equal(isAborted, await _user.UnfinishedRestoreAsync() is null);
+
+        Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None, "--full", "--keep", "1")).ExitCode);
+
+        Assert.Equal(ExitCode.Success, (await RestoreAsync(isAborted ? ["--id", _id, "--overwrite"] : ["--id", _id])).ExitCode);
+        Assert.Equal(_backedUp, await _user.Cluster.RowsAsync());
+        Assert.Null(await _user.UnfinishedRestoreAsync());
+    }
+
     [Fact]
     public async Task Dry_run_should_count_the_values_that_would_be_lost_and_change_nothing()
     {

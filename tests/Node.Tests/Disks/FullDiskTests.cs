@@ -25,6 +25,7 @@ public sealed class FullDiskTests
         }
 
         await WritesAndReadsGoOnAsync(cluster);
+        Assert.Contains("n1 cannot", (await cluster[1].Http.PutAsync("/kv/everywhere?w=all", "x")).Text, StringComparison.Ordinal);
         Assert.Contains("not accepting writes", (await cluster[0].Http.GetAsync("/health/ready")).Text, StringComparison.Ordinal);
         Assert.Contains("No space left", (await cluster[0].Http.GetAsync("/cluster/disks")).Text, StringComparison.Ordinal);
         Assert.False(cluster[0].Running.WhenStopped.IsCompleted);

@@ -77,7 +77,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Answer(A, new RequestTimeout(0, 2) { IsOverdue = true });
         Assert.True(_sent.Peek().Id!.Value.IsRetry);
         Answer(A, new TooManySiblings(100));
-        Assert.IsType<RequestTimeout>(_replies[1]);
+        Assert.Contains("rejected it (TooManySiblings)", Assert.IsType<RequestTimeout>(_replies[1]).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
     /// <summary>The data center with the most missing responses; empty if the count spans all data centers or there is only one.</summary>
     public string DataCenter { get; init; } = "";
 
-    /// <summary>Why the write cannot reach its consistency level, if that became certain before the deadline; otherwise empty.</summary>
+    /// <summary>Why the write ended before its deadline, as a sentence; otherwise empty.</summary>
     internal string Cause { get; init; } = "";
 
     /// <inheritdoc/>
@@ -70,8 +70,8 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
 
     /// <inheritdoc/>
     public override string Message =>
-        (Required == 0 ? "The outcome of the request is unknown."
-            : Cause.Length > 0 ? Text($"The write cannot reach {Required} replicas{Level.In(DataCenter)}. {Cause}")
+        (Cause.Length > 0 ? Cause
+            : Required == 0 ? "The outcome of the request is unknown."
             : Text($"{Acks} of {Required} required replicas{Level.In(DataCenter)} responded in time."))
         + " A write may have taken effect: resend it with the same write ID, marked as a retry.";
 }

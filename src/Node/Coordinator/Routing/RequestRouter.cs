@@ -264,8 +264,10 @@ internal sealed class RequestRouter<TClient>
             case RequestFailure { CoversAllAttempts: false } and not RequestTimeout when routed is { IsUncertain: true, Hedged: not null }:
                 WithdrawHedge(routed);
                 break;
-            case RequestFailure { CoversAllAttempts: false } when routed.IsUncertain:
-                Finish(routed, UnknownOutcome(routed));
+            case RequestFailure { CoversAllAttempts: false } failure when routed.IsUncertain:
+                var cause = failure is RequestTimeout timeout ? timeout.Cause
+                    : $"An earlier coordinator did not report the outcome of the write, and the next one rejected it ({failure.Error}).";
+                Finish(routed, UnknownOutcome(routed) with { Cause = cause });
                 break;
             case ClientReply reply:
                 Finish(routed, reply);

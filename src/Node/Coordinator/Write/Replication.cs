@@ -111,7 +111,7 @@ internal sealed class Replication
 
     /// <summary>The response once <see cref="CannotReachQuorum"/>. Other owners may have the write, so its outcome is unknown.</summary>
     public RequestTimeout Shortfall() => _rejection is var (owner, refusal)
-        ? TimedOut() with { Cause = $"{_ring.MemberOf(owner)?.Name} did not acknowledge it: {refusal.Detail.TrimEnd('.')}." }
+        ? TimedOut() with { Cause = $"Too few replicas can store the write. {_ring.NameOf(owner)} cannot: {refusal.Detail.TrimEnd('.')}." }
         : TimedOut();
 
     /// <summary>The names of the nodes that have synced the write and count toward W.</summary>

@@ -26,8 +26,11 @@ internal static class RestoreEndpoints
         routes.MapPost("/cluster/restore:abort", http => HandleAsync(http, AbortAsync));
     }
 
-    private static async Task<RestoreResponse> GetAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
-        Describe(node, await restores.ReadAsync().ConfigureAwait(false));
+    private static async Task<RestoreResponse> GetAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var latest = await restores.ReadAsync().ConfigureAwait(false);
+        return Describe(node, latest is { Unfinished: [var oldest, ..] } ? oldest : latest);
+    }
 
     private static async Task<RestoreResponse> CheckAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {

@@ -16,8 +16,8 @@ internal sealed class LastRestore
         _reader = new ReservedKeyReader(node, send, RestoreState.Key, TimeSpan.Zero, value => Note(RestoreState.Decode(value.Span)));
     }
 
-    /// <summary>The restore that is running or was interrupted, as of the last read; null if there is none.</summary>
-    public RestoreState? Unfinished => Volatile.Read(ref _latest) is { HasEnded: false } state ? state : null;
+    /// <summary>The oldest restore that is running or was interrupted, as of the last read; null if there is none.</summary>
+    public RestoreState? Unfinished => Volatile.Read(ref _latest) is { Unfinished: [var oldest, ..] } ? oldest : null;
 
     /// <summary>Reads the state, unless the ring shows that the cluster has never begun a restore.</summary>
     public Task RefreshAsync() =>

@@ -69,15 +69,17 @@ internal sealed class RestoreCoordinator
 
         _peers.Features.Check(ring.Document, RingFor(request)(ring.Document)!);
         await _writer.ProbeAsync(ring, cancellation).ConfigureAwait(false);
-        var unfinished = await ReadAsync().ConfigureAwait(false) is { HasEnded: false } latest ? latest : null;
-        var repeated = unfinished?.Matches(request) == true ? unfinished : null;
+        var latest = await ReadAsync().ConfigureAwait(false);
+        if (latest?.UnfinishedOutside([.. request.Prefix]) is { Length: > RestoreState.InterruptedLimit } others)
+            throw RestoreException.Refused($"{others.Length} other restores are unfinished. Repeat or abort them first.");
+        var repeated = latest?.Unfinished.FirstOrDefault(restore => restore.Matches(request));
         var expectsKeys = repeated is not null || request.SkipExisting;
         // Any node may receive a chunk, and one of an earlier release would store it without comparing it.
         if (request.Overwrite || (expectsKeys && ComparesKeys)) return repeated;
         if (!await HasKeysAsync(request, cancellation).ConfigureAwait(false)) return repeated;
         var keys = request.Prefix.IsEmpty ? "keys" : $"keys that begin with '{Encoding.UTF8.GetString(request.Prefix.AsSpan())}'";
         var remark = expectsKeys ? " They cannot be compared with the backup until all nodes are upgraded."
-            : unfinished is null ? ""
+            : latest?.Unfinished is not [.., var unfinished] ? ""
             : $" A restore of backup {unfinished.BackupId} was interrupted; to repeat it, use that backup and its original options.";
         throw RestoreException.NotEmpty($"The cluster already has {keys}, so nothing was restored.{remark}");
     }
@@ -97,7 +99,7 @@ internal sealed class RestoreCoordinator
             return new ChunkOutcome(chunk, await _existing.FindAsync(chunk, ring, prefix, cancellation).ConfigureAwait(false));
         });
 
-    /// <summary>Begins a restore, which replaces any unfinished one.</summary>
+    /// <summary>Begins a restore. It stops a running one, and replaces the unfinished ones whose prefix it covers.</summary>
     public async Task<(RestoreState State, bool IsRepeat)> BeginAsync(RestoreRequest request, CancellationToken cancellation)
     {
         var repeated = await CheckAsync(request, cancellation).ConfigureAwait(false);
@@ -166,12 +168,12 @@ internal sealed class RestoreCoordinator
         return state;
     }
 
-    /// <summary>Ends the unfinished restore, if any, and returns the latest restore. The keys that it has stored remain.</summary>
+    /// <summary>Ends the unfinished restores, if any, and returns the latest restore. The keys that they have stored remain.</summary>
     public async Task<RestoreState?> AbortAsync()
     {
         var state = await ReadAsync().ConfigureAwait(false);
-        if (state is not { HasEnded: false }) return state;
-        state = await SaveAsync(state with { HasEnded = true, IsAborted = true }).ConfigureAwait(false);
+        if (state is not { Unfinished.Count: > 0 }) return state;
+        state = await SaveAsync(state.Aborted()).ConfigureAwait(false);
         _node.Events.Add("restore-aborted", $"Restore of backup {state.BackupId} was aborted");
         return state;
     }
@@ -218,13 +220,16 @@ internal sealed class RestoreCoordinator
         }
     }
 
+    private static RestoreException ReplacedBy(RestoreState later) => RestoreException.Refused(
+        $"A restore of backup {later.BackupId} has replaced this one. When it ends, 'akkakv status' shows whether keys are still missing.");
+
     private static RestoreState NotAborted(RestoreState state) =>
         state.IsAborted ? throw RestoreException.Refused($"The restore of backup {state.BackupId} has been aborted.") : state;
 
     private async Task<RestoreState> RequireAsync(uint id) => await ReadAsync().ConfigureAwait(false) switch
     {
         { } state when state.Id == id => NotAborted(state),
-        { } state when state.Id > id => throw RestoreException.Refused($"A restore of backup {state.BackupId} has replaced this one."),
+        { } state when state.Id > id => throw ReplacedBy(state),
         _ => throw RestoreException.Refused($"There is no restore with the ID {id}."),
     };
 
@@ -244,8 +249,9 @@ internal sealed class RestoreCoordinator
     private async Task<RestoreState> SaveAsync(RestoreState state)
     {
         var (stored, context) = await ReadStateAsync().ConfigureAwait(false);
-        if (stored?.Id > state.Id) throw RestoreException.Refused($"A restore of backup {stored.BackupId} has replaced this one.");
+        if (stored?.Id > state.Id) throw ReplacedBy(stored);
         if (stored?.Order.CompareTo(state.Order) >= 0) return stored;
+        if (stored?.Id < state.Id) state = state with { Interrupted = stored.UnfinishedOutside(state.Prefix) };
         var put = new Put(RestoreState.Key, state.Encode())
         {
             IsFromNode = true,

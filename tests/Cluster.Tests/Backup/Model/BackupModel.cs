@@ -28,6 +28,9 @@ internal sealed class BackupModel(BackupOperator user, Random random)
     /// <summary>The restore that has just failed, and whether it must succeed when it is repeated.</summary>
     private (RestoreChoice Choice, bool MustSucceed)? _failed;
 
+    /// <summary>The prefixes of failed restores that have not been superseded, and whether each one certainly began.</summary>
+    private readonly List<(string Prefix, bool HasBegun)> _unfinished = [];
+
     private int _writes;
 
     public async Task RunAsync(int steps)
@@ -76,6 +79,7 @@ internal sealed class BackupModel(BackupOperator user, Random random)
     {
         _history.Add("replace the cluster");
         _failed = null;
+        _unfinished.Clear();
         await user.ReplaceClusterAsync();
         if (Chance(50)) await WriteAsync(SomeKeys());
         if (Chance(70)) await CreateAsync();
@@ -141,6 +145,7 @@ internal sealed class BackupModel(BackupOperator user, Random random)
         var before = await user.Cluster.RowsAsync();
         await user.Cluster.JsonAsync("backup", "restore", "--abort");
         _failed = null;
+        _unfinished.Clear();
         Require(await user.UnfinishedRestoreAsync() is null, "The status shows an aborted restore.");
         Require(AreEqual(before, await user.Cluster.RowsAsync()), "Aborting a restore changed keys.");
     }
@@ -187,6 +192,11 @@ internal sealed class BackupModel(BackupOperator user, Random random)
 
         var isUnfinished = await user.UnfinishedRestoreAsync() is not null;
         Require(isComplete || isUnfinished || AreEqual(before, after), "The status does not show a restore that is half done.");
+
+        // Even a failed restore may have finished, and superseded those within its prefix.
+        _unfinished.RemoveAll(other => choice.Covers(other.Prefix));
+        if (!succeeded && isUnfinished) _unfinished.Add((choice.Prefix, HasBegun: finding is null));
+        Require(isUnfinished || !_unfinished.Exists(other => other.HasBegun), "A narrower restore hid an unfinished one.");
         if (succeeded)
         {
             Require(
@@ -196,7 +206,7 @@ internal sealed class BackupModel(BackupOperator user, Random random)
             Require(choice.Id is not null || backup is { IsPartial: false }, "The restore chose a partial backup.");
             Require(isComplete, "The restore succeeded, but skipped keys.");
             Require(choice.Prefix == "" || states.Any(state => state.Keys.Any(choice.Covers)), "A prefix that matches nothing succeeded.");
-            Require(!isUnfinished, "The status shows a restore that has succeeded as unfinished.");
+            Require(!isUnfinished || _unfinished.Count > 0, "The status shows a restore that has succeeded as unfinished.");
         }
 
         var isPossible = choice.Id is not null && backup is { IsIntact: true } && states.All(state => state.Keys.Any(choice.Covers))
