@@ -236,8 +236,7 @@ internal sealed class ClientDispatcher
         var now = Now;
         if (failure.IsOverdue && now < request.Deadline)
         {
-            // A node allows a retry more time, so a write that is always slow still completes.
-            if (request.Attempts > 1) request.MarkAsRetry();
+            if (request.Attempts > RequestFailure.OverdueResendLimit) request.MarkAsRetry();
             SendAgain(request, isCertain: failure is not RequestTimeout);
             // The same node is the best choice, because it orders the key's writes.
             request.Link = null;

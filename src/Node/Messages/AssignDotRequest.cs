@@ -21,7 +21,10 @@ internal sealed record AssignDotRequest : ReplicaRequest
     public required VersionVector Supersedes { get; init; }
 
     /// <summary>One more version that the write supersedes (<see cref="CausalContext.OwnDot"/>), or the default.</summary>
-    public Dot OwnDot { get; init; }
+    public Dot OwnDot => Context?.OwnDot ?? default;
+
+    /// <summary>The client's context, if any.</summary>
+    public CausalContext? Context { get; init; }
 
     /// <summary>What the coordinator has learned from other replicas; usually nothing.</summary>
     public Observations Observed { get; init; } = Observations.None;
@@ -58,6 +61,12 @@ internal sealed record AssignDotRequest : ReplicaRequest
     /// the write and the coordinator must evaluate the condition again. This serializes conditional writes on a coordinator.
     /// </summary>
     public bool IsConditional { get; init; }
+
+    /// <summary>
+    /// When an overdue attempt was sent, in Unix milliseconds; otherwise the maximum. The store rejects the attempt if the key has a
+    /// version that may have been written since.
+    /// </summary>
+    public long ProtectedSince { get; set; } = long.MaxValue;
 
     /// <summary>Replicas that the coordinator cannot send this write to. Their hints are stored in the same batch as the write.</summary>
     public IReadOnlyList<ReplicaId> HintsFor { get; init; } = [];
@@ -106,13 +115,7 @@ internal sealed record Observations(Record? Record, ulong PurgeNumber = 0, Dot P
 {
     public static Observations None { get; } = new(Record: null);
 
-    /// <summary>
-    /// Set if the attempt is overdue. It is then rejected if the key has another write's version with this timestamp or a later one, in
-    /// Unix milliseconds.
-    /// </summary>
-    public long? ProtectedSince { get; init; }
-
-    public bool IsEmpty => Record is null && PreviousDot == default && ProtectedSince is null;
+    public bool IsEmpty => Record is null && PreviousDot == default;
 }
 
 /// <summary>The store has assigned a dot to the write. The write is not durable yet.</summary>

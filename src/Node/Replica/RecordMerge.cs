@@ -93,7 +93,7 @@ internal sealed class RecordMerge
         if (request.IsConditional && before is not null && !(seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Changed, "the key has changed since it was checked"));
 
-        if (request.Observed.ProtectedSince is { } since && stored is not null && HasOtherWriteSince(stored, written, since))
+        if (stored is not null && HasProtectedVersion(stored, written, request))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Overdue, "the key may have a later write"));
 
         var causalContext = request.Supersedes;
@@ -136,7 +136,8 @@ internal sealed class RecordMerge
         scoped PlainRecord before = default;
         // The last entry of the buffer stays free for this replica.
         if (!stored.IsEmpty && (!PlainRecord.TryRead(stored, vector[..^1], out before)
-            || before.IsRetry || before.WriteId.IsSameWriteAs(request.Write.WriteId!.Value)))
+            || before.IsRetry || before.WriteId.IsSameWriteAs(request.Write.WriteId!.Value)
+            || IsProtected(before.Dot, before.Timestamp, request)))
         {
             return null;
         }
@@ -255,8 +256,19 @@ internal sealed class RecordMerge
         return true;
     }
 
-    private static bool HasOtherWriteSince(Record stored, Sibling written, long unixMilliseconds) =>
-        stored.Siblings.Any(sibling => sibling.Timestamp.UnixMilliseconds >= unixMilliseconds && !sibling.IsSameWriteAs(written));
+    private bool HasProtectedVersion(Record stored, Sibling written, AssignDotRequest request)
+    {
+        foreach (var sibling in stored.Siblings)
+        {
+            if (IsProtected(sibling.Dot, sibling.Timestamp, request) && !sibling.IsSameWriteAs(written)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>True if a version may have been written after an overdue attempt was sent. Other nodes' clocks may be behind.</summary>
+    private bool IsProtected(Dot dot, HybridTimestamp timestamp, AssignDotRequest request) =>
+        timestamp.UnixMilliseconds + (dot.Actor.Replica == _self ? 0 : ClockWatch.ToleranceMilliseconds) >= request.ProtectedSince;
 
     /// <summary>Counts the live values that a write superseded.</summary>
     private static int CountSuperseded(Record stored, Record written, long? expiredBy) => stored.Versions.Count(version =>

@@ -13,12 +13,13 @@ public sealed class AllocationTests(ITestOutputHelper output)
     private const int ReadBudgetBytes = 700;
     private const int Keys = 5_000;
     private const int RequestsPerRound = 40_000;
-    private const int RoundLimit = 10;
+    private const int RoundLimit = 12;
+    private const int RoundsPerKeySet = 4;
     private const int InFlight = 1_024;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
-    private static readonly byte[][] AllKeys =
-        [.. Enumerable.Range(0, Keys).Select(key => Encoding.ASCII.GetBytes(key.ToString("d16", CultureInfo.InvariantCulture)))];
+
+    private byte[][] _keys = [];
 
     [Fact]
     public async Task Requests_should_stay_within_their_allocation_budget()
@@ -30,6 +31,9 @@ public sealed class AllocationTests(ITestOutputHelper output)
         await HoldAsync(cluster, "write", WriteBudgetBytes, key => SendAsync<Written>(client, new Put(key, value)));
         await HoldAsync(cluster, "read", ReadBudgetBytes, key => SendAsync<Found>(client, new Get(key)));
     }
+
+    private static byte[][] KeysFrom(int first) =>
+        [.. Enumerable.Range(first, Keys).Select(key => Encoding.ASCII.GetBytes(key.ToString("d16", CultureInfo.InvariantCulture)))];
 
     /// <summary>Nodes on a slow machine may reject some requests, whose bytes then count toward the others.</summary>
     private static async Task SendAsync<TReply>(AkkaKvClient client, ClientRequest request)
@@ -69,10 +73,12 @@ public sealed class AllocationTests(ITestOutputHelper output)
         var (counters, overhead) = (new long[3], long.MaxValue);
         while (rounds.Count < RoundLimit && !rounds.Exists(bytes => bytes <= budget))
         {
+            // A pause causes hedged writes, and their keys then stay off the fast path until the next purge.
+            if (request == "write" && rounds.Count % RoundsPerKeySet == 0) _keys = KeysFrom(rounds.Count * Keys);
             for (var reading = 0; reading < 3; reading++) overhead = Math.Min(overhead, await AllocatedSinceLastReadingAsync());
             await Task.WhenAll(Enumerable.Range(0, InFlight).Select(async first =>
             {
-                for (var next = first; next < RequestsPerRound; next += InFlight) await send(AllKeys[next % Keys]);
+                for (var next = first; next < RequestsPerRound; next += InFlight) await send(_keys[next % Keys]);
             }));
             rounds.Add((await AllocatedSinceLastReadingAsync() - overhead) / RequestsPerRound);
         }

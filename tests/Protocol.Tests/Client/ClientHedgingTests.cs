@@ -76,14 +76,15 @@ public class ClientHedgingTests
     {
         var put = _nodes.Put(0, 2);
         RequestFailure failure = mayHaveWritten ? new RequestTimeout(0, 2) : new NotReady("delayed");
-        _nodes.Respond(_nodes.Next<Put>(), failure with { IsOverdue = true });
-        var second = _nodes.Next<Put>();
-        Assert.Equal((A, mayHaveWritten), (second.Node, FakeNodes.IdOf(second).IsRetry));
+        var attempt = _nodes.Next<Put>();
+        for (var resends = 1; resends <= RequestFailure.OverdueResendLimit + 1; resends++)
+        {
+            _nodes.Respond(attempt, failure with { IsOverdue = true });
+            attempt = _nodes.Next<Put>();
+            Assert.Equal((A, mayHaveWritten || resends > RequestFailure.OverdueResendLimit), (attempt.Node, FakeNodes.IdOf(attempt).IsRetry));
+        }
 
-        _nodes.Respond(second, failure with { IsOverdue = true });
-        var third = _nodes.Next<Put>();
-        Assert.Equal((A, true), (third.Node, FakeNodes.IdOf(third).IsRetry));
-        _nodes.Respond(third, Done);
+        _nodes.Respond(attempt, Done);
         Assert.IsType<Written>(FakeNodes.ReplyOf(put));
     }
 

@@ -60,7 +60,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     public void Overdue_write_should_be_resent_to_its_coordinator_and_then_become_a_retry()
     {
         Put();
-        Answer(A, OverdueWrites.Rejection);
+        for (var count = 0; count < RequestFailure.OverdueResendLimit; count++) Answer(A, OverdueWrites.Rejection);
         Assert.False(_sent.Peek().Id!.Value.IsRetry);
         Answer(A, OverdueWrites.Rejection);
         Assert.True(_sent.Peek().Id!.Value.IsRetry);

@@ -36,12 +36,12 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
             case PlantedBug.CoordinatorKeepsNoHint when request is StoreHintsRequest keep:
                 return keep with { Targets = [] };
             case PlantedBug.OverdueAttemptAccepted when request is AssignDotRequest dotRequest:
-                return dotRequest with { Observed = dotRequest.Observed with { ProtectedSince = null } };
+                return dotRequest with { ProtectedSince = long.MaxValue };
             case PlantedBug.RetryMarkIgnored when request is AssignDotRequest dotRequest && FindsSiblingsOfItsHedge(dotRequest):
                 return dotRequest with
                 {
                     Write = dotRequest.Write with { WriteId = new WriteId(Simulation.Chance.Guid(), 1) },
-                    Observed = dotRequest.Observed with { ProtectedSince = null },
+                    ProtectedSince = long.MaxValue,
                 };
             default:
                 return request;

@@ -15,36 +15,26 @@ public sealed class OverdueScenarios
     public void Retry_marks_alone_should_not_protect_the_later_write() =>
         Assert.Equal(["earlier"], WriteOnBothSides(PlantedBug.OverdueAttemptAccepted, isDelete: false));
 
-    [Fact]
-    public void Delayed_write_whose_sender_still_waits_should_replace_the_recent_one()
+    /// <summary>A can trust the timestamps of its own versions, but B's clock may be a second behind.</summary>
+    [Theory]
+    [InlineData("A", 10, 1)]
+    [InlineData("B", 10, 2)]
+    [InlineData("B", 2_000, 1)]
+    public void Delayed_write_should_be_resent_only_if_the_key_may_have_a_later_version(string writer, int ageMilliseconds, int attempts)
     {
         var cluster = new ScriptedCluster(nodes: 5);
         var key = cluster.KeyOf("A", "B", "C");
-        cluster.Send<Written>("D", cluster.Put(key, "first"));
+        var first = cluster.Send<Written>("D", cluster.Put(key, "first", w: 3));
+        cluster.Send<Written>(writer, cluster.Put(key, "second", first.Context, w: 3));
+        cluster.Simulation.Wait(ageMilliseconds);
         cluster["A"].Pause();
         cluster.Simulation.Events.After(100_000, cluster["A"].Resume);
 
-        var second = cluster.Put(key, "second");
-        cluster.Send<Written>("D", second);
+        var delayed = cluster.Put(key, "delayed");
+        cluster.Send<Written>("D", delayed);
 
-        Assert.Equal(["A", "A"], second.Attempts.Select(attempt => attempt.Node.Name));
-        Assert.Equal(["second"], cluster.ReadAll("B", key));
-    }
-
-    [Fact]
-    public void Delayed_write_should_replace_an_old_version_without_being_resent()
-    {
-        var cluster = new ScriptedCluster(nodes: 5);
-        var key = cluster.KeyOf("A", "B", "C");
-        cluster.Send<Written>("D", cluster.Put(key, "first"));
-        cluster.Simulation.Wait(2_000);
-        cluster["A"].Pause();
-        cluster.Simulation.Events.After(100_000, cluster["A"].Resume);
-
-        var second = cluster.Put(key, "second");
-        cluster.Send<Written>("D", second);
-
-        Assert.Single(second.Attempts);
+        Assert.Equal(Enumerable.Repeat("A", attempts), delayed.Attempts.Select(attempt => attempt.Node.Name));
+        Assert.Equal(["delayed"], cluster.ReadAll("B", key));
     }
 
     /// <summary>D forwards a write to A, notices the partition, and completes the write on fallback nodes.</summary>

@@ -5,6 +5,12 @@ namespace AkkaKv.Protocol;
 /// <summary>A request failed, or its outcome is unknown. <see cref="Message"/> says what to do next.</summary>
 public abstract record RequestFailure : ClientReply
 {
+    /// <summary>
+    /// How often a sender resends an overdue write before it marks it as a retry. A node allows a retry more time, so a write that is
+    /// always slow still completes, but the key's record must then remember it.
+    /// </summary>
+    internal const int OverdueResendLimit = 3;
+
     /// <summary>The machine-readable error code, which is the same over Akka and HTTP.</summary>
     public string Error => GetType().Name;
 

@@ -393,8 +393,7 @@ internal sealed class RequestRouter<TClient>
         }
         else
         {
-            // A coordinator allows a retry more time, so a write that is always slow still completes.
-            if (routed.Failure is { IsOverdue: true }) MarkAsRetry(routed);
+            if (++routed.OverdueCount > RequestFailure.OverdueResendLimit) MarkAsRetry(routed);
             routed.Failure = failure;
         }
 

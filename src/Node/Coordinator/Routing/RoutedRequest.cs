@@ -52,6 +52,9 @@ internal sealed class RoutedRequest<TClient>
     /// <summary>True if an owner became unreachable or silent after it may have applied the write.</summary>
     public bool IsUncertain { get; set; }
 
+    /// <summary>How often a coordinator has rejected the write as overdue.</summary>
+    public int OverdueCount { get; set; }
+
     /// <summary>Nodes that have failed this request under the current ring; usually null.</summary>
     public List<ReplicaId>? Tried { get; set; }
 

@@ -25,9 +25,7 @@ internal sealed record OverdueWrites(long FirstAttemptMilliseconds, long RetryMi
         Math.Min(Default.FirstAttemptMilliseconds, (long)failoverAfter.TotalMilliseconds / 2),
         Math.Min(Default.RetryMilliseconds, (long)silenceLimit.TotalMilliseconds / 2));
 
-    /// <summary>
-    /// If an attempt is overdue, returns the earliest timestamp, in Unix milliseconds, that a version written after it can have.
-    /// </summary>
+    /// <summary>If an attempt is overdue, returns when it was sent, in Unix milliseconds.</summary>
     /// <param name="write">The attempt.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     /// <param name="clocks">This node's physical clock.</param>
@@ -37,6 +35,6 @@ internal sealed record OverdueWrites(long FirstAttemptMilliseconds, long RetryMi
         var age = now - write.ReceivedAt + write.DelayMilliseconds;
         var limit = write.WriteId is { IsRetry: true } ? RetryMilliseconds : FirstAttemptMilliseconds;
         if (age < limit && write.DelayMilliseconds < FirstAttemptMilliseconds) return null;
-        return clocks.PhysicalMilliseconds - Math.Max(0, clocks.LeadMilliseconds) - age - ClockWatch.ToleranceMilliseconds;
+        return clocks.PhysicalMilliseconds - Math.Max(0, clocks.LeadMilliseconds) - age;
     }
 }

@@ -45,16 +45,16 @@ internal readonly struct WriteIntent
 
     /// <summary>Creates the request that asks the local replica to assign a dot and store the write.</summary>
     /// <param name="supersedes">The versions that the write supersedes.</param>
-    /// <param name="ownDot">One more version that it supersedes, or the default.</param>
+    /// <param name="context">The client's context, if any.</param>
     /// <param name="observed">What the coordinator has read from other replicas.</param>
     /// <param name="unseen">What the replicas have reported, if anything.</param>
     /// <param name="clocks">The clock for expiration times.</param>
     public AssignDotRequest CreateDotRequest(
-        VersionVector supersedes, Dot ownDot, ObservedRecord observed, UnseenVersions? unseen, ClockWatch clocks) => new()
+        VersionVector supersedes, CausalContext? context, ObservedRecord observed, UnseenVersions? unseen, ClockWatch clocks) => new()
         {
             Write = Request,
             Supersedes = supersedes,
-            OwnDot = ownDot,
+            Context = context,
             Observed = observed.Record is null && unseen is null
                 ? Observations.None
                 : new Observations(observed.Record, observed.PurgeNumber, unseen?.PreviousDot ?? default, unseen?.MissedMarks ?? false),

@@ -310,14 +310,14 @@ internal sealed class WriteOperation : Operation
         // A late rejection of the read must not be mistaken for a rejection of the write.
         Coordinator.CancelRequests(this);
         var request = CreateDotRequest();
-        if (ProtectedSince() is { } since) request = request with { Observed = request.Observed with { ProtectedSince = since } };
+        if (ProtectedSince() is { } since) request.ProtectedSince = since;
         Coordinator.Send(this, Self, _replication.PlanLocalHints() is { Count: > 0 } hints ? request with { HintsFor = hints } : request);
     }
 
     private AssignDotRequest CreateDotRequest() =>
-        _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, OwnDot, Observed, _unseen, Environment.Clocks);
+        _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, _context, Observed, _unseen, Environment.Clocks);
 
-    /// <summary>If the write is overdue and replaces versions that its client has not read, the timestamp from which it may not.</summary>
+    /// <summary>If the write is overdue and replaces versions that its client has not read, the time at which it was sent.</summary>
     private long? ProtectedSince()
     {
         if (_context is not null && _write.Policy != ConflictPolicy.LastWriteWins) return null;
