@@ -37,6 +37,17 @@ public sealed class BackupFormatTests
     }
 
     [Fact]
+    public async Task Golden_partial_backup_should_be_readable_and_stay_partial()
+    {
+        using var target = new DirectoryTarget(Path.Combine(Golden, "..", "backup-65b98f7"));
+
+        var backups = await BackupSummary.ListAsync(new BackupRepository(target), checksFiles: true, CancellationToken.None);
+
+        Assert.Equal([true, false], backups.Select(backup => backup.IsComplete));
+        Assert.Equal(103, (await TestBackups.ReadAsync(target, backups[1].Id)).Count);
+    }
+
+    [Fact]
     public async Task Any_flipped_truncated_extended_or_missing_file_should_be_detected()
     {
         using var target = new MemoryTarget(TimeProvider.System);

@@ -28,6 +28,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("a0ebcf6")]
     [InlineData("4e8907b")]
     [InlineData("815c59c")]
+    [InlineData("65b98f7")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -67,6 +68,11 @@ public sealed class GoldenDirectoryTests
             case "815c59c":
                 await CheckSiblingsAsync(kv);
                 await CheckRetryMarkAsync(kv);
+                break;
+            case "65b98f7":
+                // A restore of the prefix user/1 has succeeded since this one was interrupted.
+                var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
+                Assert.Equal(("running", ""), (restore.GetProperty("state").GetString(), restore.GetProperty("prefix").GetString()));
                 break;
         }
 
