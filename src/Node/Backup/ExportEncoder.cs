@@ -31,7 +31,8 @@ internal static class ExportEncoder
                 if (outline.Siblings == 0) throw new InvalidDataException($"The record with the token {token:x16} is malformed.");
                 if (outline.IsRegister && RegisterCodec.Decode(row.Record).Register.Revision is var revision)
                     header = header with { HighestRevision = Math.Max(header.HighestRevision, revision) };
-                if (outline.Values == 0) continue;
+                // A deleted key can still hold a hidden value: the late copy of a retried write.
+                if (outline.Values == 0 || (outline.Siblings > 1 && RecordCodec.Decode(row.Record).IsGone(expiredBy: null))) continue;
                 live.Add(row);
                 header = header with { Keys = header.Keys + 1, KeyBytes = header.KeyBytes + row.Key.Length + row.Record.Length };
             }

@@ -30,7 +30,7 @@ public sealed class WriteStallTests(ITestOutputHelper output)
         await MeasureAsync(cluster, async number =>
         {
             using var response = await http.PutAsync(cluster.HttpOf(1 + number % 2, $"/kv/{KeyOf(number)}?value=x"), null);
-            Assert.Equal(HttpStatusCode.NoContent, response.StatusCode);
+            Assert.True(response.StatusCode == HttpStatusCode.NoContent, $"Write {number}: {await response.Content.ReadAsStringAsync()}");
         });
     }
 

@@ -40,6 +40,19 @@ public sealed class RangeExportTests
     }
 
     [Fact]
+    public async Task Deleted_key_should_be_omitted_although_a_late_copy_of_its_value_exists()
+    {
+        var first = Write(null, A, "value");
+        var copy = first.Siblings[0];
+        var hedge = Record.Write(null, VersionVector.Empty, copy with { Dot = new(new(B, 1), 1), WriteId = copy.WriteId.AsRetry() });
+        var cluster = new FakeExportSource();
+        cluster.Store("k", Bytes(first), A);
+        cluster.Store("k", Bytes(Write(hedge, B, null)), B, C);
+
+        Assert.Empty(await ExportAsync(cluster));
+    }
+
+    [Fact]
     public Task Write_should_be_found_whenever_its_only_readable_copy_is_handed_off() => AtEveryStepAsync(async (cluster, step) =>
     {
         cluster.Down.Add(C);
