@@ -72,7 +72,8 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
             else throw BackupRepository.Damaged(latest.Id, $"it cannot be read back, so no backup was deleted ({backup.Problem})");
         }
 
-        var restoring = backups.Find(backup => UnfinishedRestore.Of(restore)?.IsOf(backup.Id) == true)?.Id;
+        string?[] names = [UnfinishedRestore.Of(restore)?.BackupName, .. restore.UnfinishedBackupIds ?? []];
+        var restoring = backups.Select(backup => backup.Id).Where(id => names.Any(name => UnfinishedRestore.IsNameOf(name, id)));
         var expired = Retention.Expired(backups, latest.ClusterId, keep, restoring);
         if (restore.State != RestoreResponse.Aborted) return expired;
 

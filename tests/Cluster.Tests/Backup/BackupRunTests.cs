@@ -195,6 +195,19 @@ public sealed class BackupRunTests : IDisposable
     }
 
     [Fact]
+    public async Task Retention_should_keep_the_backup_of_every_unfinished_restore()
+    {
+        _cluster.Fill(10);
+        List<string> ids = [];
+        for (var count = 0; count < 4; count++) ids.Add((await _cluster.CreateAsync(_target, isFull: true)).Id);
+        _cluster.Restore = new RestoreResponse { Id = 7, State = RestoreResponse.Running, BackupId = ids[1], UnfinishedBackupIds = ids[..2] };
+
+        var partial = await _cluster.CreateAsync(_target, isFull: true, keep: 1);
+
+        Assert.Equal([ids[0], ids[1], ids[3], partial.Id], await new BackupRepository(_target).ListIdsAsync(CancellationToken.None));
+    }
+
+    [Fact]
     public async Task Interrupted_backup_should_start_over_after_a_restore()
     {
         await InterruptFullBackupAsync();

@@ -73,6 +73,7 @@ public sealed class GoldenDirectoryTests
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
                 Assert.Equal(("running", ""), (restore.GetProperty("state").GetString(), restore.GetProperty("prefix").GetString()));
+                Assert.Equal(1, restore.GetProperty("unfinishedBackupIds").GetArrayLength());
                 break;
         }
 

@@ -29,7 +29,9 @@ internal static class RestoreEndpoints
     private static async Task<RestoreResponse> GetAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
         var latest = await restores.ReadAsync().ConfigureAwait(false);
-        return Describe(node, latest is { Unfinished: [var oldest, ..] } ? oldest : latest);
+        return latest?.Unfinished is [.., var newest] unfinished
+            ? Describe(node, newest) with { UnfinishedBackupIds = [.. unfinished.Select(restore => restore.BackupId)] }
+            : Describe(node, latest);
     }
 
     private static async Task<RestoreResponse> CheckAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)

@@ -59,6 +59,9 @@ internal sealed record RestoreResponse
     [Description("Whether all nodes can keep existing keys, as skipExisting requires. Earlier releases cannot, and omit it.")]
     public bool ComparesKeys { get; set; }
 
+    [Description("For GET: the backups of all unfinished restores, oldest first. Absent if there are none.")]
+    public IReadOnlyList<string>? UnfinishedBackupIds { get; set; }
+
     [Description("The lowest revision and fencing token that the cluster issues from now on.")]
     public long RevisionFloor { get; set; }
 
