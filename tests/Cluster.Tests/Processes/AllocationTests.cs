@@ -6,7 +6,10 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Holds the request path to its allocation budget, summed over three node processes with default settings.</summary>
+/// <remarks>Runs alone, because nodes that are short of CPU hedge and resend writes, which allocates more.</remarks>
 [Trait("Category", "Slow")]
+[Collection(nameof(AllocationTests))]
+[CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 public sealed class AllocationTests(ITestOutputHelper output)
 {
     private const int WriteBudgetBytes = 1_500;
