@@ -121,7 +121,7 @@ public sealed class ConsoleAccessTests(ConsoleInBrowser browser)
     }
 
     private static async Task ChangeAsync(TestCluster cluster, Func<AccessPolicy, AccessPolicy> edit) =>
-        await AccessChanges.ProposeAsync(cluster[0].Running.Parts, edit);
+        await cluster[0].Running.Parts.RingChanges.ChangeAccessAsync(edit);
 
     private static Task Record(IPage tab, ConcurrentQueue<IResponse> responses)
     {

@@ -40,13 +40,31 @@ public class LayeringTests
         var page = Markdown.Parse(File.ReadAllText(Path.Combine(Repository.Root, "docs/design/architecture.md")));
         var diagram = page.Descendants<FencedCodeBlock>().Single(block => block.Arguments == "layers").Lines.ToString();
         var layers = diagram.Split('\n').Where(line => !line.StartsWith(' ')).Select(line => line.Split(' ')[0]).ToList();
-        var files = Repository.Sources("src/Node").ToDictionary(file => file, file => LayerOf(file.FilePath.Split('/')));
+        var files = Repository.Sources("src/Node").ToDictionary(file => file, FolderOf);
 
         Assert.Equal(files.Values.Distinct().Order(), layers.Order());
         Violations.AssertNone(UpwardReferences(files, layers).Distinct());
+    }
 
-        // A subfolder can be a layer of its own.
-        string LayerOf(string[] path) => layers.Contains($"{path[2]}/{path[3]}") ? $"{path[2]}/{path[3]}" : path[2];
+    [Fact]
+    public void Requests_should_not_use_maintenance()
+    {
+        var files = Repository.Sources("src/Node/Requests").Concat(Repository.Sources("src/Node/Maintenance"));
+        Violations.AssertNone(UpwardReferences(files.ToDictionary(file => file, FolderOf), ["Maintenance", "Requests"]).Distinct());
+    }
+
+    [Fact]
+    public void Actors_folder_should_hold_all_actors_and_otherwise_only_their_dispatchers()
+    {
+        var misplaced = Repository.Sources("src/Node")
+            .Where(file => !file.FilePath.StartsWith("src/Node/Actors/Dispatchers/", StringComparison.Ordinal))
+            // The Petabridge.Cmd handler is compiled only on request, together with its hosting code.
+            .Where(file => !file.FilePath.EndsWith("PbmHosting.cs", StringComparison.Ordinal))
+            .Where(file => FolderOf(file) == "Actors" != file.Types().Any(IsActor));
+        Violations.AssertNone(misplaced.Select(file => file.FilePath));
+
+        static bool IsActor(BaseTypeDeclarationSyntax type) =>
+            type.BaseList?.Types[0].Type.ToString() is { } name && (name.EndsWith("Actor", StringComparison.Ordinal) || name == "ActorBase");
     }
 
     [Fact]
@@ -61,6 +79,8 @@ public class LayeringTests
 
         Assert.Equal(["bottom.cs uses Router from Top"], UpwardReferences(files, ["Top", "Bottom"]));
     }
+
+    private static string FolderOf(SyntaxTree file) => file.FilePath.Split('/')[2];
 
     private static IEnumerable<string> UpwardReferences(Dictionary<SyntaxTree, string> layerOf, List<string> layers)
     {

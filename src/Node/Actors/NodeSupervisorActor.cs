@@ -56,7 +56,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     private readonly LaneReceivers _receivers;
 
     /// <summary>The actors that are notified of each new ring, in addition to stores, lanes and request senders.</summary>
-    private readonly ImmutableArray<IActorRef> _ringSubscribers;
+    private ImmutableArray<IActorRef> _ringSubscribers;
     private bool _hasRepairJobs;
     private LaneListener? _listener;
 
@@ -66,7 +66,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         _path = path;
         Receive<RingChanged>(OnRing);
         var (node, disk, peers) = (parts.Context, parts.Disk, parts.Peers);
-        var (traffic, life, administration) = (parts.Traffic, parts.Life, parts.Administration);
+        var (traffic, life) = (parts.Traffic, parts.Life);
 
         LogRecovery(Context.GetLogger());
         LogSettings(Context.GetLogger());
@@ -88,37 +88,17 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         path.Senders = [router, .. path.Coordinators, replicaClientActor, path.Watches];
 
         var replicaClient = new ReplicaClient(replicaClientActor, node, disk.Stores.Length, RequestTimeout);
-        // A circular dependency: purges report stray copies to the handoff actor, which uses the repair's exchanges.
-        IActorRef handoff = ActorRefs.Nobody;
-        var settler = new RegisterSettler(path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
-        var repair = new NodeRepair(
-            node, disk, administration, replicaClient, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
-        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, administration, repair.Exchange, replicaClient), "handoff");
-        var repairs = Context.ActorOf(RepairActor.Props(node, disk, peers, life, administration, repair, replicaClient), "repair");
-        Context.ActorOf(RepairWorkerActor.Props(administration.OtherExchange ?? repair.Exchange, repair.Purge), "repair-worker");
-        Context.ActorOf(ReclaimActor.Props(parts, repair.Purge), "reclaim");
-
-        var streams = new NodeStreams(node, disk, peers, traffic, repair, replicaClient.AskAsync);
-        var moves = administration.Moves = new NodeMoves { Throttle = streams.Throttle };
-        var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, administration.Repairs), "changes");
-        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair, streams, replicaClient, settler), "transfers");
-        administration.Changes = new RingChanges(changes);
-        Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicaClient, settler, administration.Changes), "disks");
-        administration.Explainer = new KeyExplainer(node.Self, replicaClient.AskAsync);
-        administration.Export = new RangeExport(new NodeExportSource(parts, path, streams, replicaClient));
-        administration.LastBackup = new LastBackup(node, replicaClient.AskAsync);
-        var system = Context.System;
-        administration.Reports = new MemberReports(
-            node, peers, (member, query) => LoadReporterActor.AskAsync(system, peers.Addresses.Of(member), query));
-        administration.Restores = new RestoreCoordinator(
-            node, disk, peers, traffic.Router, administration.Changes, streams, replicaClient.AskAsync, administration.Reports);
-        _ringSubscribers = [repairs, changes, transfers];
+        var (repairs, handoff, streams) = StartMaintenance(replicaClient);
+        parts.Replicas.Attach(replicaClient);
+        parts.Reports.Attach(
+            new MemberActors(Context.System, peers.Addresses, LoadReporterActor.Path, LoadReporterActor.ResponseTimeout).AskAsync);
+        life.System = Context.System;
 
         Props ClientLane(IActorRef client, LaneHello hello) =>
             ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, parts.Watches, client, hello);
         var clients = Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients");
-        OpenListener(clients, streams.Server, Context.GetLogger());
-        var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, administration), "ring");
+        OpenListener(clients, streams, Context.GetLogger());
+        var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, parts.RingChanges), "ring");
         _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper) { Channels = parts.Channels };
         parts.Channels.Lanes = replicaClient.Within(ChannelLink.Timeout).AskAsync;
         LivenessActor.Start(Context, node, peers, life, path);
@@ -133,6 +113,35 @@ internal sealed class NodeSupervisorActor : ReceiveActor
 
     /// <inheritdoc/>
     protected override void PostStop() => _listener?.Dispose();
+
+    /// <summary>Starts the background work, and attaches it to its handles. Returns the parts that serve other nodes.</summary>
+    private (IActorRef AntiEntropy, IActorRef Handoff, StreamServer Streams) StartMaintenance(ReplicaClient replicas)
+    {
+        var (node, disk, peers, life, moves) = (_parts.Context, _parts.Disk, _parts.Peers, _parts.Life, _parts.Moves);
+        // A circular dependency: purges report stray copies to the handoff actor, which uses the repair's exchanges.
+        IActorRef handoff = ActorRefs.Nobody;
+        var settler = new RegisterSettler(_path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
+        var repair = new NodeRepair(
+            node, disk, _parts.Repairs, replicas, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
+        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair.Exchange, replicas), "handoff");
+        var antiEntropy = Context.ActorOf(RepairActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas), "repair");
+        Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");
+        _parts.Reclaim.Compaction.Attach(
+            new MemberActors(Context.System, peers.Addresses, ReclaimActor.Path, ReclaimActor.ResponseTimeout).AskAsync);
+        Context.ActorOf(ReclaimActor.Props(node, disk, _parts.Reclaim, repair.Purge), "reclaim");
+
+        var streams = new NodeStreams(node, disk, peers, moves.Throttle, repair, replicas.AskAsync);
+        var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, _parts.Repairs), "changes");
+        _parts.RingChanges.Attach(changes);
+        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair, streams, replicas, settler), "transfers");
+        Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicas, settler, _parts.RingChanges), "disks");
+        var restores = new RestoreCoordinator(
+            node, disk, peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
+            replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore);
+        _parts.Backups.Attach(new RangeExport(new NodeExportSource(_parts, _path, streams, replicas)), restores);
+        _ringSubscribers = [antiEntropy, changes, transfers];
+        return (antiEntropy, handoff, streams.Server);
+    }
 
     /// <summary>Starts the TCP listener for lanes.</summary>
     private void OpenListener(IActorRef clients, StreamServer streams, ILoggingAdapter log)
@@ -229,6 +238,6 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         if (_hasRepairJobs || !_parts.Context.Settings.RepairJobs.IsEnabled) return;
         _hasRepairJobs = true;
         var budget = ActorRegistry.For(Context.System).Get<RepairBudgetActor>();
-        Context.ActorOf(RepairStarterActor.Props(_parts.Context, _parts.Peers, _parts.Administration, budget), "repair-jobs");
+        _parts.RepairJobs.Attach(Context.ActorOf(RepairStarterActor.Props(_parts.Context, _parts.Peers, budget), "repair-jobs"));
     }
 }

@@ -130,8 +130,7 @@ public static class AkkaKvHosting
         {
             var node = NodeParts.Open(
                 settings, provider.GetRequiredService<IFileSystem>(), provider.GetRequiredService<TimeProvider>(),
-                provider.GetRequiredService<NodeMeters>());
-            node.Administration.OtherExchange = provider.GetService<IPartitionExchange>();
+                provider.GetRequiredService<NodeMeters>(), provider.GetService<IPartitionExchange>());
             if (provider.GetService<ILoggerFactory>() is { } loggers)
                 node.Context.Access.Audit.Logger = loggers.CreateLogger(AuditLog.Category);
             return node;
@@ -189,7 +188,7 @@ public static class AkkaKvHosting
             builder.WithSingleton<AutoscalerActor>(
                 "akkakv-autoscaler",
                 (_, _, _) => AutoscalerActor.Props(
-                    node.Context, node.Peers, node.Administration, () => AutoscalerActor.ProviderOf(settings.Autoscale)),
+                    node.Context, node.Peers, node.Life, node.RingChanges, () => AutoscalerActor.ProviderOf(settings.Autoscale)),
                 new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
         }
 
@@ -210,7 +209,6 @@ public static class AkkaKvHosting
 
         node.Life.PublicPort = ((ExtendedActorSystem)system).Provider.DefaultAddress.Port ?? node.Context.Settings.RemotePort;
         node.Peers.Addresses.Note(node.Context.Self, new NodeAddress(node.Context.Settings.PublicHost, node.Life.PublicPort));
-        node.Administration.System = system;
         var client = new NodeClient(node);
         var path = new RequestPath { Subscriptions = system.ActorOf(SubscriptionsActor.Props(client), "akkakv-subscriptions") };
         var router = system.ActorOf(RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Life, path), "kv");

@@ -35,7 +35,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
         _node = app.Services.GetRequiredService<NodeParts>();
         var listening = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
         HttpAddress = new Uri(listening);
-        _node.Administration.HttpAddress = HttpAddresses.PublicOf(HttpAddress, settings.PublicHost);
+        _node.Life.HttpAddress = HttpAddresses.PublicOf(HttpAddress, settings.PublicHost);
         AkkaAddress = ((ExtendedActorSystem)ActorSystem).Provider.DefaultAddress.ToString();
         _stopped = RunAsync();
         WhenStopped = _stopped;

@@ -105,9 +105,9 @@ internal static class PbmHosting
 
         private async Task<IEnumerable<string>> ExplainAsync(ReadOnlyMemory<byte> key)
         {
-            if (_node is not { Administration.Explainer: { } explainer, Context.Ring: { } ring })
+            if (_node.Life.ActiveRing is not { } ring)
                 throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
-            var explained = await explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
+            var explained = await _node.Explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
             return explained.Replicas.Select(
                 replica => $"{replica.Member.Name} | {(replica.IsOwner ? "owner" : "fallback")} | {Held(ring, replica.Reply)}");
         }
@@ -132,7 +132,7 @@ internal static class PbmHosting
 
         private IEnumerable<string> RepairStatus()
         {
-            var repairs = _node.Administration.Repairs;
+            var repairs = _node.Repairs;
             return
             [
                 Text($"every partition was compared within {repairs.OldestSeconds:0} s; ")
@@ -142,7 +142,7 @@ internal static class PbmHosting
 
         private async Task<IEnumerable<string>> CompactionAsync(bool start)
         {
-            if (_node is not { Administration.Compaction: { } compaction, Context.Ring: { } ring })
+            if (_node is not { Reclaim.Compaction: var compaction, Life.ActiveRing: { } ring })
                 throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
             var progress = await (start ? compaction.StartAsync(ring) : compaction.GatherAsync(ring)).ConfigureAwait(false);
             return progress.Members.Select(member =>

@@ -14,12 +14,12 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     /// <summary>Wires up the components.</summary>
     /// <param name="node">This node.</param>
     /// <param name="disk">Its stores and Merkle trees.</param>
-    /// <param name="administration">Records the results of exchanges.</param>
+    /// <param name="log">Records the results of exchanges.</param>
     /// <param name="replicaClient">Sends requests to this node's stores and to other nodes.</param>
     /// <param name="settler">Settles strong keys.</param>
     /// <param name="copiesFound">Called when a purge is blocked by stray copies on this node.</param>
     public NodeRepair(
-        NodeContext node, NodeDisk disk, Administration administration, ReplicaClient replicaClient, IRegisterSettler settler,
+        NodeContext node, NodeDisk disk, RepairLog log, ReplicaClient replicaClient, IRegisterSettler settler,
         Action<TokenRange> copiesFound)
     {
         (_node, _replicaClient) = (node, replicaClient);
@@ -45,7 +45,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         {
             Targets = [.. disk.Stores.Select((_, store) => IngestionTargetOf(disk, store))],
         };
-        Exchange = new NodeExchange(node, disk, administration, Server, replicaClient.AskAsync);
+        Exchange = new NodeExchange(node, disk, log, Server, replicaClient.AskAsync);
         Purge = new NodePurge(node, disk, purger, Server, replicaClient.AskAsync);
     }
 

@@ -33,8 +33,6 @@ internal sealed class NodeDisk : IAsyncDisposable
             _unverified = new UnverifiedProgress(files, directory.PathOf(UnverifiedProgress.FileName), directory.Starts, SyncedProgress);
         Identity = new IdentityCheck(time, isNeeded: directory.IsRestart, settings.Disks.ConfirmWithin, _unverified);
         Gate = new ReplicaGate(Identity, Lost) { MetadataFailure = () => MetadataFailure };
-        Transfers = new TransferLog(files, directory.PathOf("transfers"));
-        if (Transfers.Damage is { } damage) directory.AddNotice($"{damage} Unfinished partition transfers start over");
         foreach (var store in stores) Hints.Load(store);
     }
 
@@ -64,9 +62,6 @@ internal sealed class NodeDisk : IAsyncDisposable
 
     /// <summary>The ring epoch that every store has reached.</summary>
     public RingTaken RingTaken { get; }
-
-    /// <summary>The streaming progress of the partitions that are moving to this node.</summary>
-    public TransferLog Transfers { get; }
 
     /// <summary>Each store's lost ranges, which must still be fetched from other replicas.</summary>
     public ImmutableArray<LostRanges> Lost { get; }

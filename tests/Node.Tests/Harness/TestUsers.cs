@@ -23,7 +23,7 @@ internal static class TestUsers
     public static async Task UseAsync(this TestNode node, AccessPolicy policy)
     {
         var parts = node.Running.Parts;
-        await AccessChanges.ProposeAsync(parts, _ => policy, CancellationToken.None);
+        await parts.RingChanges.ChangeAccessAsync(_ => policy, CancellationToken.None);
         await Eventually.HoldsAsync(
             () => AccessPolicyCodec.Encode(parts.Context.Access.Policy!).SequenceEqual(AccessPolicyCodec.Encode(policy)),
             $"{node.Name} uses the new policy");

@@ -69,7 +69,7 @@ public sealed class AccessClusterTests
     {
         var proposer = cluster[0].Running.Parts;
         await Eventually.HoldsAsync(() => proposer.Peers.Features.AllKnow(NodeFeature.AccessControl), "all members report their features");
-        await AccessChanges.ProposeAsync(proposer, _ => Enforced);
+        await proposer.RingChanges.ChangeAccessAsync(_ => Enforced);
         await Eventually.HoldsAsync(
             () => cluster.Nodes.All(node => node.Running.Parts.Context.Access.Mode == AccessMode.Enforced), "all members enforce the policy");
     }

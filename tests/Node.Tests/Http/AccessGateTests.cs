@@ -225,7 +225,7 @@ public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
             secret => Assert.DoesNotContain(secret, output, StringComparison.OrdinalIgnoreCase));
     }
 
-    private Task<RingDocument> ChangeAsync(Func<AccessPolicy, AccessPolicy> edit) => AccessChanges.ProposeAsync(Parts, edit);
+    private Task<RingDocument> ChangeAsync(Func<AccessPolicy, AccessPolicy> edit) => Parts.RingChanges.ChangeAccessAsync(edit);
 
     private async Task<IEnumerable<Type>> BatchAsync(params IProtocolMessage[] messages) =>
         (await BatchRepliesAsync(messages)).Select(reply => reply.GetType());

@@ -19,7 +19,7 @@ public sealed class RouteRulesTests
             return TimeProvider.System;
         });
         await cluster[0].StartAndServeAsync();
-        await AccessChanges.ProposeAsync(cluster[0].Running.Parts, _ => TestPolicy.Enforced.User("viewer").Grant("viewer", Protocol.AccessRight.Admin, "v/"));
+        await cluster[0].Running.Parts.RingChanges.ChangeAccessAsync(_ => TestPolicy.Enforced.User("viewer").Grant("viewer", Protocol.AccessRight.Admin, "v/"));
         using var client = new HttpClient { BaseAddress = cluster.Http.Address };
 
         var open = new SortedSet<string>(StringComparer.Ordinal);

@@ -9,7 +9,7 @@ internal static class RedisUsers
     {
         var parts = node.Running.Parts;
         var before = parts.Context.Access.Policy;
-        await AccessChanges.ProposeAsync(parts, _ => policy);
+        await parts.RingChanges.ChangeAccessAsync(_ => policy);
         await Eventually.HoldsAsync(() => !ReferenceEquals(parts.Context.Access.Policy, before), $"{node.Name} applies the policy");
     }
 

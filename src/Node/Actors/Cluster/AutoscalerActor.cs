@@ -33,7 +33,8 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
-    private readonly Administration _administration;
+    private readonly NodeLife _life;
+    private readonly RingChanges _changes;
     private readonly AutoscaleSettings _settings;
     private readonly INodeProvider? _provider;
     private readonly Autoscaler _autoscaler;
@@ -48,11 +49,12 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     /// <summary>The last message logged, or its verdict.</summary>
     private string _lastLogged = "";
 
-    public AutoscalerActor(NodeContext node, PeerTable peers, Administration administration, Func<INodeProvider?> provider)
+    public AutoscalerActor(NodeContext node, PeerTable peers, NodeLife life, RingChanges changes, Func<INodeProvider?> provider)
     {
         _node = node;
         _peers = peers;
-        _administration = administration;
+        _life = life;
+        _changes = changes;
         _settings = node.Settings.Autoscale;
         _provider = provider();
         _autoscaler = new Autoscaler(_settings);
@@ -76,8 +78,8 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, PeerTable peers, Administration administration, Func<INodeProvider?> provider) =>
-        Akka.Actor.Props.Create(() => new AutoscalerActor(node, peers, administration, provider));
+    public static Props Props(NodeContext node, PeerTable peers, NodeLife life, RingChanges changes, Func<INodeProvider?> provider) =>
+        Akka.Actor.Props.Create(() => new AutoscalerActor(node, peers, life, changes, provider));
 
     /// <summary>Creates the configured provider; null if there is none, or the autoscaler is off or in dry-run mode.</summary>
     public static INodeProvider? ProviderOf(AutoscaleSettings settings) =>
@@ -107,7 +109,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 
     private void OnTick()
     {
-        if (_node.Ring is not { } ring || _administration.Changes is null) return;
+        if (_life.ActiveRing is not { } ring) return;
         var self = Cluster.Get(Context.System).SelfAddress;
         foreach (var member in ring.Members)
         {
@@ -236,10 +238,9 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     /// <param name="wanted">The provider's target node count once the change is decided; null to leave it unchanged.</param>
     private void Propose(string description, RingUpdate change, int? wanted)
     {
-        var changes = _administration.Changes!;
         Begin(description, async cancellation =>
         {
-            await changes.ProposeAsync(change, cancellation).ConfigureAwait(false);
+            await _changes.ProposeAsync(change, cancellation).ConfigureAwait(false);
             return new Acted(description, null, wanted);
         });
     }

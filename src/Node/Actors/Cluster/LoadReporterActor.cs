@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Cluster;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -19,7 +18,7 @@ internal sealed class LoadReporterActor : ReceiveActor, IWithTimers
 {
     public const string Path = "/user/akkakv/load";
 
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>The interval grows with the cluster, so that each node handles a constant rate of reports.</summary>
     private static readonly TimeSpan PollIntervalPerMember = TimeSpan.FromSeconds(4);
@@ -31,7 +30,7 @@ internal sealed class LoadReporterActor : ReceiveActor, IWithTimers
         Receive<Poll>(poll =>
         {
             var ring = node.Context.Ring;
-            if (ring?.Members.Count() > 1) _ = node.Administration.Reports?.RefreshAsync(ring);
+            if (ring?.Members.Count() > 1) _ = node.Reports.RefreshAsync(ring);
             Timers.StartSingleTimer(nameof(Poll), poll, PollIntervalPerMember * (ring?.Members.Count() ?? 1));
         });
     }
@@ -42,21 +41,6 @@ internal sealed class LoadReporterActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(NodeParts node) => Akka.Actor.Props.Create(() => new LoadReporterActor(node));
-
-    /// <summary>Queries a member's reporter. Returns null on timeout, or if the local actor system terminates.</summary>
-    public static async Task<NodeReport?> AskAsync(ActorSystem system, NodeAddress member, NodeReportQuery query)
-    {
-        var self = Cluster.Get(system).SelfAddress;
-        var reporter = system.ActorSelection(new RootActorPath(new Address(self.Protocol, self.System, member.Host, member.Port)) + Path);
-        try
-        {
-            return await reporter.Ask<NodeReport>(query, ResponseTimeout).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
-        {
-            return null;
-        }
-    }
 
     /// <inheritdoc/>
     protected override void PreStart() => Timers.StartSingleTimer(nameof(Poll), new Poll(), PollIntervalPerMember);

@@ -44,7 +44,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
     private readonly NodeLife _life;
-    private readonly Administration _administration;
+    private readonly RingChanges _changes;
     private readonly RingAcceptor _vote;
 
     /// <summary>This node's vote on the ring that follows the current one; null until a proposer asks for it.</summary>
@@ -72,13 +72,13 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private bool _hasCheckedRedisRules;
     private long _ticks;
 
-    public RingKeeperActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration)
+    public RingKeeperActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, RingChanges changes)
     {
         _node = node;
         _disk = disk;
         _peers = peers;
         _life = life;
-        _administration = administration;
+        _changes = changes;
         _vote = disk.Directory.ReadVote();
         _startedAt = Monotonic.Milliseconds(node.Time);
         if (node.Ring is null && disk.Ring.Outdated is { } outdated) _outdated = new(node.Self, outdated, disk.Ring.RequiredEpoch);
@@ -113,8 +113,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration) =>
-        Akka.Actor.Props.Create(() => new RingKeeperActor(node, disk, peers, life, administration));
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, RingChanges changes) =>
+        Akka.Actor.Props.Create(() => new RingKeeperActor(node, disk, peers, life, changes));
 
     /// <inheritdoc/>
     protected override void PreStart()
@@ -183,10 +183,10 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>Proposes a ring with this node's address, if the node has restarted at a new one.</summary>
     private void CorrectAddress()
     {
-        if (_isCorrecting || _life.Phase != NodePhase.Serving || _administration.Changes is not { } changes) return;
+        if (_isCorrecting || _life.Phase != NodePhase.Serving) return;
         if (_node.Ring is not { } ring || _peers.Addresses.Corrected(ring.Document) is null) return;
         _isCorrecting = true;
-        changes.ProposeAsync(_peers.Addresses.Corrected)
+        _changes.ProposeAsync(_peers.Addresses.Corrected)
             .ContinueWith(decided => new CorrectionEnded(decided.Exception?.GetBaseException().Message), TaskScheduler.Default)
             .PipeTo(Self);
     }

@@ -4,9 +4,6 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The lane to a member is open.</summary>
-internal sealed record PeerOpened(ReplicaId Replica) : INoSerializationVerificationNeeded;
-
 /// <summary>This node holds rows of a partition that it does not own.</summary>
 /// <param name="First">The partition's first token.</param>
 internal sealed record StrayCopiesFound(Token First) : INoSerializationVerificationNeeded;
@@ -54,9 +51,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isCollapsing;
     private bool _isClearing;
 
-    public HandoffActor(
-        NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange,
-        ReplicaClient replicaClient)
+    public HandoffActor(NodeContext node, NodeDisk disk, PeerTable peers, IPartitionExchange exchange, ReplicaClient replicaClient)
     {
         _node = node;
         _disk = disk;
@@ -80,7 +75,6 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         {
             NewestRing = () => node.Ring,
         };
-        administration.Copies = _copies;
 
         Receive<PeerOpened>(opened =>
         {
@@ -115,10 +109,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, Administration administration, IPartitionExchange exchange,
-        ReplicaClient replicaClient) =>
-        Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, administration, exchange, replicaClient));
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, IPartitionExchange exchange, ReplicaClient replicaClient) =>
+        Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, exchange, replicaClient));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();

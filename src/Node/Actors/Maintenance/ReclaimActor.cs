@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Event;
 using AkkaKv.Protocol;
 
@@ -16,28 +15,25 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
 {
-    private const string Path = "/user/akkakv/reclaim";
+    public const string Path = "/user/akkakv/reclaim";
 
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaximumTickInterval = TimeSpan.FromSeconds(30);
 
-    private readonly NodeParts _parts;
+    private readonly NodeContext _node;
+    private readonly NodeDisk _disk;
+    private readonly ReclaimHandle _reclaim;
     private readonly NodePurge _purge;
     private readonly PurgeScheduler _scheduler;
-    private readonly ClusterCompaction _cluster;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private Task _purging = Task.CompletedTask;
     private ForcedCompaction? _compaction;
 
-    public ReclaimActor(NodeParts parts, NodePurge purge)
+    public ReclaimActor(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge)
     {
-        (_parts, _purge) = (parts, purge);
-        _scheduler = new PurgeScheduler(parts, purge);
-        var system = Context.System;
-        _cluster = new ClusterCompaction(
-            parts.Context, parts.Peers, (member, query) => AskAsync(system, parts.Peers.Addresses.Of(member), query));
-        parts.Administration.Compaction = _cluster;
+        (_node, _disk, _reclaim, _purge) = (node, disk, reclaim, purge);
+        _scheduler = new PurgeScheduler(node, reclaim.Space, reclaim.Blockers, purge);
         Receive<Tick>(_ => OnTick());
         Receive<CompactionQuery>(OnQuery);
     }
@@ -50,7 +46,8 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeParts parts, NodePurge purge) => Akka.Actor.Props.Create(() => new ReclaimActor(parts, purge));
+    public static Props Props(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge) =>
+        Akka.Actor.Props.Create(() => new ReclaimActor(node, disk, reclaim, purge));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -58,7 +55,7 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        var interval = _parts.Context.Settings.Reclaim.PurgeInterval / 2;
+        var interval = _node.Settings.Reclaim.PurgeInterval / 2;
         Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, interval < MaximumTickInterval ? interval : MaximumTickInterval);
     }
 
@@ -84,29 +81,15 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
 
     private void OnQuery(CompactionQuery query)
     {
-        var progress = _compaction?.Progress ?? new MemberCompactionInfo { TableBytes = _parts.Space.TableBytes };
-        if (query.Run > progress.Run && !progress.IsRunning && _parts.Context.Ring is { } ring)
+        var progress = _compaction?.Progress ?? new MemberCompactionInfo { TableBytes = _reclaim.Space.TableBytes };
+        if (query.Run > progress.Run && !progress.IsRunning && _node.Ring is { } ring)
         {
             _log.Info("Starting a forced purge and compaction");
-            var (compaction, stopping) = (new ForcedCompaction(_parts, _purge, _cluster, query.Run), _stopping.Token);
+            var (compaction, stopping) = (new ForcedCompaction(_node, _disk, _reclaim, _purge, query.Run), _stopping.Token);
             (_compaction, progress) = (compaction, compaction.Progress);
             Task.Run(() => compaction.RunAsync(ring, stopping));
         }
 
-        Sender.Tell(new NodeReport(_parts.Context.Self.Value, ApiJson.Serialize(progress)));
-    }
-
-    private static async Task<NodeReport?> AskAsync(ActorSystem system, NodeAddress member, CompactionQuery query)
-    {
-        var self = Cluster.Get(system).SelfAddress;
-        var actor = system.ActorSelection(new RootActorPath(new Address(self.Protocol, self.System, member.Host, member.Port)) + Path);
-        try
-        {
-            return await actor.Ask<NodeReport>(query, ResponseTimeout).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is AskTimeoutException or OperationCanceledException)
-        {
-            return null;
-        }
+        Sender.Tell(new NodeReport(_node.Self.Value, ApiJson.Serialize(progress)));
     }
 }

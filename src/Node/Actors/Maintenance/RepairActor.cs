@@ -34,7 +34,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
-    private readonly Administration _administration;
+    private readonly RepairLog _exchanges;
     private readonly IActorRef _self;
     private readonly NodeRepair _repair;
     private readonly PurgeNumberFetcher _purgeNumbers;
@@ -48,12 +48,12 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isFetchingNumbers;
 
     public RepairActor(
-        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair,
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, RepairLog exchanges, NodeRepair repair,
         ReplicaClient replicaClient)
     {
-        (_node, _disk, _peers, _administration, _repair) = (node, disk, peers, administration, repair);
+        (_node, _disk, _peers, _exchanges, _repair) = (node, disk, peers, exchanges, repair);
         _self = Self;
-        _purgeNumbers = new PurgeNumberFetcher(node, disk, peers, life, replicaClient.AskAsync);
+        _purgeNumbers = new PurgeNumberFetcher(node, disk, peers, life.CheckIdentity, replicaClient.AskAsync);
         _scrubs =
         [
             .. disk.Leaves.Select((leaves, index) =>
@@ -101,9 +101,9 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, Administration administration, NodeRepair repair,
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, RepairLog exchanges, NodeRepair repair,
         ReplicaClient replicaClient) =>
-        Akka.Actor.Props.Create(() => new RepairActor(node, disk, peers, life, administration, repair, replicaClient));
+        Akka.Actor.Props.Create(() => new RepairActor(node, disk, peers, life, exchanges, repair, replicaClient));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -169,7 +169,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
 
     private void OnRing(Ring ring)
     {
-        _administration.Repairs.Use(ring, _node.Self);
+        _exchanges.Use(ring, _node.Self);
         if (_disk.Identity.LacksPurgeNumbers) Timers.StartPeriodicTimer(nameof(FetchNumbers), FetchNumbers.Instance, FetchInterval);
     }
 
@@ -268,7 +268,7 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_isComparing || _node.Ring is not { } ring) return;
         var next = RepairPlan.Next(
-            ring, _node.Self, _administration.Repairs, _peers.IsReachable, _node.Time.GetUtcNow(), _node.Settings.Repair.Interval);
+            ring, _node.Self, _exchanges, _peers.IsReachable, _node.Time.GetUtcNow(), _node.Settings.Repair.Interval);
         if (next is not var (partition, peer)) return;
         _isComparing = true;
         var (self, stopping) = (_self, _stopping.Token);

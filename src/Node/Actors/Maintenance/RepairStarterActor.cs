@@ -34,11 +34,10 @@ internal sealed class RepairStarterActor : ReceiveActor, IWithTimers
     private IActorRef? _region;
     private long _nextAnnouncement = long.MinValue;
 
-    public RepairStarterActor(NodeContext node, PeerTable peers, Administration administration, IActorRef budget)
+    public RepairStarterActor(NodeContext node, PeerTable peers, IActorRef budget)
     {
         (_node, _peers, _budget) = (node, peers, budget);
         _startedAt = node.Clocks.PhysicalMilliseconds;
-        administration.RepairJobs = Self;
         Receive<Tick>(_ => OnTick());
         Receive<RepairOrder>(OnOrder);
     }
@@ -53,8 +52,8 @@ internal sealed class RepairStarterActor : ReceiveActor, IWithTimers
 
     private RepairJobSettings Settings => _node.Settings.RepairJobs;
 
-    public static Props Props(NodeContext node, PeerTable peers, Administration administration, IActorRef budget) =>
-        Akka.Actor.Props.Create(() => new RepairStarterActor(node, peers, administration, budget));
+    public static Props Props(NodeContext node, PeerTable peers, IActorRef budget) =>
+        Akka.Actor.Props.Create(() => new RepairStarterActor(node, peers, budget));
 
     /// <inheritdoc/>
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, Settings.IdleInterval);

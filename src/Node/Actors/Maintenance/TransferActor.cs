@@ -128,7 +128,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    private TransferLog Log => _disk.Transfers;
+    private TransferLog Log => _moves.Log;
 
     public static Props Props(
         NodeContext node, NodeDisk disk, NodeMoves moves, NodeRepair repair, NodeStreams streams, ReplicaClient replicaClient,

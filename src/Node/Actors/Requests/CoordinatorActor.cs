@@ -184,10 +184,20 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             var work = requests[next];
             var ticket = ++_lastTicket;
             if (ticket % HotKeys.SampledOneIn == 0 && work.Request is ClientRequest request) _traffic.HotKeys.Note(request.Key);
-            _clients.Add(ticket, (sender, work.Number, RequestMeters.KindOf(work.Request), now));
+            _clients.Add(ticket, (sender, work.Number, KindOf(work.Request), now));
             _coordinator.Start(ticket, work.Request, work.Deadline);
         }
     }
+
+    private static RequestKind KindOf(IProtocolMessage request) => request switch
+    {
+        Get or Reserve or AgreedRead => RequestKind.Get,
+        Put => RequestKind.Put,
+        Delete => RequestKind.Delete,
+        Add => RequestKind.Add,
+        Acquire or Release => RequestKind.Lease,
+        _ => RequestKind.Scan,
+    };
 
     /// <summary>Overlaps the CPU cache misses of several reads in the row cache.</summary>
     private void PrefetchRows(ReadOnlySpan<CoordinatorWork> requests)

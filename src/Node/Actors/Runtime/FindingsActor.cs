@@ -10,8 +10,8 @@ internal sealed class FindingsActor : ReceiveActor, IWithTimers
 {
     public FindingsActor(NodeParts parts) => Receive<Tick>(tick =>
     {
-        _ = parts.Administration.Restores?.Last.RefreshAsync();
-        parts.Administration.CurrentFindings(ClusterView.Of(parts));
+        _ = parts.Backups.LastRestore.RefreshAsync();
+        parts.Findings.Update(ClusterView.Of(parts));
         parts.Cpu.Sample();
         var load = parts.Traffic.Load;
         parts.Traffic.History.Add(new LoadPoint(load.Statistics(ofWrites: false), load.Statistics(ofWrites: true)));

@@ -47,16 +47,6 @@ internal sealed class RequestMeters
             new InstrumentAdvice<int> { HistogramBucketBoundaries = [2, 3, 5, 10, 25, 50, 100] });
     }
 
-    public static RequestKind KindOf(IProtocolMessage request) => request switch
-    {
-        Get or Reserve or AgreedRead => RequestKind.Get,
-        Put => RequestKind.Put,
-        Delete => RequestKind.Delete,
-        Add => RequestKind.Add,
-        Acquire or Release => RequestKind.Lease,
-        _ => RequestKind.Scan,
-    };
-
     /// <summary>Records a completed request.</summary>
     public void Record(RequestKind kind, ClientReply reply, TimeSpan duration)
     {

@@ -22,8 +22,7 @@ internal static class BackupEndpoints
     private static Task HandleAsync(HttpContext http, Func<NodeParts, Task> handle) => HttpDoor.GuardAsync(http, () =>
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node is not { Context.Ring: { } ring, Administration: { Export: not null, LastBackup: not null } }
-            || ring.MemberOf(node.Context.Self) is not { IsPresent: true })
+        if (node.Life.ActiveRing is not { } ring || ring.MemberOf(node.Context.Self) is not { IsPresent: true })
         {
             return HttpDoor.NotReadyAsync(http, node);
         }
@@ -53,7 +52,7 @@ internal static class BackupEndpoints
         try
         {
             var known = await ReadKnownAsync(http, range).ConfigureAwait(false);
-            await node.Administration.Export!.RunAsync(range, known, body =>
+            await node.Backups.Export!.RunAsync(range, known, body =>
             {
                 CacheHeaders.Add(http);
                 http.Response.ContentType = "application/octet-stream";
@@ -110,8 +109,8 @@ internal static class BackupEndpoints
         }
 
         if (reply is RequestFailure failure) throw new BadHttpInput(failure);
-        node.Administration.LastBackup!.Note(backup);
-        await HttpDoor.OkAsync(http, node.Administration.LastBackup.Latest!).ConfigureAwait(false);
+        node.Backups.LastBackup.Note(backup);
+        await HttpDoor.OkAsync(http, node.Backups.LastBackup.Latest!).ConfigureAwait(false);
     }
 
     private static LastBackupInfo ReadBackup(byte[] body, DateTimeOffset now)

@@ -21,7 +21,7 @@ internal static class ChangeEndpoints
         Stage("partitions", (_, query) => new PartitionsEdit(Number(query, "count")));
         Stage("replicas", (_, query) => Replicas(query));
         routes.MapPost("/cluster/plan:rule", http => HandleAsync(
-            http, (node, ring) => node.Administration.Staged.Add(ring.Document, Rule(http), node.Peers.Features)));
+            http, (node, ring) => node.RingChanges.Staged.Add(ring.Document, Rule(http), node.Peers.Features)));
         Stage("replace", (node, query) => new ReplaceEdit(
             Member(node, Text(query, "node")).ReplicaId, Card(node, Text(query, "with")), query["lost"] == "true"));
         routes.MapGet("/cluster/rules", RulesAsync);
@@ -36,14 +36,14 @@ internal static class ChangeEndpoints
         void Stage(string verb, Func<NodeParts, IQueryCollection, RingEdit> edit) => routes.MapPost(
             $"/cluster/plan:{verb}",
             http => HandleAsync(
-                http, (node, ring) => node.Administration.Staged.Add(ring.Document, edit(node, http.Request.Query), node.Peers.Features)));
+                http, (node, ring) => node.RingChanges.Staged.Add(ring.Document, edit(node, http.Request.Query), node.Peers.Features)));
     }
 
     /// <summary>Updates the staged edits and responds with the resulting plan.</summary>
     private static Task HandleAsync(HttpContext http, Action<NodeParts, Ring> update) => GuardAsync(http, (node, ring) =>
     {
         update(node, ring);
-        var edits = node.Administration.Staged.All;
+        var edits = node.RingChanges.Staged.All;
         var plan = RingPlan.Of(ring.Document, edits);
         return HttpDoor.OkAsync(http, PlanDescription.Of(node, edits, plan, withRing: http.Request.Query["ring"] == "true"));
     });
@@ -51,7 +51,7 @@ internal static class ChangeEndpoints
     /// <summary>Discards the staged edit with the given text, or all edits if the text is empty.</summary>
     private static void Clear(NodeParts node, Ring ring, string text)
     {
-        var staged = node.Administration.Staged;
+        var staged = node.RingChanges.Staged;
         if (text.Length == 0) staged.Remove(staged.All);
         else if (staged.All.FirstOrDefault(edit => edit.TextIn(ring) == text) is { } named) staged.TakeBack(ring.Document, named);
         else throw new RingChangeException($"'{text}' is not staged.");
@@ -59,17 +59,17 @@ internal static class ChangeEndpoints
 
     private static Task CommitAsync(HttpContext http) => GuardAsync(http, async (node, _) =>
     {
-        var edits = node.Administration.Staged.All;
+        var edits = node.RingChanges.Staged.All;
         if (edits.Count == 0) throw new RingChangeException("Nothing is staged.");
-        var decided = await node.Administration.Changes!.ProposeAsync(before => RingChange.Apply(before, edits), http.RequestAborted)
+        var decided = await node.RingChanges.ProposeAsync(before => RingChange.Apply(before, edits), http.RequestAborted)
             .ConfigureAwait(false);
-        node.Administration.Staged.Remove(edits);
+        node.RingChanges.Staged.Remove(edits);
         await CommittedAsync(http, decided).ConfigureAwait(false);
     });
 
     private static Task DecideAsync(HttpContext http, RingUpdate change) => GuardAsync(http, async (node, _) =>
     {
-        var decided = await node.Administration.Changes!.ProposeAsync(change, http.RequestAborted).ConfigureAwait(false);
+        var decided = await node.RingChanges.ProposeAsync(change, http.RequestAborted).ConfigureAwait(false);
         await CommittedAsync(http, decided).ConfigureAwait(false);
     });
 
@@ -96,7 +96,7 @@ internal static class ChangeEndpoints
         }
 
         next = RingRecovery.WithRevisionFloor(next, node.Context.Time.GetUtcNow(), node.Context.Settings.MinimumFencingToken);
-        node.Administration.Changes!.Force(next);
+        node.RingChanges.Force(next);
         await CommittedAsync(http, next).ConfigureAwait(false);
     });
 
@@ -107,7 +107,7 @@ internal static class ChangeEndpoints
 
     private static Task MovesAsync(HttpContext http, Action<NodeMoves> update) => GuardAsync(http, async (node, ring) =>
     {
-        var moves = node.Administration.Moves!;
+        var moves = node.Moves;
         update(moves);
         var report = moves.Report(node.Context.Self, node.Disk.RingTaken.Epoch);
         var progress = await MoveProgressDescription.GatherAsync(node, ring).ConfigureAwait(false);
@@ -130,7 +130,7 @@ internal static class ChangeEndpoints
 
     private static string StateOfMoves(NodeParts node, Ring ring, MoveReport report) =>
         Findings.RecoveryNeeded(ring.Document) is { } needed ? $"blocked: strong keys are waiting for '{needed.Command}'"
-        : ring.IsMoving ? (node.Administration.Moves!.IsPaused ? "paused" : "moving")
+        : ring.IsMoving ? (node.Moves.IsPaused ? "paused" : "moving")
         : report.HoldsOnlyItsOwn ? "done: every partition is where it belongs"
         : "nearly done: this node still has data to hand off or delete";
 
@@ -172,7 +172,7 @@ internal static class ChangeEndpoints
     private static Task GuardAsync(HttpContext http, Func<NodeParts, Ring, Task> handle) => HttpDoor.GuardAsync(http, async () =>
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Context.Ring is not { } ring || node.Administration.Changes is null || node.Administration.Moves is null)
+        if (node.Life.ActiveRing is not { } ring)
         {
             await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
             return;

@@ -8,7 +8,7 @@ internal static class ExchangesEndpoint
     private static Task HandleAsync(HttpContext http)
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        var (settings, repairs) = (node.Context.Settings.Repair, node.Administration.Repairs);
+        var (settings, repairs) = (node.Context.Settings.Repair, node.Repairs);
         var totals = repairs.Totals;
         return DiagnosticResponse.SendAsync(http, new ExchangesResponse
         {
@@ -34,7 +34,7 @@ internal static class ExchangesEndpoint
 
     private static PartitionExchangeInfo Describe(NodeParts node, int partition)
     {
-        if (node.Administration.Repairs.Of(partition) is not { } latest) return new PartitionExchangeInfo { Partition = partition };
+        if (node.Repairs.Of(partition) is not { } latest) return new PartitionExchangeInfo { Partition = partition };
         var report = latest.Report;
         return new PartitionExchangeInfo
         {

@@ -23,7 +23,7 @@ internal static class ExplainEndpoint
         if (target.BytesOf("key") is not { Length: > 0 and <= KeyLimits.MaximumBytes } key)
             throw new BadHttpInput($"The parameter 'key' is required and must be 1 to {KeyLimits.MaximumBytes} bytes long.");
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node is not { Administration.Explainer: { } explainer, Context.Ring: { } ring })
+        if (node.Life.ActiveRing is not { } ring)
         {
             await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
             return;
@@ -31,7 +31,7 @@ internal static class ExplainEndpoint
 
         if (node.Context.Access.CheckKey(HttpLogin.CallerOf(http), key, AccessRight.Read, ReverseProxy.ClientOf(http)) is { } denial)
             throw new BadHttpInput(denial);
-        var explained = await explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
+        var explained = await node.Explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
         await HttpDoor.OkAsync(http, Describe(node, key, explained)).ConfigureAwait(false);
     });
 

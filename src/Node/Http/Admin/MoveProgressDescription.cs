@@ -11,12 +11,9 @@ internal static class MoveProgressDescription
     public static async Task<MoveProgressInfo> GatherAsync(NodeParts node, Ring ring)
     {
         var reports = new Dictionary<ReplicaId, MovingInfo>();
-        if (node.Administration.Reports is { } members)
+        foreach (var (member, report) in await node.Reports.GatherAsync(ring, withHistory: false).ConfigureAwait(false))
         {
-            foreach (var (member, report) in await members.GatherAsync(ring, withHistory: false).ConfigureAwait(false))
-            {
-                if (MovesIn(report) is { } moves) reports[member] = moves;
-            }
+            if (MovesIn(report) is { } moves) reports[member] = moves;
         }
 
         // The gathered reports may be a second old.

@@ -7,7 +7,7 @@ internal static class PlanDescription
     {
         var ring = node.Context.Ring!;
         var partition = plan.Moves > 0 ? PartitionSize.Sample(new StoreRows(node.Disk.Stores), ring, node.Context.Self) : default;
-        var adaptiveRate = node.Administration.Moves?.Throttle?.BytesPerSecond ?? double.PositiveInfinity;
+        var adaptiveRate = node.Moves.Throttle?.BytesPerSecond ?? double.PositiveInfinity;
         var duration = MoveEstimate.Of(plan, partition, node.Context.Settings.Transfers.BytesPerSecond, adaptiveRate);
         var (survivableNow, survivableDuringMoves) = plan.FailuresSurvived;
         // The plan assumes that all members are up. Members that are down already reduce the fault tolerance.

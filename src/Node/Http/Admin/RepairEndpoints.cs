@@ -24,7 +24,7 @@ internal static class RepairEndpoints
         var node = http.RequestServices.GetRequiredService<NodeParts>();
         if (!node.Context.Settings.RepairJobs.IsEnabled)
             throw new BadHttpInput("Repair jobs are disabled: akkakv.repair-jobs.enabled is off.");
-        if (node.Context.Ring is not { } ring || node.Administration.RepairJobs is not { } region)
+        if (node.Context.Ring is not { } ring || node.RepairJobs.Orders is not { } region)
         {
             await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
             return;

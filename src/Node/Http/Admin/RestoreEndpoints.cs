@@ -123,8 +123,8 @@ internal static class RestoreEndpoints
 
         Task RestoreUsersAsync() => request.Source.Access.Users.IsEmpty
             ? Task.CompletedTask
-            : AccessChanges.ProposeAsync(
-                node, policy => RestoreUsers.Of(node.Context.Ring!.Document with { Access = policy }, request), http.RequestAborted);
+            : node.RingChanges.ChangeAccessAsync(
+                policy => RestoreUsers.Of(node.Context.Ring!.Document with { Access = policy }, request), http.RequestAborted);
     }
 
     private static async Task<RestoreResponse> AbortAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
@@ -134,7 +134,7 @@ internal static class RestoreEndpoints
         HttpDoor.GuardAsync(http, async () =>
         {
             var node = http.RequestServices.GetRequiredService<NodeParts>();
-            if (node is not { Context.Ring: not null, Administration.Restores: { } restores })
+            if (node is not { Life.ActiveRing: not null, Backups.Restores: { } restores })
             {
                 await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
                 return;
@@ -189,7 +189,7 @@ internal static class RestoreEndpoints
         var response = new RestoreResponse
         {
             RevisionFloor = ring.Document.RevisionFloor,
-            ComparesKeys = node.Administration.Restores!.ComparesKeys,
+            ComparesKeys = node.Backups.Restores!.ComparesKeys,
         };
         return state is null ? response : response with
         {

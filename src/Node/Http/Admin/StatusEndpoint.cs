@@ -21,14 +21,14 @@ internal static class StatusEndpoint
         var figures = http.Request.Query["figures"].ToString();
         if (figures is not ("" or "now" or "history")) throw new BadHttpInput($"'figures' is '{figures}'; it must be now or history.");
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        var restore = node.Administration.Restores?.Last.RefreshAsync().WaitAsync(ReportTimeout) ?? Task.CompletedTask;
-        var refresh = Task.WhenAll(node.Space.RefreshAsync(), node.Administration.LastBackup?.RefreshAsync() ?? Task.CompletedTask);
+        var restore = node.Backups.LastRestore.RefreshAsync().WaitAsync(ReportTimeout);
+        var refresh = Task.WhenAll(node.Reclaim.Space.RefreshAsync(), node.Backups.LastBackup.RefreshAsync());
         await refresh.WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var ring = node.Context.Ring;
         var reports = ImmutableDictionary<ReplicaId, JsonElement>.Empty;
-        if (ring is not null && node.Administration.Reports is { } members)
+        if (ring is not null && node.Life.System is not null)
         {
-            var gathering = members.GatherAsync(ring, withHistory: figures == "history");
+            var gathering = node.Reports.GatherAsync(ring, withHistory: figures == "history");
             if (figures.Length > 0) reports = await gathering.ConfigureAwait(false);
             else await ((Task)gathering).WaitAsync(ReportTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -50,7 +50,7 @@ internal static class StatusEndpoint
         var (document, delays) = (ring.Document, node.Peers.Lateness);
         var local = SelfReport.Collect(node, ring);
         var view = ClusterView.Of(node)!;
-        var findings = node.Administration.CurrentFindings(view);
+        var findings = node.Findings.Update(view);
         return new ClusterStatus
         {
             ClusterId = document.ClusterId.ToString(),
@@ -76,7 +76,7 @@ internal static class StatusEndpoint
                 ? local.Space?.LiveKeys * document.Partitions.Length / owned
                 : null,
             Repair = local.Repair,
-            LastBackup = node.Administration.LastBackup?.Latest,
+            LastBackup = node.Backups.LastBackup.Latest,
             FailuresSurvivable = view.FailuresSurvivable,
             PartitionsWithoutWriteQuorum = view.PartitionsWithoutWriteQuorum,
             PartitionsWithoutMajority = view.Ring.Conflicts.HasStrong ? view.PartitionsWithoutMajority : null,

@@ -61,7 +61,7 @@ internal static class UserEndpoints
             // The caller controls how long its body takes to arrive, and may have lost its rights since the request began.
             if (AdminGate.RejectionOf(http, node.Context, ClusterAccess.Admin) is { } rejection) throw new BadHttpInput(rejection);
             // Not canceled when the caller disconnects, so that the change is still audited.
-            var decided = await AccessChanges.ProposeAsync(node, change.Edit, CancellationToken.None).ConfigureAwait(false);
+            var decided = await node.RingChanges.ChangeAccessAsync(change.Edit, CancellationToken.None).ConfigureAwait(false);
             node.Context.Access.Audit.PolicyChanged(caller, source, $"{change.Text} epoch={decided.Epoch}");
             await HttpDoor.OkAsync(http, AccessDescriptions.Of(decided)).ConfigureAwait(false);
         }

@@ -9,10 +9,10 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
-/// <param name="administration">Records the results for operators.</param>
+/// <param name="log">Records the results for operators.</param>
 /// <param name="local">The local side of each exchange.</param>
 /// <param name="send">Sends requests to peers.</param>
-internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administration administration, ILocalSide local, SendToReplica send)
+internal sealed class NodeExchange(NodeContext node, NodeDisk disk, RepairLog log, ILocalSide local, SendToReplica send)
     : IPartitionExchange
 {
     private readonly RepairRateLimiter _rateLimiter = new(node.Settings.Repair.BytesPerSecond, node.Time);
@@ -80,7 +80,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, Administrati
     private void Record(int partition, ReplicaId peer, ExchangeMode mode, ExchangeReport report, long ringEpoch)
     {
         // Only an exchange in both directions shows that the two nodes hold the same records.
-        if (mode == ExchangeMode.Both) administration.Repairs.Add(partition, peer, report, ringEpoch);
+        if (mode == ExchangeMode.Both) log.Add(partition, peer, report, ringEpoch);
         var meters = node.Meters;
         meters.Exchanges.Add(1, new KeyValuePair<string, object?>("outcome", report.Outcome.ToString().ToLowerInvariant()));
         meters.Differences.Add(report.Differences);

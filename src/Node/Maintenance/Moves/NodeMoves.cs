@@ -7,7 +7,10 @@ namespace AkkaKv.Node;
 /// <param name="Pulled">The number of those partitions that have finished streaming.</param>
 /// <param name="PulledBytes">The bytes streamed for the arriving partitions.</param>
 /// <param name="ToHandOn">The number of partitions that the node does not own and must still hand off to their owners.</param>
-internal readonly record struct MoveStatistics(int Arriving, int Pulled, long PulledBytes, int ToHandOn);
+internal readonly record struct MoveStatistics(int Arriving, int Pulled, long PulledBytes, int ToHandOn)
+{
+    public int Remaining => Arriving - Pulled;
+}
 
 /// <summary>What a node has received since partitions last began to move, or since it started.</summary>
 internal sealed record ReceiveProgress
@@ -30,7 +33,7 @@ internal sealed record ReceiveProgress
 }
 
 /// <summary>Tracks this node's progress on partition moves. Written by <c>TransferActor</c>; safe to read from any thread.</summary>
-internal sealed class NodeMoves
+internal sealed class NodeMoves(TransferLog log)
 {
     private readonly Lock _gate = new();
     private readonly HashSet<(int Partition, long Epoch)> _pulled = [];
@@ -47,6 +50,9 @@ internal sealed class NodeMoves
         get => _isPaused;
         set => _isPaused = value;
     }
+
+    /// <summary>The durable progress of the partitions that are moving to this node.</summary>
+    public TransferLog Log => log;
 
     /// <summary>Adapts the node's streaming rate to its load; null if that is disabled.</summary>
     public StreamThrottle? Throttle { get; init; }

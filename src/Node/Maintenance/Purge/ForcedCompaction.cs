@@ -4,11 +4,7 @@ namespace AkkaKv.Node;
 /// This node's part in one run of <c>akkakv compact</c>. It purges the partitions that it leads, waits until the other members have purged
 /// theirs, and then compacts its stores. A blocked purge does not prevent the compaction.
 /// </summary>
-/// <param name="parts">This node.</param>
-/// <param name="purge">Runs the purges.</param>
-/// <param name="cluster">Queries the other members.</param>
-/// <param name="run">The number of the run.</param>
-internal sealed class ForcedCompaction(NodeParts parts, NodePurge purge, ClusterCompaction cluster, long run)
+internal sealed class ForcedCompaction(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge, long run)
 {
     /// <summary>A purge that finds stray copies starts their handoff, so a retry often succeeds.</summary>
     private const int PurgeAttempts = 3;
@@ -16,19 +12,17 @@ internal sealed class ForcedCompaction(NodeParts parts, NodePurge purge, Cluster
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly NodeContext _node = parts.Context;
-
     /// <summary>Replaced, never modified, and only by <see cref="RunAsync"/>.</summary>
     private volatile MemberCompactionInfo _progress = new()
     {
         State = MemberCompactionInfo.Purging,
         Run = run,
-        TableBytesBefore = parts.Space.TableBytes,
+        TableBytesBefore = reclaim.Space.TableBytes,
     };
 
     /// <summary>The current progress. Thread-safe.</summary>
     public MemberCompactionInfo Progress =>
-        _progress is var progress && progress.IsRunning ? progress with { TableBytes = parts.Space.TableBytes } : progress;
+        _progress is var progress && progress.IsRunning ? progress with { TableBytes = reclaim.Space.TableBytes } : progress;
 
     /// <summary>Does the work. Never throws: <see cref="Progress"/> reports a failure.</summary>
     public async Task RunAsync(Ring ring, CancellationToken cancellation)
@@ -36,44 +30,44 @@ internal sealed class ForcedCompaction(NodeParts parts, NodePurge purge, Cluster
         try
         {
             // Include recent writes in the size before the run.
-            foreach (var store in parts.Disk.Stores) await store.FlushAsync().WaitAsync(cancellation).ConfigureAwait(false);
-            _progress = _progress with { TableBytesBefore = parts.Space.TableBytes };
+            foreach (var store in disk.Stores) await store.FlushAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            _progress = _progress with { TableBytesBefore = reclaim.Space.TableBytes };
             await PurgeAsync(ring, cancellation).ConfigureAwait(false);
 
             _progress = _progress with { State = MemberCompactionInfo.Waiting };
-            foreach (var member in ring.Members.Where(member => member.ReplicaId != _node.Self))
+            foreach (var member in ring.Members.Where(member => member.ReplicaId != node.Self))
             {
-                while (await cluster.QueryAsync(member, run).ConfigureAwait(false) is { State: MemberCompactionInfo.Purging })
-                    await Task.Delay(PollInterval, _node.Time, cancellation).ConfigureAwait(false);
+                while (await reclaim.Compaction.QueryAsync(member, run).ConfigureAwait(false) is { State: MemberCompactionInfo.Purging })
+                    await Task.Delay(PollInterval, node.Time, cancellation).ConfigureAwait(false);
             }
 
             _progress = _progress with { State = MemberCompactionInfo.Compacting };
-            foreach (var store in parts.Disk.Stores) await store.CompactAsync().WaitAsync(cancellation).ConfigureAwait(false);
-            foreach (var index in parts.Disk.KeyIndexes) await index.CompactAsync().WaitAsync(cancellation).ConfigureAwait(false);
-            await parts.Space.ForceRefreshAsync().ConfigureAwait(false);
+            foreach (var store in disk.Stores) await store.CompactAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            foreach (var index in disk.KeyIndexes) await index.CompactAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            await reclaim.Space.ForceRefreshAsync().ConfigureAwait(false);
             _progress = _progress with
             {
                 State = MemberCompactionInfo.Done,
-                TableBytes = parts.Space.TableBytes,
-                Remaining = parts.Space.Latest is { } estimate ? estimate.TombstoneRows + estimate.ExpiredRows : null,
-                BlockedBy = _progress.BlockedBy ?? PurgeBlockers.OfClock(_node),
+                TableBytes = reclaim.Space.TableBytes,
+                Remaining = reclaim.Space.Latest is { } estimate ? estimate.TombstoneRows + estimate.ExpiredRows : null,
+                BlockedBy = _progress.BlockedBy ?? reclaim.Blockers.OfClock(),
             };
         }
         catch (Exception e)
         {
             var error = cancellation.IsCancellationRequested ? "the node is stopping" : e.Message;
-            _progress = _progress with { State = MemberCompactionInfo.Failed, TableBytes = parts.Space.TableBytes, Error = error };
+            _progress = _progress with { State = MemberCompactionInfo.Failed, TableBytes = reclaim.Space.TableBytes, Error = error };
         }
     }
 
     /// <summary>Surveys every partition instead of trusting the estimates, which do not cover tables written by older releases.</summary>
     private async Task PurgeAsync(Ring ring, CancellationToken cancellation)
     {
-        var pending = PurgeScheduler.PartitionsLedBy(_node, ring);
+        var pending = PurgeScheduler.PartitionsLedBy(node, ring);
         _progress = _progress with { Partitions = pending.Count };
         for (var attempt = 0; attempt < PurgeAttempts && pending.Count > 0; attempt++)
         {
-            if (attempt > 0) await Task.Delay(RetryDelay, _node.Time, cancellation).ConfigureAwait(false);
+            if (attempt > 0) await Task.Delay(RetryDelay, node.Time, cancellation).ConfigureAwait(false);
             var blocked = new List<int>();
             foreach (var partition in pending)
             {
@@ -100,5 +94,5 @@ internal sealed class ForcedCompaction(NodeParts parts, NodePurge purge, Cluster
     }
 
     private string? BlockerOfAll(Ring ring) =>
-        PurgeBlockers.InCluster(_node.Ring!, _node.Self, parts.Peers) ?? (_node.Ring == ring ? null : "the ring changed during the run");
+        reclaim.Blockers.InCluster(node.Ring!) ?? (node.Ring == ring ? null : "the ring changed during the run");
 }

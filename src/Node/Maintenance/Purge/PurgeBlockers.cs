@@ -3,14 +3,17 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Explains why a node cannot purge. Each result is a clause, or null if nothing blocks purges.</summary>
-internal static class PurgeBlockers
+internal sealed class PurgeBlockers(NodeContext node, PeerTable peers)
 {
     private const int NamesLimit = 3;
 
+    /// <summary>Why this node's latest automatic purge of some partition did not finish; null if all did.</summary>
+    public string? LatestFailure { get; set; }
+
     /// <summary>The conditions that are known without attempting a purge, and that apply to all partitions.</summary>
-    public static string? InCluster(Ring ring, ReplicaId self, PeerTable peers)
+    public string? InCluster(Ring ring)
     {
-        if (!peers.IsReachable(self)) return $"{ring.NameOf(self)} is not accepting writes";
+        if (!peers.IsReachable(node.Self)) return $"{ring.NameOf(node.Self)} is not accepting writes";
         if (Describe(member => !peers.IsReachable(member), "is unreachable", "are unreachable") is { } unreachable) return unreachable;
         // Older releases remove records one by one, and their operators may not expect purges.
         if (Describe(member => !peers.Features.Knows(member, NodeFeature.Reclaim), "runs", "run") is { } older)
@@ -32,14 +35,11 @@ internal static class PurgeBlockers
     }
 
     /// <summary>Whatever currently keeps this node's automatic purges from removing records.</summary>
-    public static string? Of(NodeParts node, Ring ring)
-    {
-        if (!node.Context.Settings.RepairJobs.Purges) return "akkakv.repair-jobs.purges is off";
-        return InCluster(ring, node.Context.Self, node.Peers) ?? node.Administration.PurgeFailure ?? OfClock(node.Context);
-    }
+    public string? Current(Ring ring) =>
+        node.Settings.RepairJobs.Purges ? InCluster(ring) ?? LatestFailure ?? OfClock() : "akkakv.repair-jobs.purges is off";
 
     /// <summary>Why this node keeps expired records. Tombstones of ordinary keys are purged regardless.</summary>
-    public static string? OfClock(NodeContext node) => node.Clocks.DropsBefore is null
+    public string? OfClock() => node.Clocks.DropsBefore is null
         ? $"a majority has not confirmed the clock on {node.Settings.Name}, so expired keys are kept"
         : null;
 }

@@ -14,9 +14,9 @@ namespace AkkaKv.Node;
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
 /// <param name="peers">The state of the other nodes.</param>
-/// <param name="life">This node's lifecycle.</param>
+/// <param name="onStored">Called once the numbers are durable.</param>
 /// <param name="send">Sends a request to a member.</param>
-internal sealed class PurgeNumberFetcher(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, SendToReplica send)
+internal sealed class PurgeNumberFetcher(NodeContext node, NodeDisk disk, PeerTable peers, Action onStored, SendToReplica send)
 {
     private static readonly RepairRange AllTokens = new(0, 1, 0);
 
@@ -32,7 +32,7 @@ internal sealed class PurgeNumberFetcher(NodeContext node, NodeDisk disk, PeerTa
             if (reply is not PurgeNumbers numbers) continue;
             disk.Directory.TakePurgeNumbers(numbers.Encoded);
             disk.Identity.LacksPurgeNumbers = false;
-            life.CheckIdentity();
+            onStored();
             return true;
         }
 

@@ -99,3 +99,6 @@ internal static class SenderMark
     /// <summary>Extracts the sender's request counter.</summary>
     public static ulong CountOf(ulong number) => number & (1UL << CountBits) - 1;
 }
+
+/// <summary>The lane to a member is open.</summary>
+internal sealed record PeerOpened(ReplicaId Replica) : INoSerializationVerificationNeeded;

@@ -12,10 +12,7 @@ internal delegate Task<NodeReport?> RequestMemberReport(RingMember member, NodeR
 /// Concurrent callers share one round of requests, and its result is cached for <see cref="Freshness"/>. Members that are unreachable or
 /// whose release does not support reports are skipped. Reports stay raw JSON, because their fields depend on the sender's release.
 /// </remarks>
-/// <param name="node">This node.</param>
-/// <param name="peers">The members' reachability and features.</param>
-/// <param name="ask">Requests one member's report.</param>
-internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMemberReport ask)
+internal sealed class MemberReports(NodeContext node, PeerTable peers)
 {
     private static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
 
@@ -23,6 +20,10 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
     private readonly Dictionary<bool, (long At, Task<ImmutableDictionary<ReplicaId, JsonElement>> Reports)> _latest = [];
     private ImmutableDictionary<ReplicaId, SecurityInfo> _security = [];
     private ImmutableDictionary<ReplicaId, SpaceInfo> _space = [];
+    private volatile RequestMemberReport _ask = (_, _) => Task.FromResult<NodeReport?>(null);
+
+    /// <summary>Sends later queries through a new actor system.</summary>
+    public void Attach(RequestMemberReport ask) => _ask = ask;
 
     /// <summary>
     /// The certificates and listeners in a member's latest report; null if it has not reported any. They are kept while the member is
@@ -32,6 +33,10 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
 
     /// <summary>The state of a member's disk in its latest report; null if it has not reported any.</summary>
     public SpaceInfo? LastSpaceOf(ReplicaId member) => Volatile.Read(ref _space).GetValueOrDefault(member);
+
+    /// <summary>True if a member is reachable, unless it is a peer that was read-only in its latest report.</summary>
+    public bool IsWritable(ReplicaId member) => peers.IsReachable(member)
+        && (member == node.Self || LastSpaceOf(member) is null or { ReadOnlyStores: 0, ReadOnlyBecause: null });
 
     /// <summary>Returns the reports of the members that respond.</summary>
     /// <param name="ring">The current ring.</param>
@@ -56,7 +61,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
         var members = ring.Members.Where(member => member.ReplicaId == node.Self || peers.IsReachable(member.ReplicaId))
             .Where(member => peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports));
         var responses = await Task.WhenAll(
-            members.Select(async member => (member.ReplicaId, Report: await ask(member, query).ConfigureAwait(false))))
+            members.Select(async member => (member.ReplicaId, Report: await _ask(member, query).ConfigureAwait(false))))
             .ConfigureAwait(false);
         var reports = responses.Select(response => (response.ReplicaId, Json: response.Report is { } report ? Parsed(report.Json) : null))
             .Where(response => response.Json is not null)

@@ -20,6 +20,12 @@ internal sealed record PeerState(bool IsOpen, string Detail, bool IsOpenFromTher
     public bool IsAsleep { get; init; }
 }
 
+/// <summary>A peer that returned with older data than it had before.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Reason">The evidence, as a clause.</param>
+/// <param name="RejectedAt">When it was last rejected.</param>
+internal sealed record OutdatedDisk(string Name, string Reason, DateTimeOffset RejectedAt);
+
 /// <summary>This node's view of its peers and their reachability. Safe to read from any thread; each property names its writer.</summary>
 /// <param name="context">This node.</param>
 /// <param name="disk">This node's disk. The local replica counts as unreachable until the disk is confirmed.</param>

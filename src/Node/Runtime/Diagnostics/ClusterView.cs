@@ -89,14 +89,14 @@ internal sealed record ClusterView(string Name, Ring Ring)
                 .. disk.Hints.Totals.Where(held => held.OldestAt > 0 && peers.IsReachable(held.Target))
                     .Select(held => (ring.NameOf(held.Target), held, DateTimeOffset.FromUnixTimeMilliseconds(held.OldestAt))),
             ],
-            PurgeBlockedBy = context.Settings.RepairJobs.Purges && node.Space.Latest is { } space && PurgeSchedule.IsWorthPurging(space)
-                ? PurgeBlockers.Of(node, ring)
+            PurgeBlockedBy = context.Settings.RepairJobs.Purges && node.Reclaim.Space.Latest is { } space && PurgeSchedule.IsWorthPurging(space)
+                ? node.Reclaim.Blockers.Current(ring)
                 : null,
             Security = [.. SecurityOf(node, ring)],
-            UnfinishedRestore = node.Administration.Restores?.Last.Unfinished,
+            UnfinishedRestore = node.Backups.LastRestore.Unfinished,
             Now = context.Time.GetUtcNow(),
-            Moves = node.Administration.Moves?.Figures ?? default,
-            IsPaused = node.Administration.Moves?.IsPaused ?? false,
+            Moves = node.Moves.Figures,
+            IsPaused = node.Moves.IsPaused,
             FailuresSurvivable = RingHealth.FailuresSurvivable(node),
             PartitionsWithoutWriteQuorum = RingHealth.PartitionsWithoutWriteQuorum(node),
             PartitionsWithoutMajority = RingHealth.PartitionsWithoutMajority(node),
@@ -108,7 +108,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
         foreach (var member in ring.Members)
         {
             var info = member.ReplicaId == node.Context.Self ? SelfReport.Disk(node)
-                : node.Peers.IsReachable(member.ReplicaId) ? node.Administration.Reports?.LastSpaceOf(member.ReplicaId)
+                : node.Peers.IsReachable(member.ReplicaId) ? node.Reports.LastSpaceOf(member.ReplicaId)
                 : null;
             if (info is not null) yield return (member.Name, info);
         }
@@ -120,7 +120,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
         {
             var info = member.ReplicaId == node.Context.Self
                 ? SelfReport.Security(node)
-                : node.Administration.Reports?.LastSecurityOf(member.ReplicaId);
+                : node.Reports.LastSecurityOf(member.ReplicaId);
             if (info is not null) yield return (member.Name, info);
         }
     }
@@ -137,12 +137,6 @@ internal sealed record ClusterView(string Name, Ring Ring)
         };
     }
 }
-
-/// <summary>A peer that returned with older data than it had before.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Reason">The evidence, as a clause.</param>
-/// <param name="RejectedAt">When it was last rejected.</param>
-internal sealed record OutdatedDisk(string Name, string Reason, DateTimeOffset RejectedAt);
 
 /// <summary>A member that this node cannot reach.</summary>
 /// <param name="Name">The member's name.</param>

@@ -12,6 +12,9 @@ internal sealed class FindingLog(TimeProvider time)
     /// <summary>The findings from the last update, by kind and subject, with their start times.</summary>
     private Dictionary<(string Kind, string Subject), (string Progress, DateTimeOffset Since)> _begun = [];
 
+    /// <summary>Records and returns the findings of a view, which is null while the node has no ring.</summary>
+    public ImmutableArray<Finding> Update(ClusterView? view) => Take(view is null ? [] : Findings.Of(view));
+
     /// <summary>Records the current findings. Returns those that have lasted long enough to report, with their start times.</summary>
     public ImmutableArray<Finding> Take(IEnumerable<Finding> findings)
     {

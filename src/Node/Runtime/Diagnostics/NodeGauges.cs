@@ -14,9 +14,9 @@ internal static class NodeGauges
         ShowRing(meter, parts);
         ShowHints(meter, parts);
         ShowRepair(meter, parts);
-        ShowBackup(meter, parts.Administration);
+        ShowBackup(meter, parts.Backups.LastBackup);
         meter.CreateObservableGauge(
-            "akkakv.restore.unfinished", () => parts.Administration.Restores?.Last.Unfinished is null ? 0 : 1,
+            "akkakv.restore.unfinished", () => parts.Backups.LastRestore.Unfinished is null ? 0 : 1,
             "{restore}", "1 while a restore is running, or was interrupted and has been neither repeated nor aborted");
         meter.CreateObservableGauge(
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
@@ -74,10 +74,10 @@ internal static class NodeGauges
                 new KeyValuePair<string, object?>("phase", phase.ToString().ToLowerInvariant()))),
             "{partition}", "Partitions that are moving to new owners");
         meter.CreateObservableGauge(
-            "akkakv.transfer.arriving", () => parts.Administration.Moves?.Figures is { } here ? here.Arriving - here.Pulled : 0,
+            "akkakv.transfer.arriving", () => parts.Moves.Figures.Remaining,
             "{partition}", "Incoming partitions that have not finished streaming to this node");
         meter.CreateObservableGauge(
-            "akkakv.transfer.to_hand_on", () => parts.Administration.Moves?.Figures.ToHandOn ?? 0,
+            "akkakv.transfer.to_hand_on", () => parts.Moves.Figures.ToHandOn,
             "{partition}", "Partitions that this node must still hand off to their owners");
     }
 
@@ -97,16 +97,16 @@ internal static class NodeGauges
     }
 
     private static void ShowRepair(Meter meter, NodeParts parts) => meter.CreateObservableGauge(
-        "akkakv.repair.oldest_exchange", () => parts.Administration.Repairs.OldestSeconds,
+        "akkakv.repair.oldest_exchange", () => parts.Repairs.OldestSeconds,
         "s", "Time since the least recently repaired partition completed an exchange");
 
-    private static void ShowBackup(Meter meter, Administration administration) => meter.CreateObservableGauge(
+    private static void ShowBackup(Meter meter, LastBackup backup) => meter.CreateObservableGauge(
         "akkakv.backup.age",
         () =>
         {
             // A scrape does not wait for other nodes. It reads the cached value and starts the next read.
-            _ = administration.LastBackup?.RefreshAsync();
-            return administration.LastBackup?.Latest is { } latest ? [new(latest.AgeSeconds)] : Array.Empty<Measurement<long>>();
+            _ = backup.RefreshAsync();
+            return backup.Latest is { } latest ? [new(latest.AgeSeconds)] : Array.Empty<Measurement<long>>();
         },
         "s", "Time since the latest successful backup began; absent if there has been none");
 
@@ -144,14 +144,14 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "akkakv.space.reclaimable", () => Estimate()?.ReclaimableBytes ?? 0, "By", "Estimated SSTable bytes that compaction can free");
         meter.CreateObservableGauge(
-            "akkakv.purge.suspended", () => parts.Context.Ring is { } ring && PurgeBlockers.Of(parts, ring) is not null ? 1 : 0,
+            "akkakv.purge.suspended", () => parts.Context.Ring is { } ring && parts.Reclaim.Blockers.Current(ring) is not null ? 1 : 0,
             "1", "1 while something blocks this node's purges, otherwise 0");
 
         // A scrape does not wait for the disk. It reads the cached estimate and starts the next one.
         Storage.SpaceEstimate? Estimate()
         {
-            _ = parts.Space.RefreshAsync();
-            return parts.Space.Latest;
+            _ = parts.Reclaim.Space.RefreshAsync();
+            return parts.Reclaim.Space.Latest;
         }
 
         static Measurement<long> Keys(long count, string state) => new(count, new KeyValuePair<string, object?>("state", state));

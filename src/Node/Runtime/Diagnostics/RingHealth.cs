@@ -62,9 +62,7 @@ internal static class RingHealth
     private static ImmutableArray<RingMember> Near(NodeContext node, Ring ring, OwnerList list) =>
         ring.In(list.Owners, ring.DataCenterOf(node.Self)) is { IsEmpty: false } here ? here : list.Owners;
 
-    /// <summary>The reachable members, except peers that were read-only in their latest report.</summary>
-    private static HashSet<ReplicaId> Writable(NodeParts node, Ring ring) => Members(ring, member => node.Peers.IsReachable(member)
-        && (member == node.Context.Self || node.Administration.Reports?.LastSpaceOf(member)?.ReadOnlyBecause is null));
+    private static HashSet<ReplicaId> Writable(NodeParts node, Ring ring) => Members(ring, node.Reports.IsWritable);
 
     /// <summary>Checks each member only once, because a large ring has tens of thousands of owner lists.</summary>
     private static HashSet<ReplicaId> Members(Ring ring, Func<ReplicaId, bool> predicate) =>

@@ -16,7 +16,7 @@ internal static class SelfReport
     public static byte[] Of(NodeParts node, bool withHistory)
     {
         var report = node.Context.Ring is { } ring ? Collect(node, ring) : new MemberStatistics();
-        report.Http = node.Administration.HttpAddress?.ToString();
+        report.Http = node.Life.HttpAddress?.ToString();
         report.Process = Process(node);
         report.Security = Security(node);
         if (withHistory) report.History = History(node.Traffic.History);
@@ -42,7 +42,7 @@ internal static class SelfReport
             Repair = new AntiEntropyInfo
             {
                 Enabled = node.Context.Settings.Repair.IsEnabled,
-                OldestExchangeSeconds = Math.Round(node.Administration.Repairs.OldestSeconds, 1),
+                OldestExchangeSeconds = Math.Round(node.Repairs.OldestSeconds, 1),
                 IntervalSeconds = node.Context.Settings.Repair.Interval.TotalSeconds,
             },
         };
@@ -66,8 +66,8 @@ internal static class SelfReport
 
     public static MovingInfo Moves(NodeParts node, Ring ring)
     {
-        var local = node.Administration.Moves?.Figures ?? default;
-        var progress = node.Administration.Moves?.Progress ?? new ReceiveProgress();
+        var local = node.Moves.Figures;
+        var progress = node.Moves.Progress;
         return new MovingInfo
         {
             Pending = ring.PartitionsIn(MovePhase.Pending),
@@ -76,7 +76,7 @@ internal static class SelfReport
             Pulled = local.Pulled,
             PulledBytes = local.PulledBytes,
             ToHandOff = local.ToHandOn,
-            Paused = node.Administration.Moves?.IsPaused ?? false,
+            Paused = node.Moves.IsPaused,
             CompletedPartitions = progress.CompletedPartitions,
             CompletedBytes = progress.CompletedBytes,
             PartialBytes = progress.PartialBytes,
@@ -103,7 +103,7 @@ internal static class SelfReport
         OpenListeners =
         [
             .. ListenerExposure.Open(
-                node.Context.Settings, node.Context.Access.Mode, servesHttp: node.Administration.HttpAddress is not null),
+                node.Context.Settings, node.Context.Access.Mode, servesHttp: node.Life.HttpAddress is not null),
         ],
     };
 
@@ -166,8 +166,8 @@ internal static class SelfReport
     private static SpaceInfo Space(NodeParts node, Ring ring)
     {
         // Report the cached estimate now, and let the next report use the new one.
-        _ = node.Space.RefreshAsync();
-        var estimate = node.Space.Latest;
+        _ = node.Reclaim.Space.RefreshAsync();
+        var estimate = node.Reclaim.Space.Latest;
         var statistics = node.Disk.Stores.Select(store => store.Statistics).ToList();
         return Disk(node) with
         {
@@ -178,7 +178,7 @@ internal static class SelfReport
             Tombstones = estimate?.TombstoneRows,
             ExpiredKeys = estimate?.ExpiredRows,
             ReclaimableBytes = estimate?.ReclaimableBytes,
-            PurgeBlockedBy = PurgeBlockers.Of(node, ring),
+            PurgeBlockedBy = node.Reclaim.Blockers.Current(ring),
         };
     }
 

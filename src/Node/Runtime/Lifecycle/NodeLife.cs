@@ -1,3 +1,4 @@
+using Akka.Actor;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -63,6 +64,15 @@ internal sealed class NodeLife
 
     /// <summary>The port on which other nodes reach this one; 0 until the first actor system listens.</summary>
     public int PublicPort { get; set; }
+
+    /// <summary>The node's best guess at its URL for browsers; null if its HTTP routes are mapped into another host.</summary>
+    public Uri? HttpAddress { get; set; }
+
+    /// <summary>The latest actor system; null until the actors of the first one are attached to the node's handles.</summary>
+    public ActorSystem? System { get; set; }
+
+    /// <summary>The ring, once the handles can be used; otherwise null.</summary>
+    public Ring? ActiveRing => System is null ? null : _context.Ring;
 
     /// <summary>
     /// Completes when the node has a ring and a confirmed disk. Faults if the node must stop (<see cref="Refuse"/>), and is canceled if the

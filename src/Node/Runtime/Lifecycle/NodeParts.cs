@@ -5,20 +5,30 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// The node components that live as long as the process and outlive actor system restarts. This type opens and closes them in the right
-/// order. Each actor receives only the components that it uses.
+/// order. Each feature has its own handle, to which every new actor system attaches its actors.
 /// </summary>
 internal sealed class NodeParts : IAsyncDisposable, IDisposable
 {
-    private NodeParts(NodeContext context, NodeDisk disk, PeerMemories memories)
+    private NodeParts(NodeContext context, NodeDisk disk, IFileSystem files, IPartitionExchange? jobExchange)
     {
         Context = context;
         Disk = disk;
-        Peers = new PeerTable(context, disk, memories);
+        Peers = new PeerTable(context, disk, new PeerMemories(files, context.Settings.DataDirectory, context.Time));
         Channels = new ChannelLink(context, Peers);
         Traffic = new Traffic(context, disk);
         Life = new NodeLife(context, disk, Peers);
-        Administration = new Administration(context.Time);
-        Space = new SpaceMonitor(disk.Stores, context.Time);
+        Reports = new MemberReports(context, Peers);
+        Findings = new FindingLog(context.Time);
+        Explainer = new KeyExplainer(context.Self, Replicas.AskAsync);
+        Moves = new NodeMoves(new TransferLog(files, disk.Directory.PathOf("transfers")))
+        {
+            Throttle = context.Settings.Transfers.IsAdaptive ? new StreamThrottle(Traffic.Load, context.Time) : null,
+        };
+        if (Moves.Log.Damage is { } damage) disk.Directory.AddNotice($"{damage} Unfinished partition transfers start over");
+        Repairs = new RepairLog(context.Time);
+        RepairJobs = new RepairJobsHandle(jobExchange);
+        Reclaim = new ReclaimHandle(context, disk, Peers);
+        Backups = new BackupHandle(context, Replicas.AskAsync);
         Certificates = new NodeCertificates(context.Settings.Security, context.Time);
         Cpu = new CpuMeter(context.Time, () => Environment.CpuUsage.TotalTime);
         disk.Directory.Purges.PartitionAround = context.PartitionAround;
@@ -44,11 +54,25 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     /// <summary>The node's lifecycle.</summary>
     public NodeLife Life { get; }
 
-    /// <summary>The state and controls behind the admin API.</summary>
-    public Administration Administration { get; }
+    public ReplicaLink Replicas { get; } = new();
 
-    /// <summary>Estimates of the keys and reclaimable space in the stores.</summary>
-    public SpaceMonitor Space { get; }
+    public MemberReports Reports { get; }
+
+    public FindingLog Findings { get; }
+
+    public KeyExplainer Explainer { get; }
+
+    public RingChanges RingChanges { get; } = new();
+
+    public NodeMoves Moves { get; }
+
+    public RepairLog Repairs { get; }
+
+    public RepairJobsHandle RepairJobs { get; }
+
+    public ReclaimHandle Reclaim { get; }
+
+    public BackupHandle Backups { get; }
 
     /// <summary>The certificates of the listeners.</summary>
     public NodeCertificates Certificates { get; }
@@ -61,7 +85,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
 
     /// <summary>Opens the data directory and its stores.</summary>
     /// <exception cref="NodeStartException">The directory cannot be used.</exception>
-    public static NodeParts Open(NodeSettings settings, IFileSystem files, TimeProvider time, NodeMeters? meters = null)
+    public static NodeParts Open(
+        NodeSettings settings, IFileSystem files, TimeProvider time, NodeMeters? meters = null, IPartitionExchange? jobExchange = null)
     {
         if (time == TimeProvider.System) time = LoopClock.Instance;
         meters ??= new NodeMeters(settings.Name);
@@ -75,7 +100,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             if (ring is not null && NodeFeatures.Obstacle(ring, settings.Security) is { } obstacle)
                 throw new NodeStartException(obstacle);
             disk = NodeDisk.Open(settings, directory, ring, new ExpiryFilter(clocks, meters), new RecordClassifier(clocks), files, time);
-            var node = new NodeParts(context, disk, new PeerMemories(files, settings.DataDirectory, time));
+            var node = new NodeParts(context, disk, files, jobExchange);
             RequireDescriptors(node.Traffic.Descriptors);
             // Read the vote now, so that a corrupt one fails startup instead of crashing an actor later.
             _ = directory.ReadVote();

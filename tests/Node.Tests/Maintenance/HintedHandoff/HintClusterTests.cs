@@ -76,11 +76,11 @@ public sealed class HintClusterTests
         batch.Put(RowKey.Of(bytes), RecordCodec.Encode(record));
         await self.Disk.Stores[(int)(Token.Of(bytes).Value & (ulong)(self.Disk.Stores.Length - 1))].CommitAsync(batch);
 
-        var copies = self.Administration.Copies!;
-        Assert.True(copies.HoldsAny(ring, partition));
+        bool IsStored() => StoreScan.Of(self.Disk.Stores, default, RowKey.End).Any(row => row.Key.Span.SequenceEqual(RowKey.Of(bytes)));
+        Assert.True(IsStored());
         var epoch = self.Disk.Directory.Epoch;
-        Assert.Null(await Eventually.CompletesAsync(copies.HandOffAsync(ring, partition, default), "the copies are handed over"));
-        Assert.False(copies.HoldsAny(ring, partition));
+        cluster[0].Running.ActorSystem.ActorSelection("/user/akkakv/handoff").Tell(new StrayCopiesFound(ring.RangeOf(partition).First));
+        await Eventually.HoldsAsync(() => !IsStored(), "the copy is handed off and removed");
         Assert.Equal(epoch + 1, self.Disk.Directory.Epoch);
         Assert.Equal("x", (await cluster[1].Http.GetAsync($"/kv/{key}?r=3&strict=true")).Json.GetProperty("value").GetString());
     }

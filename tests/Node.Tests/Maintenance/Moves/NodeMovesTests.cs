@@ -9,7 +9,8 @@ public class NodeMovesTests
     [Fact]
     public void Node_should_not_report_no_stray_copies_until_it_has_checked_the_new_ring()
     {
-        var moves = new NodeMoves();
+        using var node = new LoneNode();
+        var moves = node.Parts.Moves;
         Assert.False(moves.Report(Self, 0).HoldsOnlyItsOwn);
         moves.Note(default, ownOnlyAtEpoch: 3);
         Assert.True(moves.Report(Self, 3).HoldsOnlyItsOwn);

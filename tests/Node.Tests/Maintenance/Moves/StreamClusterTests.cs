@@ -35,9 +35,9 @@ public sealed class StreamClusterTests
 
         Assert.Equal(3 * Keys, cluster.Nodes.Sum(node => StoreScan.Of(node.Running.Parts.Disk.Stores, default, RowKey.End).Count()));
         Assert.Equal(usesTls, Interlocked.Read(ref served) > 0);
-        Assert.Equal(12, cluster[3].Running.Parts.Administration.Moves!.Progress.CompletedPartitions);
+        Assert.Equal(12, cluster[3].Running.Parts.Moves.Progress.CompletedPartitions);
     }
 
     private static bool IsAtRest(NodeParts node) => node.Context.Ring is { IsMoving: false, Document.Members.Length: 4 } ring
-        && node.Disk.RingTaken.Epoch == ring.Epoch && node.Administration.Moves!.Report(node.Context.Self, ring.Epoch).HoldsOnlyItsOwn;
+        && node.Disk.RingTaken.Epoch == ring.Epoch && node.Moves.Report(node.Context.Self, ring.Epoch).HoldsOnlyItsOwn;
 }

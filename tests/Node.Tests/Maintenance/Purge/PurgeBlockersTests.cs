@@ -11,22 +11,22 @@ public sealed class PurgeBlockersTests : IDisposable
     [Fact]
     public void Unreachable_members_and_older_releases_should_block_purges()
     {
-        Assert.Equal("n2 and n3 are unreachable", PurgeBlockers.Of(_node.Parts, _node.Ring));
+        Assert.Equal("n2 and n3 are unreachable", _node.Parts.Reclaim.Blockers.Current(_node.Ring));
 
         _node.Reaches(LoneNode.Second);
-        Assert.Equal("n3 is unreachable", PurgeBlockers.Of(_node.Parts, _node.Ring));
+        Assert.Equal("n3 is unreachable", _node.Parts.Reclaim.Blockers.Current(_node.Ring));
 
         _node.Reaches(LoneNode.Third);
-        Assert.Equal("n2 and n3 run an older release", PurgeBlockers.Of(_node.Parts, _node.Ring));
+        Assert.Equal("n2 and n3 run an older release", _node.Parts.Reclaim.Blockers.Current(_node.Ring));
 
         foreach (var member in new[] { LoneNode.Second, LoneNode.Third })
             _node.Parts.Peers.Features.Note(new LaneHello(_node.Document.ClusterId, member, "", 1, 1, 1) { Features = [NodeFeature.Reclaim] });
-        Assert.Contains("clock on n1", PurgeBlockers.Of(_node.Parts, _node.Ring), StringComparison.Ordinal);
+        Assert.Contains("clock on n1", _node.Parts.Reclaim.Blockers.Current(_node.Ring), StringComparison.Ordinal);
 
         _node.Parts.Context.Clocks.Observe(LoneNode.Second, _node.Parts.Context.Clocks.PhysicalMilliseconds);
-        Assert.Null(PurgeBlockers.Of(_node.Parts, _node.Ring));
+        Assert.Null(_node.Parts.Reclaim.Blockers.Current(_node.Ring));
 
-        _node.Parts.Administration.PurgeFailure = "n3 holds stray copies";
-        Assert.Equal("n3 holds stray copies", PurgeBlockers.Of(_node.Parts, _node.Ring));
+        _node.Parts.Reclaim.Blockers.LatestFailure = "n3 holds stray copies";
+        Assert.Equal("n3 holds stray copies", _node.Parts.Reclaim.Blockers.Current(_node.Ring));
     }
 }

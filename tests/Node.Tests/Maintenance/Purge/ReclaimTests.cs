@@ -43,7 +43,7 @@ public sealed class ReclaimTests
         await Task.WhenAll(Enumerable.Range(0, 100).Select(number => PutAsync(cluster, $"k{number}?w=all")));
         foreach (var node in cluster.Nodes) await node.Running.Parts.Disk.Stores[0].FlushAsync();
         await Task.WhenAll(Enumerable.Range(10, 90).Select(number => cluster.Http.DeleteAsync($"/kv/k{number}?w=all")));
-        await cluster[0].Running.Parts.Space.ForceRefreshAsync();
+        await cluster[0].Running.Parts.Reclaim.Space.ForceRefreshAsync();
         var space = (await StatusAsync(cluster[0])).Space!;
         Assert.True(
             space is { LiveKeys: > 5 and < 15, Tombstones: > 85 and < 95, ReclaimableBytes: > 50_000, PurgeBlockedBy: null }, $"{space}");

@@ -206,7 +206,7 @@ public sealed class GoldenDirectoryTests
 
     private static void Extract(string commit, string target, [CallerFilePath] string source = "")
     {
-        var archive = Path.Combine(Path.GetDirectoryName(source)!, "..", "testdata", $"node-{commit}.tar.gz");
+        var archive = Path.Combine(Path.GetDirectoryName(source)!, "..", "..", "testdata", $"node-{commit}.tar.gz");
         using var stream = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress);
         TarFile.ExtractToDirectory(stream, target, overwriteFiles: false);
     }

@@ -76,12 +76,12 @@ public sealed class StateFileTests
     public void Ended_transfers_should_be_forgotten_if_the_file_cannot_be_written()
     {
         using var node = Open();
-        node.Disk.Transfers.Keep(PullProgress.Begin(partition: 1, epoch: 2));
+        node.Moves.Log.Keep(PullProgress.Begin(partition: 1, epoch: 2));
         FailWritesOf("/data/transfers.new");
 
-        node.Disk.Transfers.KeepOnly(new HashSet<(int, long)>());
+        node.Moves.Log.KeepOnly(new HashSet<(int, long)>());
 
-        Assert.Empty(node.Disk.Transfers.Pulls);
+        Assert.Empty(node.Moves.Log.Pulls);
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class UnsavedRingTests
             Assert.Contains("Free space or repair the disk on n1.", status.Text, StringComparison.Ordinal);
         }
 
-        var refusal = await Assert.ThrowsAsync<RingChangeException>(() => AccessChanges.ProposeAsync(full.Running.Parts, _ => WithoutApp));
+        var refusal = await Assert.ThrowsAsync<RingChangeException>(() => full.Running.Parts.RingChanges.ChangeAccessAsync(_ => WithoutApp));
         Assert.Contains("Check its disk", refusal.Message, StringComparison.Ordinal);
 
         // No other node can tell n1 about the revocation now.
@@ -80,7 +80,7 @@ public sealed class UnsavedRingTests
         await cluster.Http.PutAsync("/kv/key", "apple");
         _files.OnCall = call => IsWriteOf(call, "ring.new") ? IoFault.Fail : IoFault.None;
 
-        await Assert.ThrowsAsync<RingChangeException>(() => AccessChanges.ProposeAsync(cluster[0].Running.Parts, _ => WithoutApp));
+        await Assert.ThrowsAsync<RingChangeException>(() => cluster[0].Running.Parts.RingChanges.ChangeAccessAsync(_ => WithoutApp));
         await cluster[0].StopAsync();
         await cluster[0].StartAndServeAsync();
 

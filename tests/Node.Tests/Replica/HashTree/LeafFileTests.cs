@@ -102,7 +102,7 @@ public sealed class LeafFileTests
 
     private static void Check(string name, byte[] bytes, [CallerFilePath] string source = "")
     {
-        var path = Path.Combine(Path.GetDirectoryName(source)!, "..", "testdata", name + ".hex");
+        var path = Path.Combine(Path.GetDirectoryName(source)!, "..", "..", "testdata", name + ".hex");
         var lines = Convert.ToHexString(bytes).ToLower(CultureInfo.InvariantCulture).Chunk(128).Select(line => new string(line));
         if (!File.Exists(path) && Environment.GetEnvironmentVariable("AKKAKV_WRITE_GOLDEN") == "1") File.WriteAllLines(path, lines);
         Assert.True(File.Exists(path), $"{path} is missing: run with AKKAKV_WRITE_GOLDEN=1 and commit it.");

@@ -81,18 +81,22 @@ public sealed class MemberReportsTests : IDisposable
             _node.Parts.Peers.Memories.Note(new LaneHello(_node.Document.ClusterId, peer, "", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
         Assert.Equal(1, ClusterView.Of(_node.Parts)!.FailuresSurvivable);
 
-        _node.Parts.Administration.Reports = Reports(
+        var reports = Reports(
             member => full.Contains(member.Name, StringComparison.Ordinal) ? """{"space":{"readOnlyBecause":"the disk is full"}}""" : "{}");
-        await _node.Parts.Administration.Reports.RefreshAsync(_node.Ring);
+        await reports.RefreshAsync(_node.Ring);
 
         var view = ClusterView.Of(_node.Parts)!;
         Assert.Equal(0, view.FailuresSurvivable);
         Assert.Equal($"Free space or repair the disk on {full}.", Findings.Of(view).Single(finding => finding.Kind == kind).NextStep);
     }
 
-    private MemberReports Reports(Func<RingMember, string?> response) => new(_node.Parts.Context, _node.Parts.Peers, (member, _) =>
+    private MemberReports Reports(Func<RingMember, string?> response)
     {
-        _asked.Add(member.Name);
-        return Task.FromResult(response(member) is { } json ? new NodeReport(member.ReplicaId.Value, Encoding.UTF8.GetBytes(json)) : null);
-    });
+        _node.Parts.Reports.Attach((member, _) =>
+        {
+            _asked.Add(member.Name);
+            return Task.FromResult(response(member) is { } json ? new NodeReport(member.ReplicaId.Value, Encoding.UTF8.GetBytes(json)) : null);
+        });
+        return _node.Parts.Reports;
+    }
 }

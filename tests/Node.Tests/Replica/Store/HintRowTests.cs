@@ -51,7 +51,7 @@ public sealed class HintRowTests
 
     private static void Check(string name, byte[] bytes, [CallerFilePath] string here = "")
     {
-        var file = Path.Combine(Path.GetDirectoryName(here)!, "..", "testdata", name + ".hex");
+        var file = Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "testdata", name + ".hex");
         if (!File.Exists(file) && Environment.GetEnvironmentVariable("AKKAKV_WRITE_GOLDEN") == "1") File.WriteAllText(file, Convert.ToHexStringLower(bytes) + "\n");
         Assert.Equal(File.ReadAllText(file).Trim(), Convert.ToHexStringLower(bytes));
     }

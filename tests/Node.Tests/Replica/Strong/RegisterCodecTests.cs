@@ -57,7 +57,7 @@ public sealed class RegisterCodecTests
 
     private static void Check(string name, RegisterRecord record, [CallerFilePath] string here = "")
     {
-        var file = Path.Combine(Path.GetDirectoryName(here)!, "..", "testdata", name + ".hex");
+        var file = Path.Combine(Path.GetDirectoryName(here)!, "..", "..", "testdata", name + ".hex");
         var bytes = RegisterCodec.Encode(record);
         if (!File.Exists(file) && Environment.GetEnvironmentVariable("AKKAKV_WRITE_GOLDEN") == "1") File.WriteAllText(file, Convert.ToHexStringLower(bytes) + "\n");
         var golden = Convert.FromHexString(File.ReadAllText(file).Trim());

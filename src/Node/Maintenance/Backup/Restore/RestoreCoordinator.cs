@@ -3,6 +3,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
+/// <summary>Sends a client request to this node's router.</summary>
+internal delegate Task<ClientReply> SendToRouter(IProtocolMessage request, TimeSpan timeout);
+
 /// <summary>Runs the steps of a restore for the admin API. Thread-safe.</summary>
 /// <remarks>
 /// <code>
@@ -28,25 +31,23 @@ internal sealed class RestoreCoordinator
 
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
-    private readonly RouterHandle _router;
+    private readonly SendToRouter _router;
     private readonly RingChanges _changes;
     private readonly MemberReports _reports;
     private readonly ChunkWriter _writer;
     private readonly ExistingKeys _existing;
+    private readonly LastRestore _last;
     private int _chunks;
 
     public RestoreCoordinator(
-        NodeContext node, NodeDisk disk, PeerTable peers, RouterHandle router, RingChanges changes, IRestoreSender sender,
-        SendToReplica send, MemberReports reports)
+        NodeContext node, NodeDisk disk, PeerTable peers, SendToRouter router, RingChanges changes, IRestoreSender sender,
+        SendToReplica send, MemberReports reports, LastRestore last)
     {
         (_node, _peers, _router, _changes, _reports) = (node, peers, router, changes, reports);
         _writer = new ChunkWriter(sender, disk.Directory.Purges, AskAsync, new LeafShape(node.Settings.Repair.LeafBits));
         _existing = new ExistingKeys(send, AskAsync);
-        Last = new LastRestore(node, send);
+        _last = last;
     }
-
-    /// <summary>The latest restore, for the findings and the metrics.</summary>
-    public LastRestore Last { get; }
 
     /// <summary>False while a member runs a release that restores a key without checking whether it exists.</summary>
     public bool ComparesKeys => _peers.Features.AllKnow(NodeFeature.RestoreConflicts);
@@ -61,7 +62,7 @@ internal sealed class RestoreCoordinator
     {
         var ring = _node.Ring!;
         await _reports.RefreshAsync(ring).ConfigureAwait(false);
-        if (ring.Members.Where(member => !IsWritable(member.ReplicaId)).Select(member => member.Name).ToList() is [_, ..] down)
+        if (ring.Members.Where(member => !_reports.IsWritable(member.ReplicaId)).Select(member => member.Name).ToList() is [_, ..] down)
         {
             throw RestoreException.Unavailable(
                 $"A restore writes to every replica, but these nodes are down or read-only: {string.Join(", ", down)}.");
@@ -193,8 +194,6 @@ internal sealed class RestoreCoordinator
         }
     }
 
-    private bool IsWritable(ReplicaId member) => _peers.IsReachable(member) && _reports.LastSpaceOf(member) is not { ReadOnlyStores: > 0 };
-
     /// <summary>Returns this node's ring, provided that the rules of the restore are in effect in it.</summary>
     private Ring RingWithRules(uint id) => _node.Ring is { Conflicts.HasBecoming: false } ring && ring.Epoch >= id
         ? ring
@@ -261,9 +260,9 @@ internal sealed class RestoreCoordinator
         };
         if (await AskAsync(put).ConfigureAwait(false) is RequestFailure failure)
             throw RestoreException.Of("The state of the restore cannot be saved", failure);
-        Last.Note(state);
+        _last.Note(state);
         return state;
     }
 
-    private Task<ClientReply> AskAsync(IProtocolMessage request) => _router.AskAsync(request, RequestTimeout);
+    private Task<ClientReply> AskAsync(IProtocolMessage request) => _router(request, RequestTimeout);
 }

@@ -16,15 +16,16 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
     private readonly PeerTable _peers;
     private readonly NodeRepair _repair;
     private readonly SendToReplica _send;
+    private readonly StreamThrottle? _throttle;
     private readonly StreamClient _client;
     private readonly PagedRowSource _pages;
     private readonly ReplicaRestore _restore;
 
-    public NodeStreams(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeRepair repair, SendToReplica send)
+    public NodeStreams(NodeContext node, NodeDisk disk, PeerTable peers, StreamThrottle? throttle, NodeRepair repair, SendToReplica send)
     {
         (_node, _disk, _peers, _repair, _send) = (node, disk, peers, repair, send);
-        Throttle = node.Settings.Transfers.IsAdaptive ? new StreamThrottle(traffic.Load, node.Time) : null;
-        var sent = new MeteredLimiter(long.MaxValue, node.Time, Throttle, bytes => node.Meters.StreamedBytes.Add(bytes));
+        _throttle = throttle;
+        var sent = new MeteredLimiter(long.MaxValue, node.Time, _throttle, bytes => node.Meters.StreamedBytes.Add(bytes));
         var rows = new StoreRows(disk.Stores);
         _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace, node.Time);
         Server = new StreamServer(rows, disk.Directory.Purges, peers.Sessions, RefusalOf, sent) { Restores = _restore };
@@ -32,18 +33,15 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
         _pages = new PagedRowSource(send);
     }
 
-    /// <summary>Adapts the rate of all streams to the client load; null if <c>akkakv.transfer.adaptive</c> is off.</summary>
-    public StreamThrottle? Throttle { get; }
-
     /// <summary>Serves the stream connections that the <see cref="LaneListener"/> accepts.</summary>
     public StreamServer Server { get; }
 
     /// <summary>Creates a copier whose streams share a rate limit.</summary>
-    /// <param name="bytesPerSecond">The limit, which applies in addition to <see cref="Throttle"/>.</param>
+    /// <param name="bytesPerSecond">The limit, which applies in addition to the adaptive one.</param>
     /// <param name="onReceived">Called with the size of each frame or response.</param>
     public RangeCopy CreateCopy(long bytesPerSecond, Action<long> onReceived)
     {
-        var limiter = new MeteredLimiter(bytesPerSecond, _node.Time, Throttle, bytes =>
+        var limiter = new MeteredLimiter(bytesPerSecond, _node.Time, _throttle, bytes =>
         {
             if (bytes > 0) RequireFreeSpace();
             onReceived(bytes);
