@@ -22,7 +22,7 @@ namespace AkkaKv.Node;
 ///   coordinator-1 ...          CoordinatorActor     coordinates requests for keys that this node owns
 ///   questions                  ReplicaClientActor   sends replica requests for background tasks
 ///   watches                    WatchActor           serves watches, and publishes this node's changes to other nodes
-///   repair                     RepairActor          runs anti-entropy and verifies the Merkle trees
+///   repair                     AntiEntropyActor          runs anti-entropy and verifies the Merkle trees
 ///   handoff                    HandoffActor         replays hints to their target nodes
 ///   lane-{replica id} ...      PeerLaneActor        one per other ring member
 ///   clients                    ClientGateActor      accepts lanes from clients outside the cluster
@@ -66,7 +66,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         _path = path;
         Receive<RingChanged>(OnRing);
         var (node, disk, peers) = (parts.Context, parts.Disk, parts.Peers);
-        var (traffic, life) = (parts.Traffic, parts.Life);
+        var (traffic, life) = (parts.Traffic, parts.Lifecycle);
 
         LogRecovery(Context.GetLogger());
         LogSettings(Context.GetLogger());
@@ -74,7 +74,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var changeLog = new ChangeLog(node.Settings.Watch, node.Time, Random.Shared);
         path.Stores = [.. Enumerable.Range(0, disk.Stores.Length).Select(index => Context.ActorOf(
             StorageActor.Props(
-                    disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.RingTaken, CreateHintStore(), disk.Gate,
+                    disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.AppliedRing, CreateHintStore(), disk.Gate,
                     disk.KeyIndexes, disk.Memory.RowCacheBytes, path.Replicas[index], changeLog)
                 .WithDispatcher(LoopOf(index)),
             $"store-{index}"))];
@@ -117,14 +117,14 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     /// <summary>Starts the background work, and attaches it to its handles. Returns the parts that serve other nodes.</summary>
     private (IActorRef AntiEntropy, IActorRef Handoff, StreamServer Streams) StartMaintenance(ReplicaClient replicas)
     {
-        var (node, disk, peers, life, moves) = (_parts.Context, _parts.Disk, _parts.Peers, _parts.Life, _parts.Moves);
+        var (node, disk, peers, life, moves) = (_parts.Context, _parts.Disk, _parts.Peers, _parts.Lifecycle, _parts.Moves);
         // A circular dependency: purges report stray copies to the handoff actor, which uses the repair's exchanges.
         IActorRef handoff = ActorRefs.Nobody;
         var settler = new RegisterSettler(_path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
         var repair = new NodeRepair(
             node, disk, _parts.Repairs, replicas, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
         handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair.Exchange, replicas), "handoff");
-        var antiEntropy = Context.ActorOf(RepairActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas), "repair");
+        var antiEntropy = Context.ActorOf(AntiEntropyActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas), "repair");
         Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");
         _parts.Reclaim.Compaction.Attach(
             new MemberActors(Context.System, peers.Addresses, ReclaimActor.Path, ReclaimActor.ResponseTimeout).AskAsync);
@@ -160,7 +160,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         }
         catch (SocketException e)
         {
-            _parts.Life.Refuse(
+            _parts.Lifecycle.Refuse(
                 $"The node '{settings.Name}' cannot listen for lane connections on {settings.RemoteHost}:{settings.LanePort}: {e.Message}. "
                 + "Set akkakv.lanes.port to another port, or to 0 for any free port.");
         }
@@ -221,13 +221,13 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         foreach (var member in changed.Ring.Document.Members)
         {
             if (member.ReplicaId == _parts.Context.Self || _path.LaneOf(member.ReplicaId) is not null) continue;
-            var lane = PeerLaneActor.Props(_parts.Context, _parts.Disk, _parts.Peers, _parts.Life, _receivers, member)
+            var lane = PeerLaneActor.Props(_parts.Context, _parts.Disk, _parts.Peers, _parts.Lifecycle, _receivers, member)
                 .WithDispatcher(LoopOf(member.ReplicaId.Value));
             _path.AddLane(member.ReplicaId, Context.ActorOf(lane, PeerLaneActor.NameOf(member.ReplicaId)));
         }
 
         foreach (var sender in _path.Senders) sender.Tell(changed);
-        _parts.Life.EndRingDelivery();
+        _parts.Lifecycle.EndRingDelivery();
         foreach (var subscriber in _ringSubscribers) subscriber.Tell(changed);
         StartRepairJobs();
     }

@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <param name="clocks">Compares this node's clock with its peers' clocks.</param>
 /// <param name="meters">Counters and histograms.</param>
 /// <param name="time">The wall clock and the monotonic clock.</param>
-internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWatch clocks, NodeMeters meters, TimeProvider time)
+internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockMonitor clocks, NodeMeters meters, TimeProvider time)
 {
     private volatile Ring? _ring;
     private readonly long _startedAt = time.GetTimestamp();
@@ -22,7 +22,7 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWa
     public TimeProvider Time => time;
 
     /// <summary>Compares this node's clock with those of its peers.</summary>
-    public ClockWatch Clocks => clocks;
+    public ClockMonitor Clocks => clocks;
 
     /// <summary>The hybrid logical clock that stamps writes.</summary>
     public HybridLogicalClock Clock => clocks.Hybrid;
@@ -39,7 +39,7 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockWa
     /// <summary>Authenticates clients and checks their requests.</summary>
     public AccessControl Access { get; } = new(meters, time);
 
-    /// <summary>The current ring; null until this node has one. Only <see cref="NodeLife.Use"/> changes it.</summary>
+    /// <summary>The current ring; null until this node has one. Only <see cref="NodeLifecycle.Use"/> changes it.</summary>
     public Ring? Ring
     {
         get => _ring;

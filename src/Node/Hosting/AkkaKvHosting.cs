@@ -142,7 +142,7 @@ public static class AkkaKvHosting
     {
         var settings = node.Context.Settings;
         // If the operating system chose the port, reuse it after an actor system restart, because the ring advertises it to peers.
-        var port = settings.RemotePort != 0 || settings.PublicPort != 0 ? settings.RemotePort : node.Life.PublicPort;
+        var port = settings.RemotePort != 0 || settings.PublicPort != 0 ? settings.RemotePort : node.Lifecycle.PublicPort;
         var remote = new RemoteOptions { HostName = settings.RemoteHost, Port = port, PublicHostName = settings.PublicHost };
         if (settings.PublicPort != 0) remote.PublicPort = settings.PublicPort;
         if (node.Certificates.Remote is { } certificate)
@@ -173,7 +173,7 @@ public static class AkkaKvHosting
                 SeedNodes = [.. seeds.Select(seed => $"{settings.AkkaScheme}://{SystemName}@{seed}")],
             })
             .WithSingleton<FounderActor>(
-                "akkakv-claimant", (_, _, _) => FounderActor.Props(node.Context, node.Disk, node.Peers, node.Life),
+                "akkakv-claimant", (_, _, _) => FounderActor.Props(node.Context, node.Disk, node.Peers, node.Lifecycle),
                 new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
         if (settings.RepairJobs.IsEnabled)
         {
@@ -188,7 +188,7 @@ public static class AkkaKvHosting
             builder.WithSingleton<AutoscalerActor>(
                 "akkakv-autoscaler",
                 (_, _, _) => AutoscalerActor.Props(
-                    node.Context, node.Peers, node.Life, node.RingChanges, () => AutoscalerActor.ProviderOf(settings.Autoscale)),
+                    node.Context, node.Peers, node.Lifecycle, node.RingChanges, () => AutoscalerActor.ProviderOf(settings.Autoscale)),
                 new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
         }
 
@@ -207,11 +207,12 @@ public static class AkkaKvHosting
                 + $"roles before calling {nameof(WithAkkaKvNode)}, or add '{Role}' to them.");
         }
 
-        node.Life.PublicPort = ((ExtendedActorSystem)system).Provider.DefaultAddress.Port ?? node.Context.Settings.RemotePort;
-        node.Peers.Addresses.Note(node.Context.Self, new NodeAddress(node.Context.Settings.PublicHost, node.Life.PublicPort));
+        node.Lifecycle.PublicPort = ((ExtendedActorSystem)system).Provider.DefaultAddress.Port ?? node.Context.Settings.RemotePort;
+        node.Peers.Addresses.Note(node.Context.Self, new NodeAddress(node.Context.Settings.PublicHost, node.Lifecycle.PublicPort));
         var client = new NodeClient(node);
         var path = new RequestPath { Subscriptions = system.ActorOf(SubscriptionsActor.Props(client), "akkakv-subscriptions") };
-        var router = system.ActorOf(RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Life, path), "kv");
+        var router = system.ActorOf(
+            RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Lifecycle, path), "kv");
         var supervisor = system.ActorOf(NodeSupervisorActor.Props(node, path, router), "akkakv");
         // The supervisor responds only after it has created the actors that the router sends requests to.
         await supervisor.Ask<ActorIdentity>(new Identify(null), StartLimit).ConfigureAwait(false);

@@ -35,7 +35,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
         _node = app.Services.GetRequiredService<NodeParts>();
         var listening = app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
         HttpAddress = new Uri(listening);
-        _node.Life.HttpAddress = HttpAddresses.PublicOf(HttpAddress, settings.PublicHost);
+        _node.Lifecycle.HttpAddress = HttpAddresses.PublicOf(HttpAddress, settings.PublicHost);
         AkkaAddress = ((ExtendedActorSystem)ActorSystem).Provider.DefaultAddress.ToString();
         _stopped = RunAsync();
         WhenStopped = _stopped;
@@ -64,7 +64,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
     /// Completes when the node has a ring and is serving requests. Faults with <see cref="NodeStartException"/> if the node must stop, for
     /// example because its data directory belongs to another cluster. Canceled if the node is stopped first.
     /// </summary>
-    public Task WhenServing => _node.Life.WhenServing;
+    public Task WhenServing => _node.Lifecycle.WhenServing;
 
     /// <summary>Completes when the node has stopped. Faults with <see cref="NodeStartException"/> if the node was forced to stop.</summary>
     public Task WhenStopped { get; }
@@ -162,17 +162,17 @@ public sealed class AkkaKvNode : IAsyncDisposable
 
     private async Task RunAsync()
     {
-        await Task.WhenAny(_stopping.Task, _node.Life.WhenRefused, _systems.WhenEnded).ConfigureAwait(false);
+        await Task.WhenAny(_stopping.Task, _node.Lifecycle.WhenRefused, _systems.WhenEnded).ConfigureAwait(false);
         await DrainAsync().ConfigureAwait(false);
         // A Redis command may take several requests, so those in flight get a head start before the router rejects new ones.
         var redis = _redis?.StopAsync(RequestLimit + ConnectionLimit) ?? Task.CompletedTask;
         await redis.WaitAsync(ConnectionLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _node.Life.BeginStop();
+        _node.Lifecycle.BeginStop();
         await Task.WhenAll(_node.Traffic.Router.CloseAsync(RequestLimit), _app.StopAsync(), redis).ConfigureAwait(false);
         await _systems.DisposeAsync().ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);
-        if (_node.Life.WhenRefused.IsCompletedSuccessfully)
-            throw await _node.Life.WhenRefused.ConfigureAwait(false);
+        if (_node.Lifecycle.WhenRefused.IsCompletedSuccessfully)
+            throw await _node.Lifecycle.WhenRefused.ConfigureAwait(false);
         // Throws if the node ended because it could not start a new actor system.
         await _systems.WhenEnded.ConfigureAwait(false);
     }
@@ -183,7 +183,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
     /// </summary>
     private async Task DrainAsync()
     {
-        _node.Life.BeginDrain();
+        _node.Lifecycle.BeginDrain();
         if (_stopping.Task.IsCompleted && _node.Context.Ring is not null && Settings.DrainTime > TimeSpan.Zero)
             await Task.WhenAny(Task.Delay(Settings.DrainTime, _node.Context.Time), _systems.WhenEnded).ConfigureAwait(false);
     }

@@ -46,7 +46,7 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     private async IAsyncEnumerable<ClientReply> AttemptAsync(WatchKeys request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         // This client has no other node at which to resume.
-        if (node.Life.Phase == NodePhase.Stopping) throw ResumingWatch.ExceptionOf(new NotReady("it is stopping"), request);
+        if (node.Lifecycle.Phase == NodePhase.Stopping) throw ResumingWatch.ExceptionOf(new NotReady("it is stopping"), request);
         using var subscription = node.Watches.Open(request, canMove: false);
         while (true) yield return await subscription.ReadAsync(cancellation).ConfigureAwait(false);
     }

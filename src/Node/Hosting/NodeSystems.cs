@@ -67,7 +67,7 @@ internal sealed class NodeSystems : IAsyncDisposable
     {
         while (true)
         {
-            var downed = _node.Life.WhenShutOut;
+            var downed = _node.Lifecycle.WhenDowned;
             if (await Task.WhenAny(downed, Current.WhenTerminated, _stopping.Task).ConfigureAwait(false) != downed) return;
             await ReplaceAsync(await downed.ConfigureAwait(false)).ConfigureAwait(false);
         }
@@ -79,7 +79,7 @@ internal sealed class NodeSystems : IAsyncDisposable
         await _node.Traffic.Router.WithdrawAsync(GracePeriod).ConfigureAwait(false);
         await _system.AbandonAsync().ConfigureAwait(false);
         _node.Context.Meters.Rejoins.Add(1);
-        await _node.Life.RestartAsync().ConfigureAwait(false);
+        await _node.Lifecycle.RestartAsync().ConfigureAwait(false);
         for (var attempt = 1; ; attempt++)
         {
             try

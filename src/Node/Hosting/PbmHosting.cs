@@ -105,8 +105,8 @@ internal static class PbmHosting
 
         private async Task<IEnumerable<string>> ExplainAsync(ReadOnlyMemory<byte> key)
         {
-            if (_node.Life.ActiveRing is not { } ring)
-                throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
+            if (_node.Lifecycle.ActiveRing is not { } ring)
+                throw new InvalidOperationException($"no ring yet: waiting for {_node.Lifecycle.WaitingFor}");
             var explained = await _node.Explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
             return explained.Replicas.Select(
                 replica => $"{replica.Member.Name} | {(replica.IsOwner ? "owner" : "fallback")} | {Held(ring, replica.Reply)}");
@@ -123,7 +123,7 @@ internal static class PbmHosting
         private IEnumerable<string> Members() => _node.Context.Ring is { } ring
             ? ring.Members.Select(member => Text($"{member.Name} | {ring.PartitionsOf(member.ReplicaId)} partitions | ")
                 + (_node.Peers.IsReachable(member.ReplicaId) ? "up" : "unreachable"))
-            : throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
+            : throw new InvalidOperationException($"no ring yet: waiting for {_node.Lifecycle.WaitingFor}");
 
         private IEnumerable<string> PendingHints() => _node.Disk.Hints.Totals is { Count: > 0 } totals
             ? totals.Select(held => Text(
@@ -142,8 +142,8 @@ internal static class PbmHosting
 
         private async Task<IEnumerable<string>> CompactionAsync(bool start)
         {
-            if (_node is not { Reclaim.Compaction: var compaction, Life.ActiveRing: { } ring })
-                throw new InvalidOperationException($"no ring yet: waiting for {_node.Life.WaitingFor}");
+            if (_node is not { Reclaim.Compaction: var compaction, Lifecycle.ActiveRing: { } ring })
+                throw new InvalidOperationException($"no ring yet: waiting for {_node.Lifecycle.WaitingFor}");
             var progress = await (start ? compaction.StartAsync(ring) : compaction.GatherAsync(ring)).ConfigureAwait(false);
             return progress.Members.Select(member =>
                 Text($"{member.Name} | {member.State} | {member.Removed} keys purged | {member.TableBytes} bytes")

@@ -211,7 +211,7 @@ public static class HttpDoor
 
     internal static Task NotReadyAsync(HttpContext http, NodeParts node) => FailAsync(http, WaitingForRing(node));
 
-    internal static NotReady WaitingForRing(NodeParts node) => new($"it is waiting for {node.Life.WaitingFor}");
+    internal static NotReady WaitingForRing(NodeParts node) => new($"it is waiting for {node.Lifecycle.WaitingFor}");
 
     internal static Task OkAsync<T>(HttpContext http, T contract) => JsonAsync(http, StatusCodes.Status200OK, ApiJson.Serialize(contract));
 

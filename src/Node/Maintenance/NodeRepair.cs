@@ -28,7 +28,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         var merges = disk.Stores
             .Select((_, store) => new RecordMerge(node.Self, disk.Directory.Epochs.OfStore(store, node.PartitionAround), node.Clock))
             .ToArray();
-        var purger = new PurgeServer(disk.Directory.Purges, rows, this, Reads, StandingOf)
+        var purger = new PurgeServer(disk.Directory.Purges, rows, this, Reads, RoleOf)
         {
             ExpiredBy = () => node.Clocks.DropsBefore,
             CopiesFound = copiesFound,
@@ -93,12 +93,12 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     };
 
     /// <summary>Whether this node owns a partition, and in which ring; null if the range is not a partition of the local ring.</summary>
-    private PurgeStanding? StandingOf(RepairRange range)
+    private PurgeRole? RoleOf(RepairRange range)
     {
         if (_node.Ring is not { } ring || 1L << (int)range.LeafBits < ring.Document.Partitions.Length) return null;
         var partition = ring.PartitionOf(TokenRange.Of(range).First);
         return ring.RangeOf(partition) == TokenRange.Of(range)
-            ? new PurgeStanding(ring.PurgeDigestOf(partition), ring.WriteOwnerIdsOf(partition).Contains(_node.Self))
+            ? new PurgeRole(ring.PurgeDigestOf(partition), ring.WriteOwnerIdsOf(partition).Contains(_node.Self))
             : null;
     }
 }

@@ -26,8 +26,8 @@ internal sealed class NodeDisk : IAsyncDisposable
         _space = new DiskSpace(files, settings.DataDirectory);
         Directory = directory;
         Stores = stores;
-        RingTaken = new RingTaken(stores.Length);
-        Ring = new RingStorage(files, directory, ring, RingTaken);
+        AppliedRing = new AppliedRing(stores.Length);
+        Ring = new RingStorage(files, directory, ring, AppliedRing);
         Lost = [.. stores.Select((_, index) => new LostRanges(files, directory.StorePath(index)))];
         if (directory.IsRestart)
             _unverified = new UnverifiedProgress(files, directory.PathOf(UnverifiedProgress.FileName), directory.Starts, SyncedProgress);
@@ -61,7 +61,7 @@ internal sealed class NodeDisk : IAsyncDisposable
     public RingStorage Ring { get; }
 
     /// <summary>The ring epoch that every store has reached.</summary>
-    public RingTaken RingTaken { get; }
+    public AppliedRing AppliedRing { get; }
 
     /// <summary>Each store's lost ranges, which must still be fetched from other replicas.</summary>
     public ImmutableArray<LostRanges> Lost { get; }

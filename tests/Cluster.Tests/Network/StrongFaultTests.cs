@@ -21,7 +21,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
 
     private static readonly TimeSpan Duration = TestSize.Seconds("AKKAKV_STRONG_SECONDS", 60);
 
-    private readonly ConcurrentDictionary<string, int> _sightings = new();
+    private readonly ConcurrentDictionary<string, int> _coverage = new();
     private int _lastKey;
 
     [NetworkFact]
@@ -32,8 +32,8 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         using (var patient = NamespaceCluster.NewClient(TimeSpan.FromMinutes(1))) await cluster.UntilAllAreUpAsync(patient, TimeSpan.FromMinutes(2));
         var faults = InjectFaultsAsync(cluster);
         await Task.WhenAll([faults, .. Enumerable.Range(0, Keys).Select(_ => CheckKeysAsync(cluster, http, faults))]);
-        foreach (var (what, times) in _sightings.OrderBy(sighting => sighting.Key)) output.WriteLine($"{times,9:N0} {what}");
-        Assert.All((string[])["history", "Found", "Written", "killed", "paused", "cut off"], what => Assert.True(_sightings.ContainsKey(what), $"It never came to: {what}."));
+        foreach (var (what, times) in _coverage.OrderBy(counter => counter.Key)) output.WriteLine($"{times,9:N0} {what}");
+        Assert.All((string[])["history", "Found", "Written", "killed", "paused", "cut off"], what => Assert.True(_coverage.ContainsKey(what), $"It never came to: {what}."));
     }
 
     /// <summary>Runs operations on one key after another, and checks each history.</summary>
@@ -45,8 +45,8 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
             List<StrongHttpClient> clients = [.. Enumerable.Range(0, 5).Select(number => new StrongHttpClient(cluster, http, key, number))];
             await Task.WhenAll(clients.Select(client => client.RunAsync(requests: 10)));
             List<RegisterOperation> history = [.. clients.SelectMany(client => client.History)];
-            foreach (var operation in history) Sight(operation.Reply?.GetType().Name ?? "no answer");
-            Sight("history");
+            foreach (var operation in history) Cover(operation.Reply?.GetType().Name ?? "no answer");
+            Cover("history");
             Assert.True(
                 RegisterChecker.IsLinearizable(history),
                 $"The history of {key} is not linearizable:\n{string.Join('\n', history.OrderBy(operation => operation.Invoked).Select(operation => operation.Describe(StrongHttpClient.Text)))}");
@@ -69,7 +69,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
 
         async Task KillAsync(int node)
         {
-            Sight("killed");
+            Cover("killed");
             await cluster[node].KillAsync();
             await RestAsync(200, 6_000);
             cluster.Begin(node);
@@ -78,7 +78,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
 
         async Task PauseAsync(int node)
         {
-            Sight("paused");
+            Cover("paused");
             cluster[node].Pause();
             await RestAsync(200, 6_000);
             cluster[node].Continue();
@@ -86,7 +86,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
 
         async Task CutOffAsync(int node)
         {
-            Sight("cut off");
+            Cover("cut off");
             cluster.Network.Separate([node], [.. Enumerable.Range(0, Nodes).Where(other => other != node)]);
             await RestAsync(200, 6_000);
             cluster.Network.Heal();
@@ -99,7 +99,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         await end.WaitForNextTickAsync();
     }
 
-    private void Sight(string what) => _sightings.AddOrUpdate(what, 1, (_, times) => times + 1);
+    private void Cover(string what) => _coverage.AddOrUpdate(what, 1, (_, times) => times + 1);
 }
 
 /// <summary>A client of one strong key that sends each request once, to a random node, and records the response.</summary>

@@ -24,7 +24,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
     private static readonly string[] Outcomes = ["Found", "Written", "Added", "PreconditionFailed", "connection lost"];
 
     private readonly int[] _ports = ProcessCluster.FreePorts(Nodes);
-    private readonly ConcurrentDictionary<string, int> _sightings = new();
+    private readonly ConcurrentDictionary<string, int> _coverage = new();
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly int _seed = TestSize.Number("AKKAKV_SEED", Random.Shared.Next(1, 1_000_000));
     private int _lastKey;
@@ -48,7 +48,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
             await InjectFaultsAsync(cluster, Math.Max(2, TestSize.Number("AKKAKV_REDIS_FAULTS", 2)), clients);
             // On a busy machine, most calls so far may have timed out.
             await Wait.UntilAsync(
-                Limit, () => Outcomes.All(_sightings.ContainsKey) || clients.Exists(client => client.IsFaulted), "every outcome has occurred");
+                Limit, () => Outcomes.All(_coverage.ContainsKey) || clients.Exists(client => client.IsFaulted), "every outcome has occurred");
         }
         finally
         {
@@ -56,8 +56,8 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
             await Task.WhenAll(clients);
         }
 
-        foreach (var (what, times) in _sightings.OrderBy(sighting => sighting.Key)) output.WriteLine($"{times,9:N0} {what}");
-        Assert.Contains(_sightings.Keys, what => what is "UNCERTAIN" or "NOREPLICAS" or "TRYAGAIN");
+        foreach (var (what, times) in _coverage.OrderBy(counter => counter.Key)) output.WriteLine($"{times,9:N0} {what}");
+        Assert.Contains(_coverage.Keys, what => what is "UNCERTAIN" or "NOREPLICAS" or "TRYAGAIN");
     }
 
     private async Task InjectFaultsAsync(ProcessCluster cluster, int count, List<Task> clients)
@@ -75,7 +75,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
                     await DuringCutAsync("node cut off", (node, next), (node, last));
                     break;
                 case 1:
-                    Sight("node killed");
+                    Cover("node killed");
                     await cluster.KillAsync(node);
                     await ProgressAsync(2 * ConcurrentKeys);
                     await cluster.StartAsync(node);
@@ -84,7 +84,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
                     await DuringCutAsync("one link cut", (node, next));
                     break;
                 default:
-                    Sight("node paused");
+                    Cover("node paused");
                     cluster[node].Pause();
                     await ProgressAsync(ConcurrentKeys);
                     cluster[node].Continue();
@@ -96,7 +96,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
 
         async Task DuringCutAsync(string what, params (int One, int Other)[] links)
         {
-            Sight(what);
+            Cover(what);
             foreach (var ends in links.Concat(links.Select(link => (One: link.Other, Other: link.One))).GroupBy(link => link.One))
                 await PostAsync(ends.Key, $"/cluster/links:cut?node={string.Join(',', ends.Select(link => $"n{link.Other}"))}");
             await ProgressAsync(2 * ConcurrentKeys);
@@ -111,9 +111,9 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
 
         Task ProgressAsync(int histories)
         {
-            var target = _sightings.GetValueOrDefault("history") + histories;
+            var target = _coverage.GetValueOrDefault("history") + histories;
             return Wait.UntilAsync(
-                Limit, () => _sightings.GetValueOrDefault("history") >= target || clients.Exists(client => client.IsFaulted), "the clients made progress");
+                Limit, () => _coverage.GetValueOrDefault("history") >= target || clients.Exists(client => client.IsFaulted), "the clients made progress");
         }
     }
 
@@ -127,7 +127,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
             var (history, random) = (new RedisHistory($"key{number}"), new Random(_seed + number));
             await Task.WhenAll([.. connections.Select(own => RunClientAsync(history, own, new Random(random.Next())))]);
             Assert.True(history.IsLinearizable, $"The history of key{number} is not linearizable:\n{history}");
-            Sight("history");
+            Cover("history");
         }
 
         foreach (var connection in connections.SelectMany(own => own)) connection.Dispose();
@@ -141,12 +141,12 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
             if (!await connection.TryOpenAsync()) continue;
             var (call, invoked) = (history.Draw(random.Next(), usesScripts: true), Now);
             var replies = await connection.CallAsync(call.Commands);
-            Sight(history.Record(call, invoked, replies, Now));
+            Cover(history.Record(call, invoked, replies, Now));
             if (replies?[^1].StartsWith("Error", StringComparison.Ordinal) != false) return;
         }
     }
 
-    private void Sight(string what) => _sightings.AddOrUpdate(what, 1, (_, times) => times + 1);
+    private void Cover(string what) => _coverage.AddOrUpdate(what, 1, (_, times) => times + 1);
 
     /// <summary>A RESP2 connection that never resends a command. Its values must be ASCII without line breaks.</summary>
     private sealed class Connection(int port) : IDisposable

@@ -47,7 +47,7 @@ public sealed class LivenessActorTests
         Assert.Equal(System.Net.HttpStatusCode.NoContent, (await cluster.Http.PutAsync("/kv/key?w=all", "value")).Status);
         await Eventually.HoldsAsync(
             () => Task.FromResult(parts.All(node => parts.All(peer =>
-                peer == node || node.Peers.Memories.Of(peer.Context.Self)!.Stores.SequenceEqual(peer.Disk.Progress)))),
+                peer == node || node.Peers.Progress.Of(peer.Context.Self)!.Stores.SequenceEqual(peer.Disk.Progress)))),
             "every node knows the progress of the others");
 
         await cluster[4].Http.PostAsync("/cluster/links:cut?node=n1,n2,n3,n4", "");

@@ -27,7 +27,7 @@ public sealed class PeerLaneActorTests : TestKit
         _node.Path.Stores = [_store];
         var receivers = new LaneReceivers(_node.Path, Repair: ActorRefs.Nobody, Handoff: ActorRefs.Nobody, RingKeeper: ActorRefs.Nobody);
         _lane = Sys.ActorOf(PeerLaneActor.Props(
-            _node.Parts.Context, _node.Parts.Disk, _node.Parts.Peers, _node.Parts.Life, receivers, _node.Ring.MemberOf(LoneNode.Second)!));
+            _node.Parts.Context, _node.Parts.Disk, _node.Parts.Peers, _node.Parts.Lifecycle, receivers, _node.Ring.MemberOf(LoneNode.Second)!));
     }
 
     private PeerState Peer => _node.Parts.Peers.States[LoneNode.Second];
@@ -84,7 +84,7 @@ public sealed class PeerLaneActorTests : TestKit
         _lane.Tell(Hello());
         var hello = Expect<LaneHello>();
         Assert.Contains(NodeFeature.WantedReplicas, hello.Features);
-        _node.Parts.Life.Use(new Ring(_node.Document.Needing(NodeFeature.WantedReplicas)));
+        _node.Parts.Lifecycle.Use(new Ring(_node.Document.Needing(NodeFeature.WantedReplicas)));
 
         // The peer does not know about features, and welcomes this node.
         _lane.Tell(new LaneWelcome(hello.Session, Hello()));

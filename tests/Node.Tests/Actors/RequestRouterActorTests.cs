@@ -218,7 +218,7 @@ public sealed class RequestRouterActorTests : TestKit
         ExpectMsg<NotReady>();
 
         router.Tell(new RingChanged(_node.Ring), TestActor);
-        forming.Parts.Life.BeginStop();
+        forming.Parts.Lifecycle.BeginStop();
         router.Tell(new Get("k"), TestActor);
         Assert.Contains("stopping", ExpectMsg<NotReady>().Message, StringComparison.Ordinal);
     }

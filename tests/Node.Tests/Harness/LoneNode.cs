@@ -16,9 +16,9 @@ internal sealed class LoneNode : IDisposable
             akkakv.lanes { heartbeat-interval = 10ms, silence-limit = 2s }
             """ + "\n" + hocon);
         Parts = NodeParts.Open(settings, new FaultInjectionFileSystem(), Time);
-        Parts.Life.PublicPort = 4053;
+        Parts.Lifecycle.PublicPort = 4053;
         Document = Rings.Of(Parts.Context.Self, Second, Third);
-        if (hasRing) Parts.Life.Use(Ring);
+        if (hasRing) Parts.Lifecycle.Use(Ring);
     }
 
     public static ReplicaId Second { get; } = new(0x2222);
@@ -47,7 +47,7 @@ internal sealed class LoneNode : IDisposable
     }
 
     /// <summary>The node's router, which sends requests along <see cref="Path"/>.</summary>
-    public Props Router() => RequestRouterActor.Props(Parts.Context, Parts.Disk, Parts.Peers, Parts.Traffic, Parts.Life, Path);
+    public Props Router() => RequestRouterActor.Props(Parts.Context, Parts.Disk, Parts.Peers, Parts.Traffic, Parts.Lifecycle, Path);
 
     public void Reaches(params ReplicaId[] replicas)
     {

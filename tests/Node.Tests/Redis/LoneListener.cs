@@ -33,7 +33,7 @@ internal sealed class LoneListener : IAsyncDisposable
     }
 
     /// <summary>Switches to a ring in which all keys are strong.</summary>
-    public void UseStrongRing() => Parts.Life.Use(new Ring(_node.Document with { Epoch = 2, ConflictRules = [new([], ConflictPolicy.Strong)] }));
+    public void UseStrongRing() => Parts.Lifecycle.Use(new Ring(_node.Document with { Epoch = 2, ConflictRules = [new([], ConflictPolicy.Strong)] }));
 
     public Task<RespClient> ConnectAsync() => RespClient.ConnectAsync(Listener.EndPoint);
 

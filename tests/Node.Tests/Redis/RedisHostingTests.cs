@@ -55,7 +55,7 @@ public sealed class RedisHostingTests
         await client.ReadAsync(50);
 
         var first = node.ActorSystem;
-        node.Parts.Life.ReportDowned(new NodeDowned("the test downed it", []));
+        node.Parts.Lifecycle.ReportDowned(new NodeDowned("the test downed it", []));
         await Eventually.HoldsAsync(() => node.ActorSystem != first, "a new actor system starts");
         await client.SendRawAsync(increments);
 

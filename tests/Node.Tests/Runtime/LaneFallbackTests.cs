@@ -22,7 +22,7 @@ public sealed class LaneFallbackTests
         await using var second = new TestNode(
             "n2", directory["n2"], ports[1], ports, $"{TwoNodes}\nakkakv.lanes {{ port = {lanePort}, public-port = {publicPort} }}");
         await Task.WhenAll(first.StartAndServeAsync(), second.StartAndServeAsync());
-        await Eventually.HoldsAsync(() => new[] { first, second }.All(node => node.Running.Parts.Life.NotReadyReason() is null), "both are ready");
+        await Eventually.HoldsAsync(() => new[] { first, second }.All(node => node.Running.Parts.Lifecycle.NotReadyReason() is null), "both are ready");
         var connections = first.Running.Parts.Peers.Sessions.Outbound;
         var session = first.Running.Parts.Peers.Outboxes.Single().Value.Session;
         Assert.Empty(connections);

@@ -7,7 +7,7 @@ public sealed class ReadinessTests : IDisposable
 {
     private readonly LoneNode _node = new();
 
-    private string? Missing => _node.Parts.Life.NotReadyReason();
+    private string? Missing => _node.Parts.Lifecycle.NotReadyReason();
 
     private Liveness Liveness => _node.Parts.Peers.Liveness;
 
@@ -35,7 +35,7 @@ public sealed class ReadinessTests : IDisposable
     public void Node_should_not_serve_until_its_actors_have_the_first_ring()
     {
         using var node = new LoneNode(hasRing: false);
-        var life = node.Parts.Life;
+        var life = node.Parts.Lifecycle;
         life.BeginRingDelivery();
         life.Use(node.Ring);
         life.CheckIdentity();
@@ -84,7 +84,7 @@ public sealed class ReadinessTests : IDisposable
             Reach(LoneNode.Second, new Suspicion(LoneNode.Third, default));
             _node.Time.Advance(TimeSpan.FromMilliseconds(250));
             Tick();
-            if (Liveness.StandingOf(LoneNode.Third)!.Kind == StandingKind.Down) break;
+            if (Liveness.HealthOf(LoneNode.Third)!.Kind == HealthState.Down) break;
         }
 
         Assert.Null(Missing);
@@ -107,13 +107,13 @@ public sealed class ReadinessTests : IDisposable
         var members = _node.Document.Members;
         var lost = members[0] with { ReplicaId = new ReplicaId(0x1111), State = RingMemberState.Lost };
         var replacing = _node.Document with { Members = [lost, members[1], members[2], members[0] with { Replaces = 0 }] };
-        _node.Parts.Life.Use(new Ring(replacing with { Epoch = replacing.Epoch + 1 }));
+        _node.Parts.Lifecycle.Use(new Ring(replacing with { Epoch = replacing.Epoch + 1 }));
         Assert.NotNull(Missing);
         _node.Time.Advance(TimeSpan.FromHours(1));
         Assert.Equal($"it is receiving the partitions of the lost member {lost.Name}", Missing);
 
         var replaced = _node.Document with { Members = [members[0] with { Replaces = 3 }, members[1], members[2], lost with { State = RingMemberState.Removed }] };
-        _node.Parts.Life.Use(new Ring(replaced with { Epoch = replaced.Epoch + 2 }));
+        _node.Parts.Lifecycle.Use(new Ring(replaced with { Epoch = replaced.Epoch + 2 }));
         Assert.Null(Missing);
     }
 
@@ -126,11 +126,11 @@ public sealed class ReadinessTests : IDisposable
 
         var ring = _node.Document;
         var members = ring.Members.SetItem(0, ring.Members[0] with { State = RingMemberState.Leaving });
-        _node.Parts.Life.Use(new Ring(ring with { Epoch = ring.Epoch + 1, Members = members }));
+        _node.Parts.Lifecycle.Use(new Ring(ring with { Epoch = ring.Epoch + 1, Members = members }));
         Assert.Equal("it is leaving the ring", Missing);
 
         // The leave was canceled.
-        _node.Parts.Life.Use(new Ring(ring with { Epoch = ring.Epoch + 2 }));
+        _node.Parts.Lifecycle.Use(new Ring(ring with { Epoch = ring.Epoch + 2 }));
         Assert.Null(Missing);
     }
 

@@ -72,11 +72,11 @@ public sealed class SecurityFindingsTests
     public void Node_should_warn_about_its_own_listener_until_access_control_is_enforced()
     {
         using var node = new LoneNode("akkakv { security.allow-plaintext = on, http.host = \"192.0.2.1\" }");
-        node.Parts.Life.HttpAddress = new Uri("http://192.0.2.1:8080");
+        node.Parts.Lifecycle.HttpAddress = new Uri("http://192.0.2.1:8080");
         Assert.Equal("open-http-port", Assert.Single(SecurityFindings.OpenListeners(ClusterView.Of(node.Parts)!)).Kind);
 
         var enforced = AccessPolicy.Empty with { Mode = AccessMode.Enforced };
-        node.Parts.Life.Use(new Ring(node.Document with { Epoch = node.Document.Epoch + 1, Access = enforced }));
+        node.Parts.Lifecycle.Use(new Ring(node.Document with { Epoch = node.Document.Epoch + 1, Access = enforced }));
         Assert.Empty(SecurityFindings.OpenListeners(ClusterView.Of(node.Parts)!));
     }
 

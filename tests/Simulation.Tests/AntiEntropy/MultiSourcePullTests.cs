@@ -55,7 +55,7 @@ public sealed class MultiSourcePullTests : IRowSource, IRegisterSettler
     public async Task Source_should_not_be_compared_before_it_has_the_ring_with_the_move()
     {
         _isSecondFenced = false;
-        await Assert.ThrowsAsync<RepairException>(PullAsync);
+        await Assert.ThrowsAsync<RefusalException>(PullAsync);
         Assert.Null(_receiver.Of(Key(7)));
     }
 
@@ -83,7 +83,7 @@ public sealed class MultiSourcePullTests : IRowSource, IRegisterSettler
         ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         Assert.Equal(7, request.FenceEpoch);
-        if (source == Second && !_isSecondFenced) throw new RepairException(new ReplicaRefusal(RefusalReason.StaleRing, "not yet"));
+        if (source == Second && !_isSecondFenced) throw new RefusalException(new ReplicaRefusal(RefusalReason.StaleRing, "not yet"));
         foreach (var frame in FrameScan.Frames(_sources[source], _sources[source].Side.Purges, request))
         {
             _streamedRows += frame.Rows.Length;

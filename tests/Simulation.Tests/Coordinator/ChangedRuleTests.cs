@@ -9,7 +9,7 @@ public sealed class ChangedRuleTests
     private static readonly ReplicaId B = new(2);
     private static readonly ReplicaId C = new(3);
 
-    private readonly HandPort _port = new();
+    private readonly ScriptedPort _port = new();
     private readonly Coordinator _coordinator;
     private readonly RingDocument _ring;
     private readonly string _key;

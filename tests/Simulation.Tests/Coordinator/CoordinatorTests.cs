@@ -25,7 +25,7 @@ public sealed class CoordinatorTests
     private static readonly ReplicaId C = new(3);
     private static readonly ReplicaRefusal Stale = new(RefusalReason.StaleRing, "the partition's owners have changed");
 
-    private readonly HandPort _port = new();
+    private readonly ScriptedPort _port = new();
     private readonly Coordinator _coordinator;
     private readonly RingDocument _ring;
     private readonly string _key;

@@ -60,7 +60,7 @@ public sealed class BulkLoadTests : IDisposable
         using var load = _process.CreateLoader(AnySize).Begin(new TokenRange(default, RowKey.TokenOf(Keys[4])));
         load.Add(Keys[2], Plain, 0);
         Assert.All(
-            (byte[][])[Keys[1], Keys[2], Keys[5], [.. Keys[3], 0], []], key => Assert.Throws<RepairException>(() => load.Add(key, Plain, 0)));
+            (byte[][])[Keys[1], Keys[2], Keys[5], [.. Keys[3], 0], []], key => Assert.Throws<RefusalException>(() => load.Add(key, Plain, 0)));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class BulkLoadTests : IDisposable
         using var load = _process.CreateLoader(AnySize).Begin(TokenRange.All);
         load.Add(Keys[0], Plain, 0);
         _purges.NotePruned(TokenRange.All, [new PrunedKey(RowKey.TokenOf(Keys[0]).Value, 0, [LoadRows.DotOf(9).Actor])]);
-        Assert.Equal(RefusalReason.StalePurge, Assert.Throws<RepairException>(() => _process.Await(load.CommitAsync(default))).Refusal.Reason);
+        Assert.Equal(RefusalReason.StalePurge, Assert.Throws<RefusalException>(() => _process.Await(load.CommitAsync(default))).Refusal.Reason);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class BulkLoadTests : IDisposable
     {
         Load(AnySize);
         var from = RowKey.First(default);
-        _process.Await(_process.SendAsync(new RangeWatchRequest(from, RowKey.End)));
+        _process.Await(_process.SendAsync(new TrackRangeRequest(from, RowKey.End)));
         Load(AnySize);
         var reply = _process.Await(_process.SendAsync(new RangeDropRequest(from, RowKey.End)));
         Assert.Equal(RefusalReason.Changed, Assert.IsType<ReplicaRefusal>(reply).Reason);
@@ -112,7 +112,7 @@ public sealed class BulkLoadTests : IDisposable
     public void Full_disk_should_fail_the_chunk_but_not_the_store()
     {
         _files.CapacityBytes = _files.UsedBytes + 100;
-        Assert.Contains("free space", Assert.Throws<RepairException>(() => Load(AnySize)).Message);
+        Assert.Contains("free space", Assert.Throws<RefusalException>(() => Load(AnySize)).Message);
         Assert.DoesNotContain(_files.ListFiles(LoadProcess.Directory), name => name.EndsWith(".sst", StringComparison.Ordinal));
 
         _files.CapacityBytes = null;

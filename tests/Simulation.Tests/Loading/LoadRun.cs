@@ -35,7 +35,7 @@ internal sealed class LoadRun
     private readonly Action<string>? _trace;
     private readonly LoadLimits _limits;
     private readonly double _writeChance;
-    private readonly Dictionary<string, int> _sightings = [];
+    private readonly Dictionary<string, int> _coverage = [];
 
     /// <summary>For each key, the versions that the store must have.</summary>
     private readonly HashSet<Dot>[] _required = [.. Keys.Select(_ => new HashSet<Dot>())];
@@ -76,7 +76,7 @@ internal sealed class LoadRun
         try
         {
             run.Run();
-            return run._sightings;
+            return run._coverage;
         }
         finally
         {
@@ -162,14 +162,14 @@ internal sealed class LoadRun
                 foreach (var loaded in added) _required[loaded].Add(SourceDot);
                 (_cursor, _loadedPurgeNumber) = (key + 1, Math.Max(_loadedPurgeNumber, purgeNumber));
                 added.Clear();
-                Sight("chunk committed");
+                Cover("chunk committed");
                 Verify();
             }
         }
-        catch (RepairException e)
+        catch (RefusalException e)
         {
             _mayHaveDoubts = true;
-            Sight($"chunk rejected: {e.Refusal.Reason}");
+            Cover($"chunk rejected: {e.Refusal.Reason}");
         }
     }
 
@@ -191,7 +191,7 @@ internal sealed class LoadRun
         var key = Math.Min(KeyCount - 1, _cursor + _chance.Between(0, 3));
         _purgedAtSource.Add(key);
         _sourcePurgeNumber++;
-        Sight("purge");
+        Cover("purge");
         if (_chance.Of(0.3)) return;
         _purges.TryRaise(TokenRange.All, _sourcePurgeNumber, id: _sourcePurgeNumber);
         _process.Send(new StoreBarrier(), reply =>
@@ -203,12 +203,12 @@ internal sealed class LoadRun
     private void Drop()
     {
         var (from, until) = LoadProcess.Shape.RowsOf(LoadProcess.Shape.RangeOf(_chance.Between(0, 1), partitions: 2));
-        _process.Send(new RangeWatchRequest(from, until), _ => _process.Send(new RangeDropRequest(from, until), _ => { }));
+        _process.Send(new TrackRangeRequest(from, until), _ => _process.Send(new RangeDropRequest(from, until), _ => { }));
     }
 
     private void OnDropping(RangeDropRequest drop)
     {
-        Sight("range dropped");
+        Cover("range dropped");
         (_cursor, _move, _mayHaveDoubts) = (0, _move + 1, true);
         for (var key = 0; key < KeyCount; key++)
         {
@@ -245,10 +245,10 @@ internal sealed class LoadRun
 
     private void Recover()
     {
-        Sight("crash");
+        Cover("crash");
         Stop();
         (_files, _hasCrashed, _load, _mayHaveDoubts) = (_files.AfterCrash(), false, null, true);
-        if (_bug == LoadBug.DoubtsForgotten) LeafDoubtFile.Delete(_files, LoadProcess.Directory);
+        if (_bug == LoadBug.DoubtsForgotten) DirtyBlocksFile.Delete(_files, LoadProcess.Directory);
         if (_bug == LoadBug.PurgeNumberForgotten) _savedPurges = null;
         Start();
         Verify();
@@ -303,10 +303,10 @@ internal sealed class LoadRun
 
     private bool Has(int key, Dot dot) => Read(key)?.Vector.Covers(dot) == true;
 
-    private void Sight(string what)
+    private void Cover(string what)
     {
         _trace?.Invoke($"{what}; the cursor is at key {_cursor}");
-        _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
+        _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
     }
 
     private static string Describe(ISnapshot snapshot) =>

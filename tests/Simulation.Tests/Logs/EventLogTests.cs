@@ -50,6 +50,6 @@ public sealed class EventLogTests(ITestOutputHelper output)
         writers.Add(new LogWriter(simulation, model, "d", lives: 2, settings));
         simulation.RunUntil(() => writers.TrueForAll(writer => writer.Done.IsCompleted), "the last writer was done");
         foreach (var writer in writers) writer.Done.GetAwaiter().GetResult();
-        return model.Sightings;
+        return model.Coverage;
     });
 }

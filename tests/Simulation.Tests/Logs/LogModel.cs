@@ -4,14 +4,14 @@ namespace AkkaKv.Simulation.Tests;
 internal sealed class LogModel
 {
     private readonly SortedDictionary<long, string> _certain = [];
-    private readonly Dictionary<string, int> _sightings = [];
+    private readonly Dictionary<string, int> _coverage = [];
 
-    public IReadOnlyDictionary<string, int> Sightings => _sightings;
+    public IReadOnlyDictionary<string, int> Coverage => _coverage;
 
     /// <summary>The number of events known to be committed.</summary>
     public long Certain => _certain.Count;
 
-    public void Sight(string what) => _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
+    public void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
 
     /// <summary>Records an acknowledged event.</summary>
     public void Acknowledged(long sequenceNr, string content)

@@ -44,15 +44,15 @@ internal sealed class LogWriter
             try
             {
                 await RecoverAndWriteAsync().ConfigureAwait(false);
-                _model.Sight("stopped");
+                _model.Cover("stopped");
             }
             catch (SecondWriterException)
             {
-                _model.Sight("second writer");
+                _model.Cover("second writer");
             }
             catch (AkkaKvException e)
             {
-                _model.Sight(e.Failure.Error);
+                _model.Cover(e.Failure.Error);
             }
         }
     }
@@ -66,7 +66,7 @@ internal sealed class LogWriter
             var entries = Enumerable.Range(0, _simulation.Chance.Between(1, 2)).Select(_ => Draw(ref highest)).ToList();
             await _log.AppendAsync(Id, entries, CancellationToken.None).ConfigureAwait(false);
             foreach (var one in entries.SelectMany(entry => entry.Events)) _model.Acknowledged(one.SequenceNr, one.Manifest);
-            _model.Sight("written");
+            _model.Cover("written");
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class LogWriter
         await _log.ReplayAsync(Id, 1, highest, long.MaxValue, one => events.Add(one.Manifest)).ConfigureAwait(false);
         if (events.Count != highest) throw new SimulationFault($"A recovery to event {highest} has {events.Count} events.");
         _model.Recovered(events, certain);
-        _model.Sight("recovered");
+        _model.Cover("recovered");
         return highest;
     }
 

@@ -62,7 +62,7 @@ internal sealed class TagConsumer
                 _consumed.Add(found);
                 _offset = found.Offset;
                 _model.Consumed(found.Offset, found.Event.Manifest);
-                _model.Sight("consumed");
+                _model.Cover("consumed");
                 if (--most == 0) return true;
             }
 
@@ -70,7 +70,7 @@ internal sealed class TagConsumer
         }
         catch (Exception e) when (e is AkkaKvException or SecondWriterException)
         {
-            _model.Sight("consumer failed");
+            _model.Cover("consumer failed");
             return false;
         }
     }

@@ -33,7 +33,7 @@ public sealed class TagIndexTests(ITestOutputHelper output)
         Until([recovery], "all actors were recovered");
         Until([.. consumers.Select(consumer => consumer.CatchUpAsync())], "the consumers had caught up");
         foreach (var consumer in consumers) model.Compare(consumer.Consumed, recovery.Result);
-        return model.Sightings;
+        return model.Coverage;
 
         void Until(List<Task> tasks, string what)
         {

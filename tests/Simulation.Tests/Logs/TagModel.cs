@@ -7,11 +7,11 @@ internal sealed class TagModel
 {
     private readonly Dictionary<long, string> _byOffset = [];
     private readonly HashSet<string> _certain = [];
-    private readonly Dictionary<string, int> _sightings = [];
+    private readonly Dictionary<string, int> _coverage = [];
 
-    public IReadOnlyDictionary<string, int> Sightings => _sightings;
+    public IReadOnlyDictionary<string, int> Coverage => _coverage;
 
-    public void Sight(string what) => _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
+    public void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
 
     /// <summary>Records an event that was acknowledged or recovered.</summary>
     public void Certain(string content) => _certain.Add(content);

@@ -42,14 +42,14 @@ internal sealed class TagWriter
     {
         for (; lives > 0; lives--)
         {
-            var store = new MortalStore(new SimStore(_simulation), _simulation.Chance.Between(5, 120));
+            var store = new CrashingStore(new SimStore(_simulation), _simulation.Chance.Between(5, 120));
             var requests = new PersistenceRequests(
                 store, _settings, new WriteIdSource(_simulation.Chance.Guid()) { Time = _time }, _time,
                 () => _simulation.Chance.Between(0, 1000) / 1000.0);
             var log = new EventLog(requests, _settings, _simulation.Chance.Guid);
             var actors = Task.WhenAll(_ids.Select(id => ActAsync(log, id, () => !store.Death.IsCompleted)));
             if (await Task.WhenAny(actors, store.Death).ConfigureAwait(false) == actors) await actors.ConfigureAwait(false);
-            else _model.Sight("died");
+            else _model.Cover("died");
             await _time.PassAsync(_simulation.Chance.Between(1_000, 2_000_000)).ConfigureAwait(false);
         }
     }
@@ -68,13 +68,13 @@ internal sealed class TagWriter
                 var entry = Draw(id, ref last);
                 await log.AppendAsync(id, [entry], CancellationToken.None).ConfigureAwait(false);
                 foreach (var one in entry.Events) _model.Certain(one.Manifest);
-                _model.Sight("written");
+                _model.Cover("written");
             }
         }
         catch (Exception e) when (e is AkkaKvException or SecondWriterException or TagBusyException)
         {
             // In the simulation, a crashed process's timers keep running.
-            if (isAlive()) _model.Sight(e is AkkaKvException { Failure: var failure } ? failure.Error : e.GetType().Name);
+            if (isAlive()) _model.Cover(e is AkkaKvException { Failure: var failure } ? failure.Error : e.GetType().Name);
         }
     }
 

@@ -121,7 +121,7 @@ public sealed class GossipTests(ITestOutputHelper output)
 
             times.Add(world.Changes.Single(change => change.By == one).At - start);
             Assert.All(world.Changes, change => Assert.True(
-                change.Kind == StandingKind.Suspected && ((change.By, change.On) == (one, other) || (change.By, change.On) == (other, one))));
+                change.Kind == HealthState.Suspected && ((change.By, change.On) == (one, other) || (change.By, change.On) == (other, one))));
         });
         output.WriteLine($"one-way link, {Nodes} nodes: suspected by the sender after {Spread(times)}");
         Assert.InRange(times.Max(), 0, Direct);
@@ -133,7 +133,7 @@ public sealed class GossipTests(ITestOutputHelper output)
         world.Cut(0, 6);
         world.RunFor((12 * 1100) + Direct);
         Assert.Equal([(0, 6), (6, 0)], world.Changes.Select(change => (change.By, change.On)).Order());
-        Assert.All(world.Changes, change => Assert.Equal(StandingKind.Suspected, change.Kind));
+        Assert.All(world.Changes, change => Assert.Equal(HealthState.Suspected, change.Kind));
     });
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class GossipTests(ITestOutputHelper output)
 
         world.Pause(2);
         world.RunFor(4500);
-        for (var node = 3; node < 12; node++) Assert.Equal(StandingKind.Down, world.Verdict(node, 2));
+        for (var node = 3; node < 12; node++) Assert.Equal(HealthState.Down, world.Verdict(node, 2));
     }
 
     [Theory]
@@ -161,8 +161,8 @@ public sealed class GossipTests(ITestOutputHelper output)
         {
             world.Loss = loss;
             rate += HeartbeatRate(world, Observation) / SeedCount;
-            suspicions += world.Changes.Count(change => change.Kind == StandingKind.Suspected);
-            downs += world.Changes.Count(change => change.Kind == StandingKind.Down);
+            suspicions += world.Changes.Count(change => change.Kind == HealthState.Suspected);
+            downs += world.Changes.Count(change => change.Kind == HealthState.Down);
         });
         output.WriteLine(
             $"{loss:P0} loss, {NodeMinutes:0} node-minutes: {suspicions} suspicions, {downs} down verdicts, {rate:0.0} heartbeats per second");
@@ -215,7 +215,7 @@ public sealed class GossipTests(ITestOutputHelper output)
             world.RunFor(allLimit + 2500);
             var changes = world.Changes.Where(change => isMutual || !failed.Contains(change.By)).ToList();
             Assert.DoesNotContain(changes, change => failed.Contains(change.By) == failed.Contains(change.On));
-            var down = changes.GroupBy(change => (change.By, change.On)).Count(pair => pair.Last().Kind == StandingKind.Down);
+            var down = changes.GroupBy(change => (change.By, change.On)).Count(pair => pair.Last().Kind == HealthState.Down);
             Assert.Equal(failed.Count * (world.Nodes - failed.Count) * (isMutual ? 2 : 1), down);
             firsts.Add(changes[0].At - start);
             alls.Add(changes[^1].At - start);
@@ -223,7 +223,7 @@ public sealed class GossipTests(ITestOutputHelper output)
             world.HealAll();
             world.RunFor(4000);
             for (var node = 0; node < world.Nodes; node++)
-                Assert.All(world.LivenessOf(node).Standings, standing => Assert.Equal(StandingKind.Up, standing.Kind));
+                Assert.All(world.LivenessOf(node).AllHealth, health => Assert.Equal(HealthState.Up, health.Kind));
             Assert.InRange(HeartbeatRate(world, 2000), 7, 11);
         });
         output.WriteLine($"{name}, {Nodes} nodes: first suspicion after {Spread(firsts)}, down on all nodes after {Spread(alls)}");

@@ -33,7 +33,7 @@ public sealed class LaneHeartbeatTests
 
             world.RunFor(downWithin);
             Assert.InRange(world.Changes.First(change => change.On == 0).At - start, 1400, 2600);
-            for (var other = 1; other < nodes; other++) Assert.Equal(StandingKind.Down, world.Verdict(other, 0));
+            for (var other = 1; other < nodes; other++) Assert.Equal(HealthState.Down, world.Verdict(other, 0));
         });
 
     [Fact]

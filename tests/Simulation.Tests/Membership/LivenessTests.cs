@@ -26,7 +26,7 @@ public sealed class LivenessTests
 
         world.HealAll();
         world.RunFor(Recovery);
-        foreach (var (by, on) in Pairs(world)) Expect(StandingKind.Up, world, by, on);
+        foreach (var (by, on) in Pairs(world)) Expect(HealthState.Up, world, by, on);
     });
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class LivenessTests
         world.Pause(0);
         world.RunFor(Recovery + Agreement);
         foreach (var (by, on) in Pairs(world).Where(pair => pair.By != 0))
-            Expect(on == 0 ? StandingKind.Down : StandingKind.Up, world, by, on);
+            Expect(on == 0 ? HealthState.Down : HealthState.Up, world, by, on);
     });
 
     [Fact]
@@ -57,15 +57,15 @@ public sealed class LivenessTests
         var side = Enumerable.Range(0, world.Nodes).Select(_ => world.Chance.Of(0.5)).ToList();
         foreach (var (one, other) in Pairs(world).Where(pair => side[pair.By] != side[pair.On])) world.Cut(one, other);
         world.RunFor(Agreement);
-        foreach (var (by, on) in Pairs(world)) Expect(side[by] == side[on] ? StandingKind.Up : StandingKind.Down, world, by, on);
+        foreach (var (by, on) in Pairs(world)) Expect(side[by] == side[on] ? HealthState.Up : HealthState.Down, world, by, on);
 
         world.RunFor(60_000);
         world.HealAll();
         world.RunFor(Recovery);
-        foreach (var (by, on) in Pairs(world)) Expect(StandingKind.Up, world, by, on);
+        foreach (var (by, on) in Pairs(world)) Expect(HealthState.Up, world, by, on);
         // The verdict changes once in each direction, without flapping.
         Assert.All(Pairs(world), pair => Assert.True(
-            world.Changes.Count(change => change.By == pair.By && change.On == pair.On && change.Kind == StandingKind.Up) <= 1));
+            world.Changes.Count(change => change.By == pair.By && change.On == pair.On && change.Kind == HealthState.Up) <= 1));
     });
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class LivenessTests
         world.RunFor(120_000);
 
         // The link's two ends stop routing to each other. No node is down, and all others still route to both.
-        Assert.DoesNotContain(world.Changes, change => change.Kind == StandingKind.Down);
+        Assert.DoesNotContain(world.Changes, change => change.Kind == HealthState.Down);
         Assert.All(world.Changes, change => Assert.True((change.By, change.On) is (0, 1) or (1, 0), $"{change.By} doubts {change.On}"));
         Assert.Equal([(0, 1), (1, 0)], world.Changes.Select(change => (change.By, change.On)).Order());
         foreach (var (by, on) in Pairs(world))
@@ -95,8 +95,8 @@ public sealed class LivenessTests
         world.RunFor(Agreement);
         for (var other = 1; other < 5; other++)
         {
-            Expect(StandingKind.Down, world, 0, other);
-            Expect(StandingKind.Down, world, other, 0);
+            Expect(HealthState.Down, world, 0, other);
+            Expect(HealthState.Down, world, other, 0);
         }
     });
 
@@ -115,8 +115,8 @@ public sealed class LivenessTests
             world.RunFor(3000);
         }
 
-        Assert.DoesNotContain(world.Changes, change => change.Kind == StandingKind.Down);
-        Assert.InRange(world.Changes.Count(change => change is { By: 0, On: 1, Kind: StandingKind.Suspected }), 1, 3);
+        Assert.DoesNotContain(world.Changes, change => change.Kind == HealthState.Down);
+        Assert.InRange(world.Changes.Count(change => change is { By: 0, On: 1, Kind: HealthState.Suspected }), 1, 3);
     });
 
     [Fact]
@@ -126,13 +126,13 @@ public sealed class LivenessTests
         world.RunFor(3000);
         world.Pause(2);
         world.RunFor(Agreement);
-        Expect(StandingKind.Down, world, 0, 2);
-        Expect(StandingKind.Down, world, 1, 2);
+        Expect(HealthState.Down, world, 0, 2);
+        Expect(HealthState.Down, world, 1, 2);
 
         world.RunFor(10_000);
         world.Resume(2);
         world.RunFor(LivenessWorld.Settings.TrustAfter + (4 * LivenessWorld.Settings.Interval));
-        foreach (var (by, on) in Pairs(world)) Expect(StandingKind.Up, world, by, on);
+        foreach (var (by, on) in Pairs(world)) Expect(HealthState.Up, world, by, on);
         Assert.DoesNotContain(world.Changes, change => change.By == 2);
     });
 
@@ -143,10 +143,10 @@ public sealed class LivenessTests
         world.RunFor(3000);
         world.Kill(2);
         world.RunFor(Agreement);
-        Expect(StandingKind.Down, world, 0, 2);
+        Expect(HealthState.Down, world, 0, 2);
         world.Restart(2);
         world.RunFor(4 * LivenessWorld.Settings.Interval);
-        foreach (var (by, on) in Pairs(world)) Expect(StandingKind.Up, world, by, on);
+        foreach (var (by, on) in Pairs(world)) Expect(HealthState.Up, world, by, on);
     });
 
     private static void Strike(LivenessWorld world)
@@ -177,11 +177,11 @@ public sealed class LivenessTests
     private static IEnumerable<(int By, int On)> Pairs(LivenessWorld world) =>
         Enumerable.Range(0, world.Nodes).SelectMany(by => Enumerable.Range(0, world.Nodes).Where(on => on != by).Select(on => (by, on)));
 
-    private static void Expect(StandingKind kind, LivenessWorld world, int by, int on)
+    private static void Expect(HealthState kind, LivenessWorld world, int by, int on)
     {
         if (world.Verdict(by, on) != kind)
             throw new SimulationFault(
-                $"{world.Now} ms: to {by}, {on} is {world.LivenessOf(by).StandingOf(LivenessWorld.IdOf(on))} and not {kind}.");
+                $"{world.Now} ms: to {by}, {on} is {world.LivenessOf(by).HealthOf(LivenessWorld.IdOf(on))} and not {kind}.");
     }
 
     private static void ForSeeds(Action<int> run)

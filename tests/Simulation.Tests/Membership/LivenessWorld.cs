@@ -57,13 +57,13 @@ internal sealed class LivenessWorld
     public long Heartbeats { get; private set; }
 
     /// <summary>Verdict changes, as (time, observer, subject, verdict).</summary>
-    public List<(long At, int By, int On, StandingKind Kind)> Changes { get; } = [];
+    public List<(long At, int By, int On, HealthState Kind)> Changes { get; } = [];
 
     public Liveness LivenessOf(int node) => _hosts[node].Liveness;
 
     public static ReplicaId IdOf(int node) => new((ulong)node + 1);
 
-    public StandingKind Verdict(int by, int on) => LivenessOf(by).StandingOf(IdOf(on))!.Kind;
+    public HealthState Verdict(int by, int on) => LivenessOf(by).HealthOf(IdOf(on))!.Kind;
 
     public void Cut(int from, int to) => _links[from, to].IsCut = true;
 
@@ -145,7 +145,7 @@ internal sealed class LivenessWorld
         }
 
         foreach (var changed in host.Liveness.Tick(Now)) Changes.Add((Now, host.Place, PlaceOf(changed.Replica), changed.Kind));
-        foreach (var standing in host.Liveness.Standings) Check(host, standing);
+        foreach (var health in host.Liveness.AllHealth) Check(host, health);
         foreach (var peer in host.Liveness.Recipients) SendHeartbeat(host, _hosts[PlaceOf(peer)], host.Liveness.HeartbeatFor(peer, Now));
     }
 
@@ -212,12 +212,12 @@ internal sealed class LivenessWorld
         return Math.Max(Math.Max(first.RecoveredAt, second.RecoveredAt), Math.Max(healedAt, _lossEndedAt));
     }
 
-    private void Check(Host host, PeerStanding standing)
+    private void Check(Host host, PeerHealth health)
     {
-        if (standing.Kind != StandingKind.Down) return;
-        var subject = PlaceOf(standing.Replica);
+        if (health.Kind != HealthState.Down) return;
+        var subject = PlaceOf(health.Replica);
         var slack = Settings.SuspectAfter + LongestProbation + (8 * Settings.Interval);
-        if (standing.Witnesses.Length < 2)
+        if (health.Witnesses.Length < 2)
         {
             // A node may decide alone only if it hears from no other member, and could not have heard from one by asking.
             var reachable = Enumerable.Range(0, Nodes).Where(other => other != host.Place && other != subject)
@@ -229,7 +229,7 @@ internal sealed class LivenessWorld
                     $"{Now} ms: {host.Place} alone says that {subject} is down, but can reach {string.Join(' ', reachable)}.");
         }
 
-        foreach (var witness in standing.Witnesses)
+        foreach (var witness in health.Witnesses)
         {
             if (Now - LastFault(PlaceOf(witness), subject) > slack)
                 throw new SimulationFault(

@@ -23,7 +23,7 @@ internal sealed class Checker
     public bool LooksInside => _looksInside;
 
     /// <summary>Coverage counters, which let a test verify that the simulation reached the cases that it targets.</summary>
-    public Dictionary<string, int> Sightings { get; } = [];
+    public Dictionary<string, int> Coverage { get; } = [];
 
     public IEnumerable<KeyHistory> Histories => _histories.Values;
 
@@ -50,7 +50,7 @@ internal sealed class Checker
         return history;
     }
 
-    public void Sight(string what) => Sightings[what] = Sightings.GetValueOrDefault(what) + 1;
+    public void Cover(string what) => Coverage[what] = Coverage.GetValueOrDefault(what) + 1;
 
     /// <summary>Called when a coordinator starts an attempt.</summary>
     public void Began(Attempt attempt)
@@ -113,13 +113,13 @@ internal sealed class Checker
                 ShowsNothing(attempt, history, none);
                 break;
             case PreconditionFailed or VersionMismatch:
-                Sight("condition failed");
+                Cover("condition failed");
                 if (attempt.Request is WriteRequest { Condition: var condition } && history.Meets(condition, attempt.Read, Now(attempt)) == true)
                     throw new SimulationFault(
                         $"{attempt} returned {Trace.Short(reply)}, although {condition} is true; known: {history.Print(attempt.Read)}.");
                 break;
             default:
-                Sight(reply.GetType().Name);
+                Cover(reply.GetType().Name);
                 break;
         }
 
@@ -236,7 +236,7 @@ internal sealed class Checker
         if (isLeft && ReadLevelOf(attempt).Groups.Any(group => group.Required < attempt.Ring.Quorums.Of(attempt.Ring.Document.ReadQuorum, group.Owners.Length))) return;
         // If the read restarted under a ring with fewer replicas, "all" now means fewer nodes.
         var promised = attempt.Promised.And(KeyHistory.PromisedTo(PromiseOf(attempt, ReadLevelOf(attempt)), attempt.Before));
-        if (!promised.IsEmpty) Sight("promised and seen");
+        if (!promised.IsEmpty) Cover("promised and seen");
         if (!attempt.Read.Holds(promised))
             throw new SimulationFault(
                 $"{attempt} missed {history.Print(promised.Except(attempt.Read))}, which was acknowledged before it began.");
@@ -251,12 +251,12 @@ internal sealed class Checker
             if (request is not Delete) throw new SimulationFault($"{attempt} is acknowledged without a dot.");
             history.NoteContext(attempt.Ring, done.Context, DotSet.Empty, $"The response to {attempt}");
             // Deleting a missing key is checked like a read that finds nothing.
-            Sight("delete of nothing");
+            Cover("delete of nothing");
             NothingThere(attempt, history);
             return;
         }
 
-        Sight(request is Put ? "put" : "delete");
+        Cover(request is Put ? "put" : "delete");
         // An owner that lost the partition after accepting the write has already transferred it.
         var durable = _simulation.Nodes.Where(node => (node.Disk.RowOf(attempt.Call.Key)?.Known ?? DotSet.Empty).Holds(made)
             || (attempt.Acknowledged.Contains(node) && !_simulation.OwnersOf(attempt.Call.Key).Contains(node))).ToList();
@@ -264,7 +264,7 @@ internal sealed class Checker
         if (_looksInside && !isMetByOwners && (request.IsStrict || !IsMetByPlaces(attempt, level, durable)))
             throw new SimulationFault(
                 $"{attempt} was acknowledged with W={request.W}, but only {string.Join(' ', durable)} have it on disk.");
-        if (!isMetByOwners) Sight("acknowledged by stand-ins");
+        if (!isMetByOwners) Cover("acknowledged by stand-ins");
         if (!Knows(history, made, attempt.Call.Write!))
             throw new SimulationFault($"{attempt} was acknowledged, but its record does not include the write.");
         var isAnsweredByOwners = IsMet(level, replica => attempt.Acknowledged.Contains(_simulation.NodeOf(replica)));
@@ -276,7 +276,7 @@ internal sealed class Checker
         else history.AcknowledgeSloppily(made);
         if (!history.NoteWriteContext(attempt.Ring, done.Context, attempt.Call.Write!, made, $"The response to {attempt}"))
         {
-            Sight("write left siblings");
+            Cover("write left siblings");
             return;
         }
 
@@ -292,22 +292,22 @@ internal sealed class Checker
     private void Replaces(Attempt attempt, KeyHistory history, DotSet made)
     {
         var known = attempt.Acknowledged.Aggregate(made, (all, node) => all.Union(node.Disk.RowOf(attempt.Call.Key)?.Known ?? DotSet.Empty));
-        var standing = history.MaximalOf(known);
+        var health = history.MaximalOf(known);
         // If a later write superseded one copy of a retried write, readers see none of the other copies.
         if (history.CertainOf(known).All(birth => birth.Write != attempt.Call.Write)) return;
         // An attempt that finds the mark of another one replaces nothing, because it cannot tell whether that one has been acknowledged.
         if (attempt.IsRepeat && history.Births.Any(birth => birth.Write == attempt.Call.Write && (birth.IsRetry || birth.IsConfirmed)))
         {
-            Sight("left to another attempt");
+            Cover("left to another attempt");
             return;
         }
 
-        if (!attempt.Older.IsEmpty) Sight("older replaced");
+        if (!attempt.Older.IsEmpty) Cover("older replaced");
         var missed = attempt.Older.Except(known);
         if (!missed.IsEmpty)
             throw new SimulationFault(
                 $"{attempt} was acknowledged without replacing {history.Print(missed)}, which was acknowledged earlier.");
-        if (standing.FirstOrDefault(birth => attempt.Older.Contains(birth.Place) && birth.Write != attempt.Call.Write) is { } beside)
+        if (health.FirstOrDefault(birth => attempt.Older.Contains(birth.Place) && birth.Write != attempt.Call.Write) is { } beside)
             throw new SimulationFault($"{attempt} was acknowledged as a sibling of {beside}, which was acknowledged earlier.");
     }
 
@@ -327,7 +327,7 @@ internal sealed class Checker
 
     private void ShowsVersions(Attempt attempt, KeyHistory history, Found found)
     {
-        Sight("found");
+        Cover("found");
         var whose = $"The response to {attempt}";
         var known = attempt.Read;
         var isOwner = IsOwner(attempt);
@@ -341,12 +341,12 @@ internal sealed class Checker
         if (_looksInside && found.IsSloppy != strangers > 0)
             throw new SimulationFault($"{whose} is {(found.IsSloppy ? "" : "not ")}marked sloppy with {strangers} non-owner responses.");
         if (found.IsSloppy && ((Get)attempt.Request).IsStrict) throw new SimulationFault($"{whose} is sloppy, but the read was strict.");
-        if (strangers > 0) Sight("sloppy");
+        if (strangers > 0) Cover("sloppy");
         if (isMetByOwners) Seen(attempt, history);
 
         var shown = found.Versions.Where(version => !version.IsDeleted)
             .Select(version => Encoding.UTF8.GetString(version.Value.Span)).ToList();
-        if (shown.Count > 1) Sight("siblings");
+        if (shown.Count > 1) Cover("siblings");
         if (shown.Distinct().Count() < shown.Count) throw new SimulationFault($"{whose} shows a write twice: {string.Join(' ', shown)}.");
         var now = Now(attempt);
         var possible = history.MaximalOf(known);
@@ -360,13 +360,13 @@ internal sealed class Checker
         var decisive = history.DecisiveOf(known).ToList();
         var missing = decisive.Find(birth => !birth.IsDropped && birth.ValueAt(now) is { } value && !shown.Contains(value));
         if (missing is not null) throw new SimulationFault($"{whose} lacks {missing}; known: {history.Print(known)}.");
-        if (decisive.Exists(birth => birth.ExpiresAt is not null)) Sight("expiring found");
+        if (decisive.Exists(birth => birth.ExpiresAt is not null)) Cover("expiring found");
         var deletes = found.Versions.Count(version => version.IsDeleted);
         if (history.IsLastWriteWins)
         {
             if (found.Versions.Length != 1)
                 throw new SimulationFault($"{whose} shows siblings under last-write-wins: {Trace.Short(found)}.");
-            if (history.MaximalOf(known).Count > 1) Sight("last write won");
+            if (history.MaximalOf(known).Count > 1) Cover("last write won");
         }
         else if (deletes < DeletesIn(decisive, now) || deletes > DeletesIn(possible, now, withDropped: true))
         {
@@ -380,7 +380,7 @@ internal sealed class Checker
 
     private void ShowsNothing(Attempt attempt, KeyHistory history, NotFound none)
     {
-        Sight("not found");
+        Cover("not found");
         NothingThere(attempt, history);
         var whose = $"The response to {attempt}";
         history.NoteContext(attempt.Ring, none.Context, attempt.Read, whose);
@@ -396,7 +396,7 @@ internal sealed class Checker
         var decisive = history.DecisiveOf(attempt.Read).ToList();
         // A delete may be skipped only if no write is known. An expired value needs a tombstone like any other.
         var value = decisive.Find(birth => attempt.Request is Delete || (!birth.IsDropped && birth.ValueAt(Now(attempt)) is not null));
-        if (decisive.Exists(birth => birth.ExpiresAt is not null)) Sight("expired");
+        if (decisive.Exists(birth => birth.ExpiresAt is not null)) Cover("expired");
         if (value is not null) throw new SimulationFault($"{attempt}: nothing found, although {value} exists.");
     }
 

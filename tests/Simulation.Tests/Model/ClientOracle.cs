@@ -66,10 +66,10 @@ internal sealed class ClientOracle(Simulation simulation, bool haveSteadyClocks)
         var writes = _writes.Values.Where(write => write.Key == key && !write.IsRejected).ToList();
         foreach (var put in writes.Where(write => write is { Request: Put { TimeToLive: null }, AcknowledgedAt: < long.MaxValue }))
         {
-            if (shown.Contains(put.Write.Value!)) simulation.Checker.Sight("value kept");
-            else if (writes.Exists(other => MayReplace(other, put))) simulation.Checker.Sight("value replaced");
+            if (shown.Contains(put.Write.Value!)) simulation.Checker.Cover("value kept");
+            else if (writes.Exists(other => MayReplace(other, put))) simulation.Checker.Cover("value replaced");
             else if (writes.Select(other => LimitThatApplies(other, put)).OfType<string>().FirstOrDefault() is { } limit)
-                simulation.Checker.Sight($"value replaced without a majority: {limit}");
+                simulation.Checker.Cover($"value replaced without a majority: {limit}");
             else throw new SimulationFault($"{key} lost '{put.Write}', which no writer had seen. It holds: {string.Join(", ", shown)}.");
         }
     }

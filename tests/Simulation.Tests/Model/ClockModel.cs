@@ -41,7 +41,7 @@ internal static class ClockModel
         foreach (var (had, has) in before.Siblings.Zip(after.Siblings))
         {
             if (had.DroppedValueHash is not null || has.DroppedValueHash is null) continue;
-            node.Simulation.Checker.Sight("value dropped");
+            node.Simulation.Checker.Cover("value dropped");
             if (history.BirthOf(had.Dot) is { } birth) birth.IsDropped = true;
             if (now + TimeSpan.FromSeconds(10) < DateTimeOffset.FromUnixTimeMilliseconds(had.ExpiresAtUnixMilliseconds!.Value).AddHours(1))
                 throw new SimulationFault($"{node} drops the value of {had.Dot} at {now:O}, which expires at {had.ExpiresAtUnixMilliseconds}.");

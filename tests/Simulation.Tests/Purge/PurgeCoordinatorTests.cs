@@ -12,7 +12,7 @@ public sealed class PurgeCoordinatorTests
     private static readonly ReplicaId B = new(2);
     private static readonly ReplicaId C = new(3);
 
-    private readonly HandPort _port = new();
+    private readonly ScriptedPort _port = new();
     private readonly Ring _ring;
     private readonly Coordinator _coordinator;
     private readonly string _key;

@@ -201,7 +201,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         {
             Purges = _directory.Purges,
             ExpiredBy = () => _world.Now,
-            Purger = new PurgeServer(_directory.Purges, this, this, this, _ => new PurgeStanding(PurgeWorld.Digest, IsOwner)) { ExpiredBy = () => _world.Now },
+            Purger = new PurgeServer(_directory.Purges, this, this, this, _ => new PurgeRole(PurgeWorld.Digest, IsOwner)) { ExpiredBy = () => _world.Now },
         };
     }
 }

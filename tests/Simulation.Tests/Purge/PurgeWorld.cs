@@ -237,7 +237,7 @@ internal sealed partial class PurgeWorld
             var equal = await mending.RepairAsync(wanted, offered).ConfigureAwait(false);
             return wanted.Union(offered).Count() - equal;
         }
-        catch (RepairException)
+        catch (RefusalException)
         {
             return -1;
         }

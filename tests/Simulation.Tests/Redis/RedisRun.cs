@@ -28,7 +28,7 @@ internal sealed class RedisRun
     private readonly RedisBug _bug;
     private readonly RedisHistory _history = new("key");
     private readonly Dictionary<SimNode, SimRedisServer> _servers = [];
-    private readonly Dictionary<string, int> _sightings = [];
+    private readonly Dictionary<string, int> _coverage = [];
 
     private RedisRun(int seed, RedisBug bug, bool isTraced)
     {
@@ -55,7 +55,7 @@ internal sealed class RedisRun
         try
         {
             run.Run();
-            return run._sightings;
+            return run._coverage;
         }
         finally
         {
@@ -99,7 +99,7 @@ internal sealed class RedisRun
         var (client, invoked) = (server.Connect(), _simulation.Events.Now);
         var replies = Task.WhenAll([.. call.Commands.Select(client.SendAsync)]);
         while (!replies.IsCompleted && server.IsAlive) await Task.WhenAny(replies, DelayAsync(50_000));
-        Sight(_history.Record(call, invoked, replies.IsCompleted ? await replies : null, _simulation.Events.Now));
+        Cover(_history.Record(call, invoked, replies.IsCompleted ? await replies : null, _simulation.Events.Now));
     }
 
     private SimRedisServer StartServer(SimNode node) => new(node)
@@ -114,7 +114,7 @@ internal sealed class RedisRun
         },
         ChangeResponse = (request, response) =>
         {
-            Sight($"{request.GetType().Name}{(request is WriteRequest { WriteId.IsRetry: true } ? " again" : "")}: {response.GetType().Name}");
+            Cover($"{request.GetType().Name}{(request is WriteRequest { WriteId.IsRetry: true } ? " again" : "")}: {response.GetType().Name}");
             return _bug == RedisBug.TimeoutCountsAsRejection && response is RequestTimeout ? new Overloaded(default) : response;
         },
     };
@@ -126,5 +126,5 @@ internal sealed class RedisRun
         return delay.Task;
     }
 
-    private void Sight(string what) => _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
+    private void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
 }

@@ -93,7 +93,7 @@ public sealed class RingDecisionTests
         Assert.Null(claimant.Handle(acceptors[1].Accept(accept)));
         Assert.Null(claimant.Handle(acceptors[2].Accept(accept)));
         Assert.Null(claimant.Decided);
-        var port = new HandPort();
+        var port = new ScriptedPort();
         var coordinator = port.Coordinator(new ReplicaId(1), ring: null);
         coordinator.Start(1, new Get("key"), deadline: 1000);
         Assert.IsType<NotReady>(port.ReplyTo(1));

@@ -113,14 +113,14 @@ public sealed class DataCenterScenarios
     [Fact]
     public void Every_seed_with_two_data_centers_should_satisfy_the_model()
     {
-        var sightings = new Dictionary<string, int>();
+        var coverage = new Dictionary<string, int>();
         for (var seed = 1; seed <= 60; seed++)
         {
             var shape = new ClusterShape(Nodes: 6 + seed % 3, Replicas: 1 + seed % 3, WriteQuorum: 1 + seed % 2, ReadQuorum: 1, DataCenters: 2);
             shape = shape with { WriteQuorum = Math.Min(shape.Replicas, shape.WriteQuorum), ReadQuorum = shape.Replicas / 2 + 1 };
             try
             {
-                foreach (var (what, times) in Simulation.RunIn(shape, seed)) sightings[what] = sightings.GetValueOrDefault(what) + times;
+                foreach (var (what, times) in Simulation.RunIn(shape, seed)) coverage[what] = coverage.GetValueOrDefault(what) + times;
             }
             catch (SimulationFault fault)
             {
@@ -130,7 +130,7 @@ public sealed class DataCenterScenarios
 
         Assert.All(
             (string[])["put", "found", "not found", "siblings", "promised and seen", "RequestTimeout", "NotEnoughReplicas"],
-            what => Assert.True(sightings.GetValueOrDefault(what) > 0, $"The seeds never came to: {what}."));
+            what => Assert.True(coverage.GetValueOrDefault(what) > 0, $"The seeds never came to: {what}."));
     }
 
     private void CutApart()

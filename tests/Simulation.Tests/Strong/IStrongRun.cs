@@ -9,5 +9,5 @@ internal interface IStrongRun
     IRegisterSettler SettlerOf(SimNode node);
 
     /// <summary>Records that an event occurred, so that a test can check that the seeds cover it.</summary>
-    void Sight(string what);
+    void Cover(string what);
 }

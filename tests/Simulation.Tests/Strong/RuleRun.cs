@@ -21,7 +21,7 @@ internal sealed class RuleRun : IStrongRun
 
     /// <summary>The last ring that each log was given.</summary>
     private readonly Dictionary<RepairLog, Ring> _compared = [];
-    private readonly SortedDictionary<string, int> _sightings = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _coverage = new(StringComparer.Ordinal);
     private readonly RuleHistory _history = new();
     private readonly StrongMoves _moves;
     private readonly RuleBug _bug;
@@ -73,7 +73,7 @@ internal sealed class RuleRun : IStrongRun
         try
         {
             run.Run();
-            return run._sightings;
+            return run._coverage;
         }
         finally
         {
@@ -83,7 +83,7 @@ internal sealed class RuleRun : IStrongRun
 
     public IRegisterSettler SettlerOf(SimNode node) => _settlers[node];
 
-    public void Sight(string what) => _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
+    public void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
 
     private void Run()
     {
@@ -126,8 +126,8 @@ internal sealed class RuleRun : IStrongRun
         }
 
         foreach (var what in (string[])["ring changed", "partition pulled", "asked by an older ring"])
-            _sightings[what] = Simulation.Checker.Sightings.GetValueOrDefault(what);
-        _sightings["answered strongly"] = _history.Strong;
+            _coverage[what] = Simulation.Checker.Coverage.GetValueOrDefault(what);
+        _coverage["answered strongly"] = _history.Strong;
         if (_history.Fault is not { } fault) return;
         foreach (var operation in _history.Operations) Simulation.Trace.Add(operation.Describe(Trace.Short));
         throw new SimulationFault(fault);
@@ -235,7 +235,7 @@ internal sealed class RuleRun : IStrongRun
         var id = _writers.Take(default);
         Ask(put with { WriteId = id }, () => Simulation.Events.After(Chance.Between(1_000, 150_000), () =>
         {
-            Sight("retried");
+            Cover("retried");
             Ask(put with { WriteId = (_bug == RuleBug.RetryGetsNewId ? _writers.Take(default) : id).AsRetry() }, Next);
         }));
     }
@@ -250,7 +250,7 @@ internal sealed class RuleRun : IStrongRun
         {
             if (operation.IsOver) return;
             operation.IsOver = true;
-            Sight(reply.GetType().Name);
+            Cover(reply.GetType().Name);
             _history.End(operation, reply, Simulation.Events.Now);
             then();
         });
@@ -258,7 +258,7 @@ internal sealed class RuleRun : IStrongRun
         {
             if (operation.IsOver) return;
             operation.IsOver = true;
-            Sight("given up");
+            Cover("given up");
             then();
         });
     }

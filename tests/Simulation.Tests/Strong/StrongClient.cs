@@ -88,7 +88,7 @@ internal sealed class StrongClient(StrongRun run, int requests)
             }
 
             operation.IsOver = true;
-            run.Sight(reply.GetType().Name);
+            run.Cover(reply.GetType().Name);
             if (reply is StaleWrite late) _stamp = Math.Max(_stamp, late.Stamp);
             if (reply is NotEnoughReplicas or ClockOff or StaleWrite)
             {
@@ -111,12 +111,12 @@ internal sealed class StrongClient(StrongRun run, int requests)
             if (operation.IsOver || operation.Attempts != after) return;
             if (Chance.Of(0.8))
             {
-                run.Sight("sent again");
+                run.Cover("sent again");
                 Send(operation, then);
                 return;
             }
 
-            run.Sight("given up");
+            run.Cover("given up");
             operation.IsOver = true;
             if (operation.Request is WriteRequest) _open.Add(operation);
             // Switch to a new writer, because this one's write may take effect at any later time.

@@ -54,7 +54,7 @@ internal sealed class StrongDisks(StrongRun run)
         identity.Use(peers);
         foreach (var peer in peers.Take(peers.Count / 2)) identity.Confirmed(peer);
         _restored = (node, new ReplicaGate(identity, []) { Ring = () => node.Ring });
-        run.Sight("disk restored");
+        run.Cover("disk restored");
         Simulation.Events.After(Simulation.Chance.Between(10_000, 300_000), () =>
         {
             _restored = null;
@@ -68,7 +68,7 @@ internal sealed class StrongDisks(StrongRun run)
     {
         if (!AreWhole || !node.IsUp) return;
         Replace(node, fromBackup: run.Bug == StrongBug.RestoredCopyKeepsRows);
-        run.Sight("disk lost");
+        run.Cover("disk lost");
         Simulation.Events.After(Simulation.Chance.Between(1_000, 50_000), () =>
         {
             if (!node.IsUp) node.Start();

@@ -11,84 +11,84 @@ public sealed class StrongHedgingTests
     private static readonly ReplicaId B = new(2);
     private static readonly ReplicaId C = new(3);
 
-    private readonly RegisterHand _hand;
+    private readonly ScriptedRegisters _scripted;
     private readonly string _key;
 
     public StrongHedgingTests()
     {
         var cluster = new ScriptedCluster();
         _key = cluster.KeyOf("B", "C", "A");
-        _hand = new RegisterHand(cluster.Simulation.Ring, HedgeAfterMilliseconds);
-        _hand.Send(new Put(_key, "a") { WriteId = new WriteId(Guid.Empty, 1) });
-        _hand.Answer(A, B, C);
+        _scripted = new ScriptedRegisters(cluster.Simulation.Ring, HedgeAfterMilliseconds);
+        _scripted.Send(new Put(_key, "a") { WriteId = new WriteId(Guid.Empty, 1) });
+        _scripted.Answer(A, B, C);
     }
 
-    private IEnumerable<ReplicaId> Pending => _hand.Asks.Select(ask => ask.Owner);
+    private IEnumerable<ReplicaId> Pending => _scripted.Asks.Select(ask => ask.Owner);
 
     [Fact]
     public void Read_should_go_to_the_local_replica_and_one_other()
     {
-        var read = _hand.Send(new Get(_key));
+        var read = _scripted.Send(new Get(_key));
         Assert.Equal([A, B], Pending);
-        _hand.Answer(A, B);
+        _scripted.Answer(A, B);
         Assert.IsType<Found>(Assert.Single(read));
-        _hand.Wait(HedgeAfterMilliseconds);
+        _scripted.Wait(HedgeAfterMilliseconds);
         Assert.Empty(Pending);
     }
 
     [Fact]
     public void Read_should_go_to_the_other_replicas_as_soon_as_one_fails()
     {
-        var read = _hand.Send(new Get(_key));
-        _hand.Coordinator.OnPeerLost(B);
-        _hand.Answer(A, C);
+        var read = _scripted.Send(new Get(_key));
+        _scripted.Coordinator.OnPeerLost(B);
+        _scripted.Answer(A, C);
         Assert.IsType<Found>(Assert.Single(read));
     }
 
     [Fact]
     public void Silent_replica_should_delay_one_read_and_then_be_avoided_for_a_while()
     {
-        var read = _hand.Send(new Get(_key));
-        _hand.Lose(B);
-        _hand.Answer(A, C);
+        var read = _scripted.Send(new Get(_key));
+        _scripted.Lose(B);
+        _scripted.Answer(A, C);
         Assert.Empty(read);
-        _hand.Wait(HedgeAfterMilliseconds);
-        _hand.Answer(C);
+        _scripted.Wait(HedgeAfterMilliseconds);
+        _scripted.Answer(C);
         Assert.IsType<Found>(Assert.Single(read));
 
-        _hand.Send(new Get(_key));
+        _scripted.Send(new Get(_key));
         Assert.Equal([A, C], Pending);
-        _hand.Answer(A, C);
+        _scripted.Answer(A, C);
 
-        _hand.Wait(TimeSpan.MillisecondsPerMinute);
-        _hand.Send(new Get(_key));
+        _scripted.Wait(TimeSpan.MillisecondsPerMinute);
+        _scripted.Send(new Get(_key));
         Assert.Equal([A, B], Pending);
     }
 
     [Fact]
     public void Rejected_round_should_not_wait_long_for_a_hung_replica()
     {
-        var hung = _hand.Another();
+        var hung = _scripted.Another();
         hung.Send(new Put(_key, "b") { WriteId = new WriteId(Guid.Empty, 2) });
         // The first ballot is too low. Only C receives the second one.
         hung.Answer(A, B, C);
         hung.Wait(10);
         hung.AnswerInVain(C);
 
-        var write = _hand.Send(new Put(_key, "c") { WriteId = new WriteId(Guid.Empty, 3) });
-        _hand.Answer(A, C);
+        var write = _scripted.Send(new Put(_key, "c") { WriteId = new WriteId(Guid.Empty, 3) });
+        _scripted.Answer(A, C);
         Assert.Empty(write);
-        _hand.Wait(HedgeAfterMilliseconds);
-        _hand.Wait(10);
-        _hand.Answer(A, C);
+        _scripted.Wait(HedgeAfterMilliseconds);
+        _scripted.Wait(10);
+        _scripted.Answer(A, C);
         Assert.IsType<Written>(Assert.Single(write));
     }
 
     [Fact]
     public void Read_with_a_short_timeout_should_hedge_before_its_deadline()
     {
-        _hand.Coordinator.Start(new RegisterCall(new Get(_key), _ => { }) { Deadline = _hand.Coordinator.Now + 20 });
-        _hand.Wait(10);
+        _scripted.Coordinator.Start(new RegisterCall(new Get(_key), _ => { }) { Deadline = _scripted.Coordinator.Now + 20 });
+        _scripted.Wait(10);
         Assert.Equal([A, B, C], Pending);
     }
 }

@@ -47,7 +47,7 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
         if (!node.IsUp || node.IsPaused || node == owner || partition >= node.Ring.Document.Partitions.Length) return false;
         var far = new Far((request, _) => AskAsync(node, owner, request));
         var report = await PartitionExchange.RunAsync(ServerOf(node), far, this, RangeOf(node.Ring, partition), ExchangeMode.Give, default);
-        if (report.RecordsSent > 0) run.Sight(report.Outcome == ExchangeOutcome.Failed ? "not given" : "given");
+        if (report.RecordsSent > 0) run.Cover(report.Outcome == ExchangeOutcome.Failed ? "not given" : "given");
         return report.Outcome != ExchangeOutcome.Failed;
     }
 
@@ -68,9 +68,9 @@ internal sealed class StrongMoves(IStrongRun run, StrongBug bug = StrongBug.None
                 progress => _kept[move] = progress);
             await pull.RunAsync([.. sources.Select(source => source.Id)], default);
             node.Disk.Pulled.Add((partition, epoch));
-            Simulation.Checker.Sight("partition pulled");
+            Simulation.Checker.Cover("partition pulled");
         }
-        catch (Exception e) when (e is RepairException or RegisterNotSettledException)
+        catch (Exception e) when (e is RefusalException or RegisterNotSettledException)
         {
             _running.Remove((node, node.Incarnation, partition, epoch));
             node.Later(RetryMicroseconds, () => Simulation.Moves.Pull(node));

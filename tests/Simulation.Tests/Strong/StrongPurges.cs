@@ -53,7 +53,7 @@ internal sealed class StrongPurges(StrongRun run)
         var remove = new RemoveRequest(RowKey.Of(Encoding.UTF8.GetBytes(key)), hash) { PurgeNumber = purge, ExpiredBy = null, RingEpoch = ring };
         owner.Replica.Handle(remove, null, DotSet.Empty, (reply, _) =>
         {
-            if (reply is PurgeApplied { IsChanged: true }) run.Sight("purged");
+            if (reply is PurgeApplied { IsChanged: true }) run.Cover("purged");
         });
     }
 }

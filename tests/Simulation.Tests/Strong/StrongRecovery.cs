@@ -31,7 +31,7 @@ internal sealed class StrongRecovery(StrongRun run, string key)
         StartHistory();
         foreach (var node in Simulation.Nodes) node.Disk.Ring = Simulation.Ring;
         foreach (var node in Simulation.Nodes) node.Start();
-        run.Sight("recovered");
+        run.Cover("recovered");
     }
 
     /// <summary>Throws <see cref="SimulationFault"/> if a client saw a revision decrease.</summary>

@@ -20,7 +20,7 @@ internal sealed class StrongRun : IStrongRun
 
     private readonly Dictionary<string, List<RegisterOperation>> _histories = [];
     private readonly Dictionary<SimNode, StrongNode> _nodes;
-    private readonly SortedDictionary<string, int> _sightings = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, int> _coverage = new(StringComparer.Ordinal);
     private readonly StrongDisks _disks;
     private readonly StrongMoves _moves;
     private readonly StrongShape _shape;
@@ -77,7 +77,7 @@ internal sealed class StrongRun : IStrongRun
         try
         {
             run.Run();
-            return run._sightings;
+            return run._coverage;
         }
         finally
         {
@@ -96,7 +96,7 @@ internal sealed class StrongRun : IStrongRun
 
     public string NextValue() => $"v{++_lastValue}";
 
-    public void Sight(string what) => _sightings[what] = _sightings.GetValueOrDefault(what) + 1;
+    public void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
 
     /// <summary>Sends a request to a node, usually the first replica. If that node is down or crashes, there is no response.</summary>
     public void Submit(ClientRequest request, Action<ClientReply> reply)
@@ -170,7 +170,7 @@ internal sealed class StrongRun : IStrongRun
         Simulation.Settle();
         Simulation.RunUntil(() => _disks.AreWhole, "a lost disk was rebuilt");
         foreach (var what in (string[])["ring changed", "partition pulled", "asked by an older ring"])
-            _sightings[what] = Simulation.Checker.Sightings.GetValueOrDefault(what);
+            _coverage[what] = Simulation.Checker.Coverage.GetValueOrDefault(what);
         foreach (var key in Keys)
         {
             for (var read = 0; read < LastReads; read++) ReadFromSomeMajority(key);

@@ -19,7 +19,7 @@ public sealed class TakeoverTests
     public void Reads_should_never_go_back_and_always_show_what_was_acknowledged() => Seeded.Run(Seeds, seed =>
     {
         var cluster = new ScriptedCluster();
-        var (key, hand, random) = (cluster.KeyOf("A", "B", "C"), new RegisterHand(cluster.Simulation.Ring), new Random(seed));
+        var (key, hand, random) = (cluster.KeyOf("A", "B", "C"), new ScriptedRegisters(cluster.Simulation.Ring), new Random(seed));
         var absent = random.Next(3);
         for (var owner = 0; owner < 3; owner++)
         {

@@ -95,12 +95,12 @@ internal sealed class SimWatcher(Simulation simulation, string name, WatchKeys r
         {
             case WatchReset reset:
                 simulation.Trace.Add($"{this} is reset: {reset.Reason}");
-                simulation.Checker.Sight($"reset: {reset.Reason}");
+                simulation.Checker.Cover($"reset: {reset.Reason}");
                 (_unconfirmed, IsCaughtUp, IsComplete) = ([.. View.Keys], false, true);
                 break;
             case WatchCaughtUp:
                 simulation.Trace.Add($"{this} has caught up");
-                if (_unconfirmed is null && EstablishedAt is not null) simulation.Checker.Sight("resumed without a reset");
+                if (_unconfirmed is null && EstablishedAt is not null) simulation.Checker.Cover("resumed without a reset");
                 foreach (var key in (_unconfirmed ?? []).Where(key => View[key] is not null))
                 {
                     OnUnlisted(key);

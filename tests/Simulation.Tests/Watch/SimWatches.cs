@@ -93,7 +93,7 @@ internal sealed class SimWatches : IWatchPort
 
     void IWatchPort.Route(ulong number, Get request)
     {
-        _node.Simulation.Checker.Sight("watch read needed a round");
+        _node.Simulation.Checker.Cover("watch read needed a round");
         _node.Later(10, () => Route(request, reply => _node.Later(10, () => OnResponse(number, reply))));
     }
 

@@ -68,6 +68,6 @@ internal sealed class WatchHistory(Simulation simulation)
         var isChosen = _accepted.Where(proposal => proposal.Key.Key == key && Includes(proposal.Value.Register, row)).Any(proposal => _rings.Any(ring =>
             ring.MajorityOf(ring.PartitionOf(Simulation.TokenOf(key))).Unreachable(proposal.Value.Nodes.Contains) is null));
         if (!isChosen) throw new SimulationFault($"{watcher} saw {key} = {SimWatcher.TextOf(row)} at revision {row.Version}, which no majority has accepted.");
-        simulation.Checker.Sight("strong value shown");
+        simulation.Checker.Cover("strong value shown");
     }
 }

@@ -73,7 +73,7 @@ internal sealed class WatchRun : IStrongRun
         try
         {
             run.Run();
-            return run.Simulation.Checker.Sightings;
+            return run.Simulation.Checker.Coverage;
         }
         finally
         {
@@ -96,7 +96,7 @@ internal sealed class WatchRun : IStrongRun
 
     public IRegisterSettler SettlerOf(SimNode node) => _settlers[node];
 
-    public void Sight(string what) => Simulation.Checker.Sight(what);
+    public void Cover(string what) => Simulation.Checker.Cover(what);
 
     private void Run()
     {
@@ -184,7 +184,7 @@ internal sealed class WatchRun : IStrongRun
             if (!watcher.View.TryGetValue(key, out var seen) && !watcher.IsComplete && !isNew) continue;
             if (seen?.ETag != stored?.ETag || SimWatcher.TextOf(seen) != SimWatcher.TextOf(stored))
                 throw new SimulationFault($"{watcher} has {key} = {SimWatcher.TextOf(seen)}, but the store has {SimWatcher.TextOf(stored)}.");
-            Sight("view verified");
+            Cover("view verified");
         }
     }
 

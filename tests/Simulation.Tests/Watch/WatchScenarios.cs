@@ -87,7 +87,7 @@ public sealed class WatchScenarios
         _cluster.Events.After(0, () => _ = load.CommitAsync(default));
         _cluster.Wait(100);
 
-        Assert.Equal(1, _cluster.Checker.Sightings["row ingested"]);
+        Assert.Equal(1, _cluster.Checker.Coverage["row ingested"]);
         Assert.Equal("restored", watcher.Values["w/1"]);
     }
 

@@ -45,7 +45,7 @@ internal static class ClusterScan
 
         if (rows.Zip(rows.Skip(1)).Any(pair => KeyBounds.Compare(pair.First.Key, pair.Second.Key) >= 0))
             throw new SimulationFault("A listing is not in key order.");
-        simulation.Checker.Sight("listed at rest");
+        simulation.Checker.Cover("listed at rest");
         return rows;
     }
 

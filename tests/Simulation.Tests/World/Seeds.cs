@@ -28,14 +28,14 @@ internal static class Seeds
             return;
         }
 
-        var sightings = new SortedDictionary<string, int>(StringComparer.Ordinal);
+        var coverage = new SortedDictionary<string, int>(StringComparer.Ordinal);
         var faults = new List<string>();
         var (first, wanted) = (Number("AKKAKV_FIRST_SEED") ?? 1, Number($"{variable}S") ?? count);
         for (var seed = first; seed < first + wanted && faults.Count < FaultLimit; seed++)
         {
             try
             {
-                foreach (var (what, times) in run(seed, null)) sightings[what] = sightings.GetValueOrDefault(what) + times;
+                foreach (var (what, times) in run(seed, null)) coverage[what] = coverage.GetValueOrDefault(what) + times;
             }
             catch (Exception fault)
             {
@@ -43,9 +43,9 @@ internal static class Seeds
             }
         }
 
-        foreach (var (what, times) in sightings) output.WriteLine($"{times,9:N0} {what}");
+        foreach (var (what, times) in coverage) output.WriteLine($"{times,9:N0} {what}");
         if (faults.Count > 0) throw new SimulationFault($"{string.Join('\n', faults)}\nSet {variable}=n to print the trace of seed n.");
-        Assert.All(expected, what => Assert.True(sightings.GetValueOrDefault(what) > 0, $"No seed covered: {what}."));
+        Assert.All(expected, what => Assert.True(coverage.GetValueOrDefault(what) > 0, $"No seed covered: {what}."));
     }
 
     /// <summary>Runs seeds with a planted bug until one fails. The test fails if no seed detects the bug.</summary>

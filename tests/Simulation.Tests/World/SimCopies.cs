@@ -49,7 +49,7 @@ internal sealed class SimCopies : IPartitionExchange
         }
         else if (await _copies.CollapseAsync(_node.Ring))
         {
-            Simulation.Checker.Sight("hints became a range");
+            Simulation.Checker.Cover("hints became a range");
         }
     }
 
@@ -58,7 +58,7 @@ internal sealed class SimCopies : IPartitionExchange
     {
         if (Hints.RangesOf(target).Count == 0) return null;
         var refusal = await _copies.SettleRangesAsync(_node.Ring, target, default);
-        if (refusal is null) Simulation.Checker.Sight("range settled");
+        if (refusal is null) Simulation.Checker.Cover("range settled");
         return refusal;
     }
 

@@ -135,7 +135,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     private async void Clear(int partition)
     {
         _isClearing = true;
-        if (await _copies.HandOffAsync(partition) is null) Simulation.Checker.Sight("range handed over");
+        if (await _copies.HandOffAsync(partition) is null) Simulation.Checker.Cover("range handed over");
         _isClearing = false;
         LookAfter();
     }
@@ -148,7 +148,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         var report = await _handoff.RunAsync(target, _node.Id, _node.Ring, new LeafShape(16), window, default);
         if (report.Failure is null) report = report with { Failure = await _copies.SettleRangesAsync(target) };
         _running.Remove(target);
-        if (report.Records > 0) Simulation.Checker.Sight("handed over");
+        if (report.Records > 0) Simulation.Checker.Cover("handed over");
         if (report.Failure is not null) window.Failed(Now, Simulation.Chance.Between(0, 100) / 100.0);
         LookAfter();
     }

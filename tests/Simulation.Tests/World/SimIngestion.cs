@@ -48,7 +48,7 @@ internal sealed class SimIngestion(
     {
         if (_failure is not null) return;
         _isCommitted = true;
-        foreach (var row in _added) node.Simulation.Checker.Sight(_written.Contains(row.Key) ? "ingested row shadowed" : "row ingested");
+        foreach (var row in _added) node.Simulation.Checker.Cover(_written.Contains(row.Key) ? "ingested row shadowed" : "row ingested");
         persist(_added.Where(row => !_written.Contains(row.Key)));
     }
 }

@@ -100,7 +100,7 @@ internal sealed class SimKeyIndex(SimNode node)
     public ReplicaReply Read(ReplicaKeyScan scan)
     {
         _entries.IsFailing = false;
-        while (_index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Sight("key index step");
+        while (_index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Cover("key index step");
         return new KeyScan([_index], [], scan).Read();
     }
 
@@ -113,7 +113,7 @@ internal sealed class SimKeyIndex(SimNode node)
         _entries.Open();
         _entries.Commit([], new KeyIndexState(StoreId, Sequence: 0));
         _entries.Close();
-        Simulation.Checker.Sight("key index restored");
+        Simulation.Checker.Cover("key index restored");
     }
 
     private void Log(byte[] note) => _log.Add((++_sequence, note));
@@ -124,7 +124,7 @@ internal sealed class SimKeyIndex(SimNode node)
         var keys = new BulkKeys();
         keys.Add(rowKey, row.Value);
         _load = _index.AddBulk(keys);
-        Simulation.Checker.Sight("key index bulk load");
+        Simulation.Checker.Cover("key index bulk load");
         Act();
     }
 
@@ -132,7 +132,7 @@ internal sealed class SimKeyIndex(SimNode node)
     {
         _removed.Add(rowKey);
         _notes.Dropping(rowKey, RowKey.After(rowKey));
-        Simulation.Checker.Sight("key index drop");
+        Simulation.Checker.Cover("key index drop");
         Act();
     }
 
@@ -151,7 +151,7 @@ internal sealed class SimKeyIndex(SimNode node)
                 _index.Apply();
                 break;
             case < 50:
-                if (_index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Sight("key index step");
+                if (_index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Cover("key index step");
                 break;
             case < 60:
                 Flush();
@@ -164,7 +164,7 @@ internal sealed class SimKeyIndex(SimNode node)
                 break;
             case 70:
                 _entries.Corrupt();
-                Simulation.Checker.Sight("key index corrupt");
+                Simulation.Checker.Cover("key index corrupt");
                 break;
             case 71 or 72:
                 // A drop of rows that have all been rewritten, as after corruption. The sweep must keep every key.
@@ -177,7 +177,7 @@ internal sealed class SimKeyIndex(SimNode node)
     private void Check()
     {
         if (_index.Read(All) is not { IsEnd: true } page) return;
-        Simulation.Checker.Sight("key index checked");
+        Simulation.Checker.Cover("key index checked");
         var listed = page.Keys.Select(key => Encoding.UTF8.GetString(key.Span)).ToHashSet();
         foreach (var (key, row) in node.Disk.Rows)
         {

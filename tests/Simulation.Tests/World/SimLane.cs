@@ -146,7 +146,7 @@ internal sealed class SimLane : ILanePort
     {
         if (_isFetchingRing) return;
         _isFetchingRing = true;
-        Simulation.Checker.Sight("asked by a newer ring");
+        Simulation.Checker.Cover("asked by a newer ring");
         _node.Later(Simulation.Chance.Between(100, 20_000), () =>
         {
             _isFetchingRing = false;

@@ -49,14 +49,14 @@ internal sealed class SimLister(Simulation simulation)
         {
             if (reply is not KeyPage page)
             {
-                simulation.Checker.Sight($"listing failed: {reply.GetType().Name}");
+                simulation.Checker.Cover($"listing failed: {reply.GetType().Name}");
                 return;
             }
 
             // A listing that restarts under a newer ring keeps only the promises of both.
             Verify(node, request, page, key => Promised(ring, key).And(Promised(node.Ring, key)));
-            if (node.Ring.IsMoving) simulation.Checker.Sight("listed during a move");
-            if (simulation.Nodes.Any(other => !other.IsUp)) simulation.Checker.Sight("listed with a node down");
+            if (node.Ring.IsMoving) simulation.Checker.Cover("listed during a move");
+            if (simulation.Nodes.Any(other => !other.IsUp)) simulation.Checker.Cover("listed with a node down");
         });
 
         DotSet Promised(Ring under, string key)
@@ -86,7 +86,7 @@ internal sealed class SimLister(Simulation simulation)
             {
                 node.Ring.ContextCodec.Open(page.Rows[position].Row.Context, Simulation.TokenOf(key), out var context);
                 missed = versions.Find(birth => !context!.Vector.Covers(birth.Dot));
-                if (versions.Count > 0) simulation.Checker.Sight("promised and listed");
+                if (versions.Count > 0) simulation.Checker.Cover("promised and listed");
             }
             else
             {

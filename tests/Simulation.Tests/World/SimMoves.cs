@@ -84,11 +84,11 @@ internal sealed class SimMoves
     public void Decide(RingDocument document)
     {
         var ring = new Ring(document);
-        if (document.Partitions.Length > Document.Partitions.Length) _simulation.Checker.Sight("partitions cut");
-        if (document.Partitions.Length < Document.Partitions.Length) _simulation.Checker.Sight("partitions joined");
-        if (document.Replicas != Document.Replicas) _simulation.Checker.Sight("number of copies changed");
+        if (document.Partitions.Length > Document.Partitions.Length) _simulation.Checker.Cover("partitions cut");
+        if (document.Partitions.Length < Document.Partitions.Length) _simulation.Checker.Cover("partitions joined");
+        if (document.Replicas != Document.Replicas) _simulation.Checker.Cover("number of copies changed");
         _simulation.Ring = ring;
-        _simulation.Checker.Sight("ring changed");
+        _simulation.Checker.Cover("ring changed");
         if (_simulation.Trace.IsOn)
         {
             _simulation.Trace.Add($"ring {ring.Epoch}: {string.Join(' ', document.Members.Select(member => $"{member.Name}={member.State}"))}; "
@@ -164,7 +164,7 @@ internal sealed class SimMoves
             if (_source == sources.Count)
             {
                 node.Disk.Pulled.Add((partition, epoch));
-                Simulation.Checker.Sight("partition pulled");
+                Simulation.Checker.Cover("partition pulled");
                 return;
             }
 
@@ -228,10 +228,10 @@ internal sealed class SimMoves
                 _after = key;
                 Ask();
             }
-            catch (RepairException)
+            catch (RefusalException)
             {
                 // The pending timer retries.
-                Simulation.Checker.Sight("load rejected");
+                Simulation.Checker.Cover("load rejected");
             }
             catch (Exception e)
             {

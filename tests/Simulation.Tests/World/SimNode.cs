@@ -37,7 +37,7 @@ internal sealed class SimNode : ICoordinatorPort
         Name = name;
         Id = id;
         Time = new NodeClock(simulation.Events);
-        Clocks = new ClockWatch(Time);
+        Clocks = new ClockMonitor(Time);
         Replica = null!;
         Coordinator = null!;
         Router = null!;
@@ -61,7 +61,7 @@ internal sealed class SimNode : ICoordinatorPort
 
     public NodeClock Time { get; }
 
-    public ClockWatch Clocks { get; private set; }
+    public ClockMonitor Clocks { get; private set; }
 
     public HybridLogicalClock Clock => Clocks.Hybrid;
 
@@ -100,7 +100,7 @@ internal sealed class SimNode : ICoordinatorPort
     {
         if (!Disk.IsCleanlyStopped && Simulation.Bug != PlantedBug.EpochNotRaisedAfterCrash) Disk.Epoch++;
         Disk.IsCleanlyStopped = false;
-        Clocks = new ClockWatch(Time);
+        Clocks = new ClockMonitor(Time);
         Clocks.Use(Simulation.Nodes.Select(node => node.Id));
         Watches = Simulation.Watches is { } shape ? new SimWatches(this, shape) : null;
         Replica = Simulation.Bug == PlantedBug.None ? new SimStorage(this) : new BuggyStorage(this);
@@ -109,7 +109,7 @@ internal sealed class SimNode : ICoordinatorPort
         Coordinator = new Coordinator(
             new CoordinatorEnvironment(Id, IsReachable, IsBehind, Time, 1 << 20, RequestLimit: 1000, HedgeMilliseconds)
             {
-                Clocks = Simulation.Bug == PlantedBug.ClockIgnored ? new ClockWatch(Time) : Clocks,
+                Clocks = Simulation.Bug == PlantedBug.ClockIgnored ? new ClockMonitor(Time) : Clocks,
                 FallbackAfterMilliseconds = 50,
                 HintAfterMilliseconds = 300,
                 Overdue = Overdue,
@@ -149,7 +149,7 @@ internal sealed class SimNode : ICoordinatorPort
             attempt.RingEpoch = ring.Epoch;
             if (attempt.Request is not Get) continue;
             attempt.Answers.Clear();
-            Simulation.Checker.Sight("read begun again");
+            Simulation.Checker.Cover("read begun again");
         }
 
         Replica.Take(ring);
@@ -364,7 +364,7 @@ internal sealed class SimNode : ICoordinatorPort
     bool ICoordinatorPort.TryReadCached(RowId row, long ringEpoch, out CachedRecord record)
     {
         if (!Replica.TryReadCached(row, ringEpoch, out record)) return false;
-        Simulation.Checker.Sight("cached local read");
+        Simulation.Checker.Cover("cached local read");
         if (AttemptOf(new ReplicaRead(row.Key)) is { IsFinished: false, HasAskedForDot: false } attempt)
             Read(attempt, this, Disk.RowOf(row.ToRowKey())?.Known);
         return true;

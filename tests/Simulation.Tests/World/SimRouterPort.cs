@@ -34,7 +34,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
                 WriteIds = port._writeIds,
                 FailoverAfterMilliseconds = 60,
                 IsWarm = () => node.Simulation.Hedges,
-                SilenceChanged = (_, isSilent) => node.Simulation.Checker.Sight(isSilent ? "coordinator silent" : "silence ended"),
+                SilenceChanged = (_, isSilent) => node.Simulation.Checker.Cover(isSilent ? "coordinator silent" : "silence ended"),
             },
             port)
         {
@@ -74,7 +74,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
         var request = (ClientRequest)routed.Request;
         if (Simulation.Bug == PlantedBug.FloorIgnored && request is Get) return request with { Context = ReadOnlyMemory<byte>.Empty };
         if (!routed.IsUncertain) return request;
-        Simulation.Checker.Sight(routed.Hedged is null ? "coordinator lost" : "write hedged");
+        Simulation.Checker.Cover(routed.Hedged is null ? "coordinator lost" : "write hedged");
         return request is not WriteRequest { WriteId: { } id } write ? request : Simulation.Bug switch
         {
             PlantedBug.RetryAsNewWrite => write with { WriteId = _writeIds.Next() },

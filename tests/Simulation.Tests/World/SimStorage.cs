@@ -130,7 +130,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         var clocks = Node.Clocks;
         if (Simulation.Bug == PlantedBug.CompactionTrustsItsClock)
         {
-            clocks = new ClockWatch(Node.Time);
+            clocks = new ClockMonitor(Node.Time);
             clocks.Use([Node.Id]);
         }
 
@@ -160,15 +160,15 @@ internal class SimStorage : IStorePort, IStoreObserver
             case ReplicaRefusal { Reason: RefusalReason.Unreadable } refusal:
                 throw new SimulationFault($"{Node} cannot execute {Trace.Short(ask.Request)}: {refusal.Detail}");
             case ReplicaRefusal { Reason: RefusalReason.StaleRing or RefusalReason.StalePurge or RefusalReason.Expired or RefusalReason.Overdue } refusal:
-                Simulation.Checker.Sight(refusal.Reason == RefusalReason.StaleRing ? "asked by an older ring" : $"refused: {refusal.Reason}");
+                Simulation.Checker.Cover(refusal.Reason == RefusalReason.StaleRing ? "asked by an older ring" : $"refused: {refusal.Reason}");
                 break;
             case ReplicaRecord { Hash: not 0, Record.IsEmpty: true }:
-                Simulation.Checker.Sight("digest equal");
+                Simulation.Checker.Cover("digest equal");
                 break;
         }
 
         var isUnseen = reply is ReplicaStored { Unseen.IsEmpty: false };
-        if (isUnseen) Simulation.Checker.Sight("write met what it had not seen");
+        if (isUnseen) Simulation.Checker.Cover("write met what it had not seen");
         var read = reply is ReplicaRecord ? Node.Disk.RowOf(RowKey.Of(((ReplicaRead)ask.Request).Key.Span)) : null;
         if (reply is ReplicaRecord record) Node.Disk.Recognize(record.Record, read);
         _answers.Add((ask, reply, isUnseen ? ask.Became : read?.Known));
@@ -193,7 +193,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         });
         foreach (var (key, row) in rows.Where(row => row.Key.AsSpan().StartsWith(RowKey.End)))
         {
-            if (row is not null && HintRow.TryReadValue(row.Value, out var hint)) Simulation.Checker.Sight(hint.CopyBytes == 0 ? "hint at an owner" : "hint with a copy");
+            if (row is not null && HintRow.TryReadValue(row.Value, out var hint)) Simulation.Checker.Cover(hint.CopyBytes == 0 ? "hint at an owner" : "hint with a copy");
             Node.LookAfterHints();
         }
     }
@@ -204,7 +204,7 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     void IStorePort.Fetch(byte[] rowKey) => AfterReading(() =>
     {
-        Simulation.Checker.Sight("write set aside");
+        Simulation.Checker.Cover("write set aside");
         _replica.OnRowsFetched([new FetchedRow(rowKey, Engine.Get(rowKey))]);
     });
 
@@ -235,7 +235,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         if (ask.Request is AssignDotRequest dotRequest)
         {
             var isChanged = !became!.Equals(held);
-            if (!isChanged) Simulation.Checker.Sight("repetition known");
+            if (!isChanged) Simulation.Checker.Cover("repetition known");
             ask.Attempt!.Made = known = isChanged ? Bear(ask.Attempt, dotRequest, before, held, became) : before;
         }
 
@@ -282,7 +282,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         if (born.Count == 0)
         {
             foreach (var copy in record.SupersededCopies) history.BirthOf(copy.Dot)?.IsConfirmed = true;
-            Simulation.Checker.Sight("repetition known by reading");
+            Simulation.Checker.Cover("repetition known by reading");
             return known;
         }
 
@@ -319,7 +319,7 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     private uint RaiseEpoch()
     {
-        Simulation.Checker.Sight("lost dot noticed");
+        Simulation.Checker.Cover("lost dot noticed");
         return ++Node.Disk.Epoch;
     }
 

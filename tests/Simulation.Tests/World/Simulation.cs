@@ -248,7 +248,7 @@ internal sealed class Simulation
         try
         {
             simulation.Run();
-            return simulation.Checker.Sightings;
+            return simulation.Checker.Coverage;
         }
         catch (Exception e) when (e is not SimulationFault)
         {

@@ -33,7 +33,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
-    private readonly NodeLife _life;
+    private readonly NodeLifecycle _life;
     private readonly RingChanges _changes;
     private readonly AutoscaleSettings _settings;
     private readonly INodeProvider? _provider;
@@ -49,7 +49,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     /// <summary>The last message logged, or its verdict.</summary>
     private string _lastLogged = "";
 
-    public AutoscalerActor(NodeContext node, PeerTable peers, NodeLife life, RingChanges changes, Func<INodeProvider?> provider)
+    public AutoscalerActor(NodeContext node, PeerTable peers, NodeLifecycle life, RingChanges changes, Func<INodeProvider?> provider)
     {
         _node = node;
         _peers = peers;
@@ -78,7 +78,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, PeerTable peers, NodeLife life, RingChanges changes, Func<INodeProvider?> provider) =>
+    public static Props Props(NodeContext node, PeerTable peers, NodeLifecycle life, RingChanges changes, Func<INodeProvider?> provider) =>
         Akka.Actor.Props.Create(() => new AutoscalerActor(node, peers, life, changes, provider));
 
     /// <summary>Creates the configured provider; null if there is none, or the autoscaler is off or in dry-run mode.</summary>

@@ -24,7 +24,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
-    private readonly NodeLife _life;
+    private readonly NodeLifecycle _life;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<ulong, IActorRef> _keepers = [];
@@ -33,7 +33,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
     private string? _obstacle;
     private bool _isFounded;
 
-    public FounderActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life)
+    public FounderActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life)
     {
         _node = node;
         _disk = disk;
@@ -65,7 +65,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life) =>
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life) =>
         Akka.Actor.Props.Create(() => new FounderActor(node, disk, peers, life));
 
     /// <inheritdoc/>

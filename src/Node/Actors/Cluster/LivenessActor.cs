@@ -21,7 +21,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
 
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
-    private readonly NodeLife _life;
+    private readonly NodeLifecycle _life;
     private readonly RequestPath _path;
     private readonly Liveness _liveness;
     private readonly AkkaViewCache _akka;
@@ -37,7 +37,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     private long _ringEpoch;
     private int _addressVersion;
 
-    public LivenessActor(NodeContext node, PeerTable peers, NodeLife life, RequestPath path)
+    public LivenessActor(NodeContext node, PeerTable peers, NodeLifecycle life, RequestPath path)
     {
         _node = node;
         _peers = peers;
@@ -60,7 +60,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     /// <summary>Creates the actor under the name that the configuration and the other members expect.</summary>
-    public static IActorRef Start(IActorContext context, NodeContext node, PeerTable peers, NodeLife life, RequestPath path) =>
+    public static IActorRef Start(IActorContext context, NodeContext node, PeerTable peers, NodeLifecycle life, RequestPath path) =>
         context.ActorOf(Props.Create(() => new LivenessActor(node, peers, life, path)), Name);
 
     /// <inheritdoc/>
@@ -85,7 +85,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         {
             ReportVerdict(ring, changed);
             // The lane can stay open when only one direction is cut. Requests or responses are then lost, so notify their senders.
-            if (changed.Kind == StandingKind.Up) continue;
+            if (changed.Kind == HealthState.Up) continue;
             foreach (var sender in _path.Senders) sender.Tell(new PeerLost(changed.Replica));
         }
 
@@ -152,23 +152,23 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void ReportVerdict(Ring ring, PeerStanding standing)
+    private void ReportVerdict(Ring ring, PeerHealth health)
     {
-        var name = ring.MemberOf(standing.Replica)?.Name ?? standing.Replica.ToString();
-        var witnesses = string.Join(" and ", standing.Witnesses.Select(witness => ring.MemberOf(witness)?.Name ?? witness.ToString()));
-        _node.Meters.LivenessChanges.Add(1, new KeyValuePair<string, object?>("verdict", standing.Kind.ToString().ToLowerInvariant()));
-        switch (standing.Kind)
+        var name = ring.MemberOf(health.Replica)?.Name ?? health.Replica.ToString();
+        var witnesses = string.Join(" and ", health.Witnesses.Select(witness => ring.MemberOf(witness)?.Name ?? witness.ToString()));
+        _node.Meters.LivenessChanges.Add(1, new KeyValuePair<string, object?>("verdict", health.Kind.ToString().ToLowerInvariant()));
+        switch (health.Kind)
         {
-            case StandingKind.Up:
+            case HealthState.Up:
                 _log.Info("{0} is up", name);
                 _node.Events.Add("member-up", $"{name} is up");
                 break;
-            case StandingKind.Suspected:
-                _log.Warning("{0} is suspected by this node only: {1}", name, standing.Reason);
+            case HealthState.Suspected:
+                _log.Warning("{0} is suspected by this node only: {1}", name, health.Reason);
                 _node.Events.Add("member-suspected", $"{_node.Settings.Name} cannot reach {name}");
                 break;
-            case StandingKind.Down:
-                _log.Warning("{0} is down (reported by {1}): {2}", name, witnesses, standing.Reason);
+            case HealthState.Down:
+                _log.Warning("{0} is down (reported by {1}): {2}", name, witnesses, health.Reason);
                 _node.Events.Add("member-down", witnesses.Length > 0 ? $"{name} is down (reported by {witnesses})" : $"{name} is down");
                 break;
         }

@@ -8,13 +8,13 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// <c>/user/akkakv/membership</c>: detects that the other nodes have downed this node, and triggers a rejoin after a backoff
-/// (<see cref="NodeLife.ReportDowned"/>). If joining through the seed nodes fails, it tries the other ring members.
+/// (<see cref="NodeLifecycle.ReportDowned"/>). If joining through the seed nodes fails, it tries the other ring members.
 /// </summary>
 /// <remarks>
 /// <code>
 /// ThisActorSystemQuarantinedEvent   a peer rejects all messages from this actor system
 /// MemberDowned, MemberRemoved       if about this node: the other nodes have downed it
-/// Tick                              checks DowningWatch; joins a cluster if this node is not in one
+/// Tick                              checks DowningDetector; joins a cluster if this node is not in one
 /// </code>
 /// </remarks>
 internal sealed class MembershipActor : ReceiveActor, IWithTimers
@@ -26,8 +26,8 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
-    private readonly NodeLife _life;
-    private readonly DowningWatch _watch;
+    private readonly NodeLifecycle _life;
+    private readonly DowningDetector _watch;
     private readonly AkkaViewCache _akka;
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -38,12 +38,12 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     /// <summary>When this node was last in an Akka cluster, or last tried to join one.</summary>
     private long _lastJoined;
 
-    public MembershipActor(NodeContext node, PeerTable peers, NodeLife life)
+    public MembershipActor(NodeContext node, PeerTable peers, NodeLifecycle life)
     {
         _node = node;
         _peers = peers;
         _life = life;
-        _watch = new DowningWatch(node.Self);
+        _watch = new DowningDetector(node.Self);
         _akka = new AkkaViewCache(_cluster, node.Self, peers.Addresses);
         _lastJoined = Now;
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
@@ -62,7 +62,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, PeerTable peers, NodeLife life) =>
+    public static Props Props(NodeContext node, PeerTable peers, NodeLifecycle life) =>
         Akka.Actor.Props.Create(() => new MembershipActor(node, peers, life));
 
     /// <inheritdoc/>

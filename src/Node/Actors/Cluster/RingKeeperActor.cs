@@ -43,7 +43,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
-    private readonly NodeLife _life;
+    private readonly NodeLifecycle _life;
     private readonly RingChanges _changes;
     private readonly RingAcceptor _vote;
 
@@ -72,7 +72,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private bool _hasCheckedRedisRules;
     private long _ticks;
 
-    public RingKeeperActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, RingChanges changes)
+    public RingKeeperActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RingChanges changes)
     {
         _node = node;
         _disk = disk;
@@ -113,7 +113,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, RingChanges changes) =>
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RingChanges changes) =>
         Akka.Actor.Props.Create(() => new RingKeeperActor(node, disk, peers, life, changes));
 
     /// <inheritdoc/>

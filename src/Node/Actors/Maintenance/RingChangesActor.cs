@@ -304,7 +304,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     /// </summary>
     private MoveReport OwnReport()
     {
-        var report = _moves.Report(_node.Self, _disk.RingTaken.Epoch);
+        var report = _moves.Report(_node.Self, _disk.AppliedRing.Epoch);
         var isCompared = _node.Ring is not { Conflicts.HasBecoming: true }
             || (_disk.Hints.Count == 0 && _repairs.IsComparedSince(report.PersistedEpoch));
         return isCompared ? report : report with { HoldsOnlyItsOwn = false };

@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <para>A few inbound transfers run concurrently on the thread pool (<see cref="PartitionPull"/>). A failed transfer resumes where it
-/// stopped. Before this node drops a partition, it sends each owner the records that the owner lacks (<see cref="RangeHandover"/>). If the
+/// stopped. Before this node drops a partition, it sends each owner the records that the owner lacks (<see cref="RangeHandoff"/>). If the
 /// partition was written to in the meantime, it is kept and handed off again later.</para>
 /// <code>
 /// RingChanged   cancels the transfers that the new ring does not need, and starts those that it adds
@@ -266,7 +266,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     {
         var times = _failedPulls.GetValueOrDefault(pulled.Move).Times + 1;
         _failedPulls[pulled.Move] = (times, Now + (times <= QuickRetries ? 0 : (long)RetryPause.TotalMilliseconds));
-        var refusal = (failure as RepairException)?.Refusal;
+        var refusal = (failure as RefusalException)?.Refusal;
         var error = $"The transfer of partition {pulled.Move.Partition} from {_node.NameOf(pulled.Source)} failed and will resume: "
             + (refusal?.Detail ?? failure.Message);
         _progress = _progress with { Error = error };
@@ -286,7 +286,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
     private void BeginScan(Ring ring)
     {
         // A store that is still on an older ring may accept a write for a partition that has moved to other nodes.
-        if (_isScanning || (_scanned.Epoch >= ring.Epoch && !_needsScan) || _disk.RingTaken.Epoch < ring.Epoch) return;
+        if (_isScanning || (_scanned.Epoch >= ring.Epoch && !_needsScan) || _disk.AppliedRing.Epoch < ring.Epoch) return;
         (_isScanning, _needsScan) = (true, false);
         _droppedDuringScan.Clear();
         var self = Self;
@@ -339,7 +339,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers, IDisposable
         if (partition < 0) return;
         _handingOver = ring.RangeOf(partition);
         var rows = _shape.RowsOf(_shape.RangeOf(partition, partitions));
-        var handover = new RangeHandover(_repair.Exchange, _replicaClient.QueryStoresAsync, rows, partitions)
+        var handover = new RangeHandoff(_repair.Exchange, _replicaClient.QueryStoresAsync, rows, partitions)
         {
             WaitsForTrees = !_disk.Leaves.IsEmpty && _failedHandovers.GetValueOrDefault(partition).Times < FailuresBeforeFullHandoff,
         };

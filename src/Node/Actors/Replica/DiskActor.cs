@@ -20,7 +20,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
-    private readonly NodeLife _life;
+    private readonly NodeLifecycle _life;
     private readonly RangeRebuild _rebuild;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -31,7 +31,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private string? _loggedOutage;
 
     public DiskActor(
-        NodeContext node, NodeDisk disk, NodeLife life, NodeStreams streams, ReplicaClient replicaClient, IRegisterSettler settler,
+        NodeContext node, NodeDisk disk, NodeLifecycle life, NodeStreams streams, ReplicaClient replicaClient, IRegisterSettler settler,
         RingChanges changes)
     {
         _node = node;
@@ -56,7 +56,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, NodeLife life, NodeStreams streams, ReplicaClient replicaClient, IRegisterSettler settler,
+        NodeContext node, NodeDisk disk, NodeLifecycle life, NodeStreams streams, ReplicaClient replicaClient, IRegisterSettler settler,
         RingChanges changes) =>
         Akka.Actor.Props.Create(() => new DiskActor(node, disk, life, streams, replicaClient, settler, changes));
 

@@ -60,7 +60,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="changes">Receives the changed keys, for watchers; may be null.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
+        AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
         int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null)
     {
         _stores = stores;
@@ -107,7 +107,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     public static Props Props(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        RingTaken? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
+        AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
         int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null) => Akka.Actor.Props.Create(
         () => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes));
 

@@ -36,7 +36,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
     private readonly Traffic _traffic;
-    private readonly NodeLife _life;
+    private readonly NodeLifecycle _life;
     private readonly RequestPath _path;
     private readonly Func<ReplicaId, bool> _isReachable;
     private readonly Func<ReplicaId, bool> _isBehind;
@@ -93,7 +93,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     /// <param name="client">The client's actor; <see cref="ActorRefs.Nobody"/> if the client sent its hello over TCP without Akka.</param>
     /// <param name="hello">The client's hello.</param>
     public ClientLaneActor(
-        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path, IActorRef router,
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, IActorRef router,
         WatchHandle watches, IActorRef client, LaneHello hello)
     {
         _node = node;
@@ -135,7 +135,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path, IActorRef router,
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, IActorRef router,
         WatchHandle watches, IActorRef client, LaneHello hello) =>
         Akka.Actor.Props.Create(() => new ClientLaneActor(node, disk, peers, traffic, life, path, router, watches, client, hello));
 

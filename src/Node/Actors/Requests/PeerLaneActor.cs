@@ -79,7 +79,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private bool _isInboundOpen;
     private long _peerRingEpoch;
 
-    public PeerLaneActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, LaneReceivers receivers, RingMember peer)
+    public PeerLaneActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, LaneReceivers receivers, RingMember peer)
     {
         _node = node;
         _disk = disk;
@@ -126,7 +126,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     public static bool IsLane(IActorRef actor) => actor.Path.Name.StartsWith(NamePrefix, StringComparison.Ordinal);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, LaneReceivers receivers, RingMember peer) =>
+    public static Props Props(
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, LaneReceivers receivers, RingMember peer) =>
         Akka.Actor.Props.Create(() => new PeerLaneActor(node, disk, peers, life, receivers, peer));
 
     /// <inheritdoc/>
@@ -426,7 +427,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         _lane.Elapse();
         _localDisk.OnTick();
-        if (_peers.Memories.IsSaveDue) _ = Task.Run(_peers.Memories.Save);
+        if (_peers.Progress.IsSaveDue) _ = Task.Run(_peers.Progress.Save);
         if (DisabledReason is { } reason)
         {
             // Reject the peer's frames from now on. A removed peer learns why from the response to its next hello.
@@ -533,7 +534,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     /// <summary>Records the sync progress, lane port, process and clock reading from an accepted hello.</summary>
     private void RecordHello(LaneHello hello)
     {
-        _peers.Memories.Note(hello);
+        _peers.Progress.Note(hello);
         _peers.Addresses.SetLanePort(_peer.ReplicaId, hello.LanePort);
         _peer.Process = hello.Process;
         _node.Clocks.Observe(_peer.ReplicaId, hello.PhysicalMilliseconds);

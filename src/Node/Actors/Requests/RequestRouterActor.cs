@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// A client request from the component that received it: the HTTP API, a client lane, or <see cref="MultiRequestActor"/>. The response is
-/// an <see cref="WorkResponse"/>.
+/// a <see cref="WorkResponse"/>.
 /// </summary>
 /// <param name="Number">The number that the sender gave this request.</param>
 /// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
@@ -41,7 +41,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly Traffic _traffic;
-    private readonly NodeLife _life;
+    private readonly NodeLifecycle _life;
     private readonly RequestPath _path;
     private readonly RequestRouter<Client> _router;
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
@@ -53,7 +53,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly PeerTable _peers;
     private long _sentCount;
 
-    public RequestRouterActor(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path)
+    public RequestRouterActor(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path)
     {
         _node = node;
         _disk = disk;
@@ -115,7 +115,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <param name="Number">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
     internal readonly record struct Client(IActorRef Actor, ulong? Number);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLife life, RequestPath path) =>
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path) =>
         Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path));
 
     /// <inheritdoc/>

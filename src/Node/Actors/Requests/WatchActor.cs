@@ -48,7 +48,7 @@ internal sealed class WatchActor : ActorBase, IWatchPort
     /// <param name="log">The log to which the node's stores publish.</param>
     public WatchActor(NodeParts parts, int sender, RequestPath path, IActorRef router, ChangeLog log)
     {
-        var (node, peers, life) = (parts.Context, parts.Peers, parts.Life);
+        var (node, peers, life) = (parts.Context, parts.Peers, parts.Lifecycle);
         (_handle, _mark, _path, _router, _log, _self) = (parts.Watches, parts.Traffic.NewMark(sender), path, router, log, Self);
         _members = new ReplicaSender(path, node.Self, _self);
         _environment = new WatchEnvironment(node.Self, node.Settings.Watch, node.Time, Random.Shared, peers.IsReachable)

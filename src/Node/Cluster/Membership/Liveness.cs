@@ -34,7 +34,7 @@ internal sealed class Liveness
     // By observer: the members that it suspects, and when it reported that.
     private readonly Dictionary<ReplicaId, Dictionary<ReplicaId, (Incarnation Incarnation, long ReportedAt)>> _reports = [];
 
-    private readonly Dictionary<ReplicaId, PeerStanding> _standings = [];
+    private readonly Dictionary<ReplicaId, PeerHealth> _health = [];
     private readonly HeartbeatSchedule _schedule;
 
     // This node's suspicions and the heartbeat recipients, as of the latest tick.
@@ -61,10 +61,10 @@ internal sealed class Liveness
     }
 
     // The results that all threads read without a lock. Always replaced as a whole.
-    private sealed record Verdicts(ImmutableArray<PeerStanding> Standings, FrozenSet<ReplicaId> Avoided);
+    private sealed record Verdicts(ImmutableArray<PeerHealth> AllHealth, FrozenSet<ReplicaId> Avoided);
 
     /// <summary>The state of the other members at the latest <see cref="Tick"/>.</summary>
-    public ImmutableArray<PeerStanding> Standings => _verdicts.Standings;
+    public ImmutableArray<PeerHealth> AllHealth => _verdicts.AllHealth;
 
     /// <summary>The members that must be sent a heartbeat after the latest <see cref="Tick"/>.</summary>
     public IReadOnlyList<ReplicaId> Recipients
@@ -87,11 +87,11 @@ internal sealed class Liveness
     public bool IsRoutable(ReplicaId replica) => !_verdicts.Avoided.Contains(replica);
 
     /// <summary>The state of a member at the latest <see cref="Tick"/>; null if the replica is not a member.</summary>
-    public PeerStanding? StandingOf(ReplicaId replica)
+    public PeerHealth? HealthOf(ReplicaId replica)
     {
-        foreach (var standing in Standings)
+        foreach (var health in AllHealth)
         {
-            if (standing.Replica == replica) return standing;
+            if (health.Replica == replica) return health;
         }
 
         return null;
@@ -108,7 +108,7 @@ internal sealed class Liveness
             {
                 _peers.Remove(gone);
                 _reports.Remove(gone);
-                _standings.Remove(gone);
+                _health.Remove(gone);
             }
 
             foreach (var member in all) _peers.TryAdd(member, new PeerEvidence(_settings, now));
@@ -265,9 +265,9 @@ internal sealed class Liveness
 
     /// <summary>Evaluates all members and chooses the <see cref="Recipients"/>. Call it once per interval.</summary>
     /// <param name="now">In monotonic milliseconds.</param>
-    /// <param name="utcNow">The <see cref="PeerStanding.Since"/> of new verdicts.</param>
+    /// <param name="utcNow">The <see cref="PeerHealth.Since"/> of new verdicts.</param>
     /// <returns>The members with a new verdict.</returns>
-    public IReadOnlyList<PeerStanding> Tick(long now, DateTimeOffset utcNow = default)
+    public IReadOnlyList<PeerHealth> Tick(long now, DateTimeOffset utcNow = default)
     {
         lock (_gate)
         {
@@ -282,21 +282,21 @@ internal sealed class Liveness
                 if (!evidence.IsSilent(now)) responsive++;
             }
 
-            var changed = new List<PeerStanding>();
+            var changed = new List<PeerHealth>();
             var witnesses = Witnesses(now);
-            var isStale = Standings.Length != _peers.Count;
+            var isStale = AllHealth.Length != _peers.Count;
             foreach (var (peer, evidence) in _peers)
             {
-                var was = _standings.GetValueOrDefault(peer);
+                var was = _health.GetValueOrDefault(peer);
                 var reporters = witnesses.GetValueOrDefault(peer);
                 // Most members are healthy and were so before. They cost no allocation.
-                var wasHealthy = was is { Kind: StandingKind.Up, Witnesses.IsEmpty: true, IsHint: false, Reason: "" };
+                var wasHealthy = was is { Kind: HealthState.Up, Witnesses.IsEmpty: true, IsHint: false, Reason: "" };
                 if (wasHealthy && reporters is null && !_akkaUnreachable.Contains(peer) && evidence.Describe(now).Length == 0) continue;
                 var isAlone = responsive == (evidence.IsSilent(now) ? 0 : 1);
-                var standing = Evaluate(peer, evidence, reporters ?? [], isAlone, now, utcNow);
-                _standings[peer] = was?.Kind == standing.Kind ? standing with { Since = was.Since } : standing;
+                var health = Evaluate(peer, evidence, reporters ?? [], isAlone, now, utcNow);
+                _health[peer] = was?.Kind == health.Kind ? health with { Since = was.Since } : health;
                 isStale = true;
-                if (standing.Kind != (was?.Kind ?? StandingKind.Up)) changed.Add(standing);
+                if (health.Kind != (was?.Kind ?? HealthState.Up)) changed.Add(health);
             }
 
             if (isStale) Publish();
@@ -308,20 +308,20 @@ internal sealed class Liveness
     private void Publish()
     {
         _suspicions = [.. _peers.Where(peer => peer.Value.IsSuspected).Select(peer => peer.Value.SuspicionOf(peer.Key))];
-        _verdicts = new Verdicts([.. _standings.Values], _suspicions.Select(suspicion => suspicion.Subject).ToFrozenSet());
+        _verdicts = new Verdicts([.. _health.Values], _suspicions.Select(suspicion => suspicion.Subject).ToFrozenSet());
     }
 
-    private PeerStanding Evaluate(
+    private PeerHealth Evaluate(
         ReplicaId peer, PeerEvidence evidence, List<ReplicaId> witnesses, bool isAlone, long now, DateTimeOffset utcNow)
     {
         // If two other members cannot reach it and it is late here as well, this node suspects it without waiting longer.
         if (witnesses.Count >= 2 && evidence.IsLate(now)) evidence.Suspect(now);
         if (evidence.IsSuspected) witnesses.Add(_self);
-        var kind = !evidence.IsSuspected ? StandingKind.Up
-            : isAlone || witnesses.Count >= 2 ? StandingKind.Down
-            : StandingKind.Suspected;
+        var kind = !evidence.IsSuspected ? HealthState.Up
+            : isAlone || witnesses.Count >= 2 ? HealthState.Down
+            : HealthState.Suspected;
         witnesses.Sort();
-        return new PeerStanding(peer, kind, [.. witnesses], _akkaUnreachable.Contains(peer), utcNow, evidence.Describe(now));
+        return new PeerHealth(peer, kind, [.. witnesses], _akkaUnreachable.Contains(peer), utcNow, evidence.Describe(now));
     }
 
     /// <summary>

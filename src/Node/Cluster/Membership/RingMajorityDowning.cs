@@ -72,7 +72,7 @@ internal sealed class RingMajorityDowning
                 continue;
             }
 
-            var isDown = member.IsUnreachable && (member.Replica is not { } known || liveness.StandingOf(known)?.Kind == StandingKind.Down);
+            var isDown = member.IsUnreachable && (member.Replica is not { } known || liveness.HealthOf(known)?.Kind == HealthState.Down);
             if (!isDown)
             {
                 _outages.Remove(key);

@@ -9,12 +9,12 @@ namespace AkkaKv.Node;
 /// <para>A change that writes something unreadable to older releases marks the new ring with the feature
 /// (<see cref="RingDocument.Needing"/>). Every staged or proposed ring goes through <see cref="Check"/>, so individual changes need no
 /// checks of their own. Where an older format exists, <see cref="AllKnow"/> tells whether the new one may be used.</para>
-/// <para>Each member's features are persisted (<see cref="PeerMemories"/>), so a member that is down keeps its last reported features. A
-/// member that has never reported any, or runs an older release, has none.</para>
+/// <para>Each member's features are persisted (<see cref="PeerProgressFile"/>), so a member that is down keeps those it last reported.
+/// A member that has never reported any, or runs an older release, has none.</para>
 /// <para>A ring that enforces access control also requires <see cref="NodeFeature.ProtectedAkkaPort"/>, without listing it. Anyone who
 /// reaches the Akka port of one member can act as a node, and would bypass every check.</para>
 /// </remarks>
-internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories, SecuritySettings security, bool hasBroker = false)
+internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress, SecuritySettings security, bool hasBroker = false)
 {
     /// <summary>The maximum number of non-members to track. Each of them reports its features twice a second.</summary>
     private const int OutsideLimit = 1_024;
@@ -62,7 +62,7 @@ internal sealed class NodeFeatures(ReplicaId self, PeerMemories memories, Securi
     /// <summary>True if a replica is known to support a feature.</summary>
     public bool Knows(ReplicaId replica, NodeFeature feature) => replica == self
         ? Reported.Contains(feature)
-        : (memories.Of(replica)?.Features ?? _outside.GetValueOrDefault(replica, [])).Contains(feature);
+        : (peerProgress.Of(replica)?.Features ?? _outside.GetValueOrDefault(replica, [])).Contains(feature);
 
     /// <summary>Why this node rejects a member's lane, or null if the member supports all of the ring's features.</summary>
     public string? RefusalOf(LaneHello hello) => _ring is not { } ring ? null

@@ -33,7 +33,7 @@ internal static class AkkaEndpoints
     private static Task WithCluster(HttpContext http, Func<Cluster, Task> handler) => HttpDoor.GuardAsync(http, () =>
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        return node.Life.System is { } system && !system.WhenTerminated.IsCompleted
+        return node.Lifecycle.System is { } system && !system.WhenTerminated.IsCompleted
             ? handler(Cluster.Get(system))
             : HttpDoor.FailAsync(http, new NotReady("its actor system is being restarted"));
     });

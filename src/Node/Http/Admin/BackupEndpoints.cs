@@ -22,7 +22,7 @@ internal static class BackupEndpoints
     private static Task HandleAsync(HttpContext http, Func<NodeParts, Task> handle) => HttpDoor.GuardAsync(http, () =>
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Life.ActiveRing is not { } ring || ring.MemberOf(node.Context.Self) is not { IsPresent: true })
+        if (node.Lifecycle.ActiveRing is not { } ring || ring.MemberOf(node.Context.Self) is not { IsPresent: true })
         {
             return HttpDoor.NotReadyAsync(http, node);
         }

@@ -109,7 +109,7 @@ internal static class ChangeEndpoints
     {
         var moves = node.Moves;
         update(moves);
-        var report = moves.Report(node.Context.Self, node.Disk.RingTaken.Epoch);
+        var report = moves.Report(node.Context.Self, node.Disk.AppliedRing.Epoch);
         var progress = await MoveProgressDescription.GatherAsync(node, ring).ConfigureAwait(false);
         await HttpDoor.OkAsync(http, new MovesResponse
         {
@@ -172,7 +172,7 @@ internal static class ChangeEndpoints
     private static Task GuardAsync(HttpContext http, Func<NodeParts, Ring, Task> handle) => HttpDoor.GuardAsync(http, async () =>
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Life.ActiveRing is not { } ring)
+        if (node.Lifecycle.ActiveRing is not { } ring)
         {
             await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
             return;

@@ -15,7 +15,7 @@ internal static class CompactionEndpoints
         if (start && http.Request.Query.Keys.FirstOrDefault() is { } name)
             throw new BadHttpInput($"Unknown parameter '{name}'. This route takes no parameters, and compacts all members.");
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node is not { Life.ActiveRing: { } ring, Reclaim.Compaction: var compaction })
+        if (node is not { Lifecycle.ActiveRing: { } ring, Reclaim.Compaction: var compaction })
         {
             await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
             return;

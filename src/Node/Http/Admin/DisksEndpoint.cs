@@ -59,7 +59,7 @@ internal static class DisksEndpoint
     {
         foreach (var member in node.Context.Ring?.Members ?? [])
         {
-            if (node.Peers.Memories.Of(member.ReplicaId) is not { } known) continue;
+            if (node.Peers.Progress.Of(member.ReplicaId) is not { } known) continue;
             yield return new PeerDiskInfo
             {
                 Name = member.Name,

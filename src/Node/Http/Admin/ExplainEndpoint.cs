@@ -23,7 +23,7 @@ internal static class ExplainEndpoint
         if (target.BytesOf("key") is not { Length: > 0 and <= KeyLimits.MaximumBytes } key)
             throw new BadHttpInput($"The parameter 'key' is required and must be 1 to {KeyLimits.MaximumBytes} bytes long.");
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Life.ActiveRing is not { } ring)
+        if (node.Lifecycle.ActiveRing is not { } ring)
         {
             await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
             return;

@@ -25,7 +25,7 @@ internal static class FaultInjectionEndpoints
 
         var addresses = others.Where(member => names.Contains(member.Name)).Select(node.Peers.Addresses.Of).ToList();
         node.Peers.CutLinks.Cut(addresses);
-        if (node.Life.System is { } system)
+        if (node.Lifecycle.System is { } system)
         {
             system.Log.Warning(
                 "Fault injection: {0}", names.Length == 0 ? "restored all links" : $"cut the links to {string.Join(" and ", names)}");

@@ -29,13 +29,13 @@ internal static class HealthEndpoints
     /// <summary>Returns the reason why clients should not use this node, or null if it is ready.</summary>
     private static string? WhyNotReady(NodeParts node)
     {
-        var life = node.Life;
+        var life = node.Lifecycle;
         if (life.IsDraining || life.Phase == NodePhase.Stopping) return "it is stopping";
         if (life.Phase == NodePhase.Starting) return "it is starting";
         if (life.Phase == NodePhase.Forming) return $"it is waiting for {life.WaitingFor}";
         if (life.Phase == NodePhase.Confirming) return $"it is waiting for {node.Disk.Identity.WaitingFor}";
         if (life.NotReadyReason() is { } reason) return reason;
-        if (life.WhenShutOut.IsCompletedSuccessfully) return $"the other nodes have downed it: {life.WhenShutOut.Result.Reason}";
+        if (life.WhenDowned.IsCompletedSuccessfully) return $"the other nodes have downed it: {life.WhenDowned.Result.Reason}";
         if (node.Disk.WhyReadOnly is { } outage) return outage;
         if (RingHealth.CanServe(node.Context, node.Peers)) return null;
         return $"it reaches {node.Peers.ConnectedMembers} of {node.Context.Ring!.Members.Count()} members, "

@@ -10,7 +10,7 @@ internal static class MemberDescriptions
     /// <summary>Lists this node and the nodes that it has seen while no ring exists.</summary>
     public static MemberInfo[] WithoutRing(NodeParts node) =>
     [
-        .. node.Peers.Waiting.Outside(ring: null).Select(waiting => waiting.Card).Append(node.Life.Card())
+        .. node.Peers.Waiting.Outside(ring: null).Select(waiting => waiting.Card).Append(node.Lifecycle.Card())
             .DistinctBy(card => card.Replica)
             .OrderBy(card => card.Name, StringComparer.Ordinal)
             .Select(card => new MemberInfo
@@ -48,18 +48,18 @@ internal static class MemberDescriptions
     private static void AddLiveness(MemberInfo info, NodeParts node, Ring ring, ReplicaId member)
     {
         var isReachable = node.Peers.IsReadable(member);
-        var standing = node.Peers.Liveness.StandingOf(member);
-        var isDown = info.IsSelf || standing?.Kind == StandingKind.Down;
+        var health = node.Peers.Liveness.HealthOf(member);
+        var isDown = info.IsSelf || health?.Kind == HealthState.Down;
         info.State = isReachable ? "up" : isDown ? "down" : "suspected";
-        if (standing is null) return;
+        if (health is null) return;
 
-        info.Since = ApiJson.TimeOf(standing.Since.ToUnixTimeMilliseconds());
-        info.Witnesses = [.. standing.Witnesses.Select(id => ring.MemberOf(id)?.Name ?? id.ToString()).Order(StringComparer.Ordinal)];
-        if (standing.IsHint) info.IsUnreachableInAkka = true;
+        info.Since = ApiJson.TimeOf(health.Since.ToUnixTimeMilliseconds());
+        info.Witnesses = [.. health.Witnesses.Select(id => ring.MemberOf(id)?.Name ?? id.ToString()).Order(StringComparer.Ordinal)];
+        if (health.IsHint) info.IsUnreachableInAkka = true;
         if (isReachable) return;
 
         var laneDetail = node.Peers.States.TryGetValue(member, out var peer) ? peer.Detail : "";
-        info.Reason = string.Join("; ", new[] { standing.Reason, laneDetail }.Where(text => text.Length > 0));
+        info.Reason = string.Join("; ", new[] { health.Reason, laneDetail }.Where(text => text.Length > 0));
     }
 
     private static string AddressOf(NodeParts node, string host, int port) =>

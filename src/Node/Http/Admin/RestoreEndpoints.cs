@@ -134,7 +134,7 @@ internal static class RestoreEndpoints
         HttpDoor.GuardAsync(http, async () =>
         {
             var node = http.RequestServices.GetRequiredService<NodeParts>();
-            if (node is not { Life.ActiveRing: not null, Backups.Restores: { } restores })
+            if (node is not { Lifecycle.ActiveRing: not null, Backups.Restores: { } restores })
             {
                 await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
                 return;

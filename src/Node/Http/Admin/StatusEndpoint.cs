@@ -26,7 +26,7 @@ internal static class StatusEndpoint
         await refresh.WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var ring = node.Context.Ring;
         var reports = ImmutableDictionary<ReplicaId, JsonElement>.Empty;
-        if (ring is not null && node.Life.System is not null)
+        if (ring is not null && node.Lifecycle.System is not null)
         {
             var gathering = node.Reports.GatherAsync(ring, withHistory: figures == "history");
             if (figures.Length > 0) reports = await gathering.ConfigureAwait(false);
@@ -35,7 +35,7 @@ internal static class StatusEndpoint
 
         await restore.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var status = ring is null
-            ? new ClusterStatus { WaitingFor = node.Life.WaitingFor, Members = MemberDescriptions.WithoutRing(node) }
+            ? new ClusterStatus { WaitingFor = node.Lifecycle.WaitingFor, Members = MemberDescriptions.WithoutRing(node) }
             : Describe(node, ring, reports);
         status.Node = node.Context.Settings.Name;
         status.State = StateOf(node);
@@ -116,7 +116,7 @@ internal static class StatusEndpoint
         Command = finding.Command.Length > 0 ? finding.Command : null,
     };
 
-    private static string StateOf(NodeParts node) => node.Life.Phase switch
+    private static string StateOf(NodeParts node) => node.Lifecycle.Phase switch
     {
         NodePhase.Starting => "starting",
         NodePhase.Forming => "forming",

@@ -20,7 +20,7 @@ internal static class BatchEndpoint
     private static async Task HandleAsync(HttpContext http)
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        var ring = node.Context.Ring?.Document ?? throw new BadHttpInput(new NotReady($"it is waiting for {node.Life.WaitingFor}"));
+        var ring = node.Context.Ring?.Document ?? throw new BadHttpInput(new NotReady($"it is waiting for {node.Lifecycle.WaitingFor}"));
         var items = await ReadAsync(http.Request).ConfigureAwait(false);
         var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
         var started = node.Context.Time.GetTimestamp();

@@ -31,14 +31,14 @@ internal interface ILocalSide : IRepairSide
     void AdoptFloor(RepairRange range, RegisterFloor floor);
 
     /// <summary>Reads the records for the row keys, in order. Missing records are null.</summary>
-    /// <exception cref="RepairException">A record cannot be read.</exception>
+    /// <exception cref="RefusalException">A record cannot be read.</exception>
     Task<ImmutableArray<Record?>> ReadAsync(IReadOnlyList<ReadOnlyMemory<byte>> rowKeys, CancellationToken cancellation);
 }
 
-/// <summary>Aborts an exchange. The rejection appears in its report.</summary>
-internal sealed class RepairException : Exception
+/// <summary>Aborts an exchange, a stream or a restore, because a replica has rejected a request.</summary>
+internal sealed class RefusalException : Exception
 {
-    public RepairException(ReplicaRefusal refusal)
+    public RefusalException(ReplicaRefusal refusal)
         : base($"{refusal.Reason}: {refusal.Detail}") => Refusal = refusal;
 
     public ReplicaRefusal Refusal { get; }

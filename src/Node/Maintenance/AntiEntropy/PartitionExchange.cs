@@ -69,7 +69,7 @@ internal sealed class PartitionExchange
             // Records that could not be sent or fetched still differ, which a caller must know before it drops or purges anything.
             return exchange._tally.Report(exchange._recordRepair.Withheld);
         }
-        catch (RepairException e)
+        catch (RefusalException e)
         {
             return exchange._tally.Report(e.Refusal);
         }
@@ -123,7 +123,7 @@ internal sealed class PartitionExchange
         var each = TreeQuery.HashesPerNode(depth);
         if (remote.Hashes.Length != nodes.Length * each || local.Hashes.Length != remote.Hashes.Length)
         {
-            throw new RepairException(new ReplicaRefusal(
+            throw new RefusalException(new ReplicaRefusal(
                 RefusalReason.NotComparable, $"the peer sent {remote.Hashes.Length} hashes for {nodes.Length} tree nodes"));
         }
 
@@ -154,7 +154,7 @@ internal sealed class PartitionExchange
             isEnd = remote.IsEnd && local.IsEnd;
             var until = Math.Min(EndOf(remote), EndOf(local));
             if (!isEnd && until <= from)
-                throw new RepairException(new ReplicaRefusal(RefusalReason.NotComparable, "a page of records did not advance the cursor"));
+                throw new RefusalException(new ReplicaRefusal(RefusalReason.NotComparable, "a page of records did not advance the cursor"));
             var (wanted, offered) = EntryDifference.Of(remote, local, isEnd ? null : until);
             var equal = await _recordRepair.RepairAsync(wanted, offered).ConfigureAwait(false);
             _tally.Differences += wanted.Union(offered).Count() - equal;
@@ -205,7 +205,7 @@ internal sealed class PartitionExchange
         where T : ReplicaReply => reply switch
         {
             T response => response,
-            ReplicaRefusal refusal => throw new RepairException(refusal),
-            _ => throw new RepairException(new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}")),
+            ReplicaRefusal refusal => throw new RefusalException(refusal),
+            _ => throw new RefusalException(new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}")),
         };
 }

@@ -200,7 +200,7 @@ internal sealed class RecordRepair(
             _toSend.Take(range), sendRemote, (_, refusal) => Withhold(refusal)).ConfigureAwait(false));
     }
 
-    private static RepairException Unreadable(string detail) => new(new ReplicaRefusal(RefusalReason.Unreadable, detail));
+    private static RefusalException Unreadable(string detail) => new(new ReplicaRefusal(RefusalReason.Unreadable, detail));
 
     /// <summary>Rows to be sent in one message.</summary>
     private sealed class RowBundle

@@ -92,7 +92,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         }
         catch (Exception e)
         {
-            throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
+            throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
         }
 
         Record? Read(ReadOnlyMemory<byte> rowKey) =>

@@ -217,7 +217,7 @@ internal sealed class RangeRead
             {
                 return await read(member).ConfigureAwait(false);
             }
-            catch (RepairException e)
+            catch (RefusalException e)
             {
                 _unreadable[member] = e.Refusal.Detail.TrimEnd('.');
                 return null;

@@ -29,7 +29,7 @@ internal interface IHintSide
     /// <param name="limitBytes">The page ends with the record that reaches this size.</param>
     /// <param name="isWithheld">Whether to skip the hint for a token.</param>
     /// <param name="cancellation">Cancels the read.</param>
-    /// <exception cref="RepairException">The hints cannot be read.</exception>
+    /// <exception cref="RefusalException">The hints cannot be read.</exception>
     Task<HintPage> ReadAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld,
         CancellationToken cancellation);
@@ -107,7 +107,7 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
                         from, until, window.Rows, window.Bytes,
                         token => index.IsWithheld(target, token, Monotonic.Milliseconds(Time)), cancellation).ConfigureAwait(false);
                 }
-                catch (RepairException e)
+                catch (RefusalException e)
                 {
                     return Report(e.Refusal);
                 }

@@ -24,7 +24,7 @@ internal sealed class StoredHints(
         }
         catch (Exception e)
         {
-            throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
+            throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
         }
     }
 

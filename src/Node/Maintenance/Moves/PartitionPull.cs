@@ -59,7 +59,7 @@ internal sealed class PartitionPull(
     public ReplicaId Source { get; private set; }
 
     /// <summary>
-    /// Copies from every source. On failure, saves the progress and throws <see cref="RepairException"/> if a source cannot be read, or
+    /// Copies from every source. On failure, saves the progress and throws <see cref="RefusalException"/> if a source cannot be read, or
     /// <see cref="RegisterNotSettledException"/> if a strong key cannot be settled.
     /// </summary>
     /// <param name="sources">All sources.</param>

@@ -28,7 +28,7 @@ internal sealed class RangeCopy(
     /// <param name="store">The only store to load; null for all.</param>
     /// <param name="onCommitted">Called with each chunk once it is durable, and with true if the stream has ended.</param>
     /// <param name="cancellation">Cancels the stream.</param>
-    /// <exception cref="RepairException">The source or the local store failed.</exception>
+    /// <exception cref="RefusalException">The source or the local store failed.</exception>
     public async Task StreamAsync(
         ReplicaId source, RowStreamRequest request, int? store, Func<LoadedChunk, bool, Task> onCommitted, CancellationToken cancellation)
     {
@@ -45,7 +45,7 @@ internal sealed class RangeCopy(
                 var hasFrame = await frames.MoveNextAsync().ConfigureAwait(false);
                 Invariant.Assert(hasFrame);
             }
-            catch (RepairException) when (uncommitted > 0)
+            catch (RefusalException) when (uncommitted > 0)
             {
                 await onCommitted(await load.CommitAsync(cancellation).ConfigureAwait(false), false).ConfigureAwait(false);
                 throw;
@@ -65,14 +65,14 @@ internal sealed class RangeCopy(
 
     /// <summary>Compares a partition's Merkle trees with a source, and fetches the records that differ.</summary>
     /// <returns>False if the exchange is not possible, for example because a tree is being rebuilt. Stream the rows instead.</returns>
-    /// <exception cref="RepairException">The exchange failed, but a retry is likely to succeed.</exception>
+    /// <exception cref="RefusalException">The exchange failed, but a retry is likely to succeed.</exception>
     public async Task<bool> TryExchangeAsync(ReplicaId source, RepairRange partition, CancellationToken cancellation)
     {
         var report = await PartitionExchange
             .RunAsync(new ReceivingSide(local), new SourceSide(source, send), rateLimiter, partition, ExchangeMode.Pull, cancellation)
             .ConfigureAwait(false);
         return report.Refusal is RefusalReason.Overloaded or RefusalReason.StalePurge
-            ? throw new RepairException(new ReplicaRefusal(report.Refusal.Value, report.Detail))
+            ? throw new RefusalException(new ReplicaRefusal(report.Refusal.Value, report.Detail))
             : report.Outcome != ExchangeOutcome.Failed;
     }
 

@@ -25,7 +25,7 @@ internal interface IPurgeStore
 /// <summary>This node's role in a partition, according to its ring.</summary>
 /// <param name="Digest">A hash of the members and the partition's replicas (<see cref="Ring.PurgeDigestOf"/>).</param>
 /// <param name="IsOwner">Whether this node is a replica of the partition.</param>
-internal readonly record struct PurgeStanding(ulong Digest, bool IsOwner);
+internal readonly record struct PurgeRole(ulong Digest, bool IsOwner);
 
 /// <summary>
 /// Executes the steps of a purge on one member: raises the purge number, lists removable records, removes and prunes records, and records
@@ -43,9 +43,9 @@ internal readonly record struct PurgeStanding(ulong Digest, bool IsOwner);
 /// <param name="rows">The rows of this node's stores.</param>
 /// <param name="store">Changes the stores.</param>
 /// <param name="disk">Limits the rate at which rows are read.</param>
-/// <param name="standingOf">Returns this node's role in a partition; null if it has no ring, or its ring has no such partition.</param>
+/// <param name="roleOf">Returns this node's role in a partition; null if it has no ring, or its ring has no such partition.</param>
 internal sealed class PurgeServer(
-    PurgeTable table, IReplicaRows rows, IPurgeStore store, IRateLimiter disk, Func<RepairRange, PurgeStanding?> standingOf)
+    PurgeTable table, IReplicaRows rows, IPurgeStore store, IRateLimiter disk, Func<RepairRange, PurgeRole?> roleOf)
 {
     /// <summary>A page ends after the row that exceeds this size, which bounds the response time.</summary>
     private const int PageBytes = 4 * 1024 * 1024;
@@ -71,7 +71,7 @@ internal sealed class PurgeServer(
     /// <summary>Executes one step.</summary>
     public async Task<ReplicaReply> HandleAsync(PurgeRequest request, CancellationToken cancellation)
     {
-        if (standingOf(request.Range) is not { } standing || standing.Digest != request.Ticket.RingDigest)
+        if (roleOf(request.Range) is not { } role || role.Digest != request.Ticket.RingDigest)
             return new ReplicaRefusal(
                 RefusalReason.StaleRing, $"its ring's members or replicas differ from those in ring {request.Ticket.RingEpoch}");
         var range = TokenRange.Of(request.Range);
@@ -82,12 +82,12 @@ internal sealed class PurgeServer(
                 if (!table.TryRaise(range, number, id)) return Overtaken(range);
                 var settled = await store.SettleAsync(cancellation).ConfigureAwait(false);
                 if (settled is not ReplicaStored) return settled;
-                var holdsCopies = !standing.IsOwner && HoldsAny(range);
+                var holdsCopies = !role.IsOwner && HoldsAny(range);
                 if (holdsCopies) CopiesFound(range);
                 return new PurgeRaised(holdsCopies);
             case PurgeClose:
                 return table.Close(range, number, id) ? new ReplicaStored() : Overtaken(range);
-            case PurgeList or PurgeRemove or PurgePrune when !standing.IsOwner:
+            case PurgeList or PurgeRemove or PurgePrune when !role.IsOwner:
                 return new ReplicaRefusal(RefusalReason.StaleRing, "it is not a replica of the partition");
             case PurgeList { Ticket.Id: PurgeList.BeforeRaising } list:
                 return await ListAsync(range, list.FromToken, list.Limit, cancellation).ConfigureAwait(false);

@@ -62,7 +62,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
                 waitingFor = await FetchAsync(ring, store, LostPart.Of(ring, dropped), cancellation).ConfigureAwait(false) ?? waitingFor;
                 waitingFor = await strong.RunAsync(ring, store, cancellation).ConfigureAwait(false) ?? waitingFor;
             }
-            catch (Exception e) when (e is RepairException or RingChangeException)
+            catch (Exception e) when (e is RefusalException or RingChangeException)
             {
                 waitingFor = e.Message;
             }
@@ -151,7 +151,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
                     await FetchFromAsync(ring, other, store, progress, cancellation).ConfigureAwait(false);
                     progress.Done.Add(other);
                 }
-                catch (RepairException e)
+                catch (RefusalException e)
                 {
                     waitingFor = $"partition {part.Partition} from {ring.NameOf(other)} ({e.Message})";
                 }
@@ -186,7 +186,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
         // A promise may have prevented storing a strong key's record. StrongRebuild settles those keys later.
         Task OnCommitted(LoadedChunk chunk, bool isLast)
         {
-            if (chunk.Rejection is { } rejection) throw new RepairException(rejection);
+            if (chunk.Rejection is { } rejection) throw new RefusalException(rejection);
             progress.Cursors[other] = chunk.LastRowKey.ToArray();
             disk.Rebuild.AddRows(chunk.Rows);
             return Task.CompletedTask;
@@ -196,7 +196,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
     private static void Expect(ReplicaReply reply)
     {
         if (reply is ReplicaStored) return;
-        throw new RepairException(
+        throw new RefusalException(
             reply as ReplicaRefusal ?? new ReplicaRefusal(RefusalReason.Unreadable, $"unexpected response {reply.GetType().Name}"));
     }
 

@@ -72,7 +72,7 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, SendToRepli
             .ConfigureAwait(false);
         return node.Ring is { } renewed && renewed.Document.Partitions.Length == partitions
             ? renewed
-            : throw new RepairException(new ReplicaRefusal(RefusalReason.StaleRing, "the number of partitions has changed"));
+            : throw new RefusalException(new ReplicaRefusal(RefusalReason.StaleRing, "the number of partitions has changed"));
     }
 
     /// <summary>Settles a part's strong keys and removes it from the lost list.</summary>
@@ -93,7 +93,7 @@ internal sealed class StrongRebuild(NodeContext node, NodeDisk disk, SendToRepli
             }
 
             // The node votes again after this, and must not do so under an invalidated ring.
-            if (renewedIn > disk.RingTaken.Epoch) return $"this node's stores to apply ring epoch {ring.Epoch}";
+            if (renewedIn > disk.AppliedRing.Epoch) return $"this node's stores to apply ring epoch {ring.Epoch}";
         }
 
         disk.Lost[store].Remove(part.From, part.Until);

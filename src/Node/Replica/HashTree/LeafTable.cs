@@ -14,7 +14,7 @@ namespace AkkaKv.Node;
 /// changed rows without a note (a corrupt file, a log without notes, a dropped range) marks blocks as doubtful, durably if a restart would
 /// otherwise forget it. <see cref="LeafCheck"/> recomputes those blocks from the rows.</para>
 /// <para>Drops and ingestions are frequent during partition moves, so they do not rewrite the leaves' file. They first add their blocks to
-/// a small list (<see cref="LeafDoubtFile"/>), and those blocks are doubtful after a restart unless the leaves were saved since. An
+/// a small list (<see cref="DirtyBlocksFile"/>), and those blocks are doubtful after a restart unless the leaves were saved since. An
 /// ingestion then updates the leaves in memory, so its rows are read again only after a crash.</para>
 /// <para>The store's log thread updates the leaves, not the storage actor, because only on that thread do the leaves always match exactly
 /// one sequence number.</para>
@@ -37,7 +37,7 @@ internal sealed class LeafTable : INoteKeeper
     /// <summary>The number of ingestions that are being committed in each block.</summary>
     private readonly int[] _ingestions;
 
-    /// <summary>The blocks in the <see cref="LeafDoubtFile"/>. Replaced under the save lock, and never modified.</summary>
+    /// <summary>The blocks in the <see cref="DirtyBlocksFile"/>. Replaced under the save lock, and never modified.</summary>
     private volatile bool[] _listed;
 
     /// <summary>True if the saved leaves mark a block as doubtful only because rows were being ingested into it.</summary>
@@ -181,7 +181,7 @@ internal sealed class LeafTable : INoteKeeper
             {
                 LeafFile.Write(_files, _directory, image);
                 _savedSequence = image.Sequence;
-                if (_listed.Contains(true)) LeafDoubtFile.Delete(_files, _directory);
+                if (_listed.Contains(true)) DirtyBlocksFile.Delete(_files, _directory);
                 _listed = new bool[Shape.Blocks];
                 return true;
             }
@@ -368,7 +368,7 @@ internal sealed class LeafTable : INoteKeeper
     private void Load()
     {
         _isLoaded = true;
-        _listed = LeafDoubtFile.Read(_files, _directory, Shape);
+        _listed = DirtyBlocksFile.Read(_files, _directory, Shape);
         if (LeafFile.Read(_files, _directory, Shape) is not { } image)
         {
             // Ingested tables have no sequence numbers that would reveal a gap in the notes.
@@ -392,7 +392,7 @@ internal sealed class LeafTable : INoteKeeper
             ObjectDisposedException.ThrowIf(_isClosed, this);
             bool[] listed = [.. _listed.Select((isListed, block) => isListed || (block >= first && block <= last))];
             if (listed.AsSpan().SequenceEqual(_listed)) return;
-            LeafDoubtFile.Write(_files, _directory, Shape, listed);
+            DirtyBlocksFile.Write(_files, _directory, Shape, listed);
             _listed = listed;
         }
     }

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 // Messages between the actors of one node. None of them leaves the process. Those that every request needs are structs, so
 // that a Batch holds them without allocating.
 
-/// <summary>Asks a coordinator to handle a request. The response is an <see cref="WorkResponse"/>.</summary>
+/// <summary>Asks a coordinator to handle a request. The response is a <see cref="WorkResponse"/>.</summary>
 /// <param name="Number">The correlation ID, chosen by the sender.</param>
 /// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
 /// <param name="Deadline">In monotonic milliseconds.</param>
@@ -29,7 +29,7 @@ internal readonly record struct ReplicaWork(ulong Number, ReplicaRequest Request
 }
 
 /// <summary>
-/// Asks a lane (the multiplexed channel to a peer) to send a request. The response is an <see cref="WorkResponse"/> that carries the peer's
+/// Asks a lane (the multiplexed channel to a peer) to send a request. The response is a <see cref="WorkResponse"/> that carries the peer's
 /// reply or the lane's own rejection.
 /// </summary>
 /// <param name="Number">The correlation ID, tagged with the sender's <see cref="SenderMark"/>.</param>

@@ -29,8 +29,8 @@ internal sealed record OutdatedDisk(string Name, string Reason, DateTimeOffset R
 /// <summary>This node's view of its peers and their reachability. Safe to read from any thread; each property names its writer.</summary>
 /// <param name="context">This node.</param>
 /// <param name="disk">This node's disk. The local replica counts as unreachable until the disk is confirmed.</param>
-/// <param name="memories">Each peer's last reported sync progress, persisted on disk.</param>
-internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories memories)
+/// <param name="peerProgress">Each peer's last reported sync progress, persisted on disk.</param>
+internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgressFile peerProgress)
 {
     private readonly ConcurrentDictionary<int, (ReplicaId Replica, long Milliseconds)[]> _slow = new();
     private ImmutableArray<ReplicaId> _silent = [];
@@ -60,10 +60,10 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
     public HeartbeatDelays Lateness { get; } = new();
 
     /// <summary>The features that each member's release supports.</summary>
-    public NodeFeatures Features { get; } = new(context.Self, memories, context.Settings.Security, context.Settings.Redis is not null);
+    public NodeFeatures Features { get; } = new(context.Self, peerProgress, context.Settings.Security, context.Settings.Redis is not null);
 
     /// <summary>Each peer's last reported sync progress, persisted on disk.</summary>
-    public PeerMemories Memories => memories;
+    public PeerProgressFile Progress => peerProgress;
 
     /// <summary>Tracks the keys for which this node may have missed writes.</summary>
     public CatchUp CatchUp { get; } = new(disk.Directory.IsRestart);
@@ -112,7 +112,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerMemories
         Addresses.OnRing(before, ring);
         CatchUp.Use(members.Where(member => member != context.Self));
         Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time));
-        Memories.Use(ring.Document.Generation);
+        Progress.Use(ring.Document.Generation);
         Features.Use(ring.Document);
     }
 

@@ -37,7 +37,7 @@ public static class DataDirectoryVerifier
         Read("vote", isNeeded: false, Wire.RingAcceptorState.Parser.ParseFrom);
         Read("purges", isNeeded: false, bytes => PurgeTable.Validate(bytes) is { } wrong ? throw new InvalidDataException(wrong) : bytes);
         Read("epochs", isNeeded: false, bytes => EpochTable.Validate(bytes) is { } wrong ? throw new InvalidDataException(wrong) : bytes);
-        Read(PeerMemories.FileName, isNeeded: false, Wire.PeerMemories.Parser.ParseFrom);
+        Read(PeerProgressFile.FileName, isNeeded: false, Wire.PeerMemories.Parser.ParseFrom);
         if (identity is { ClusterId.IsEmpty: false } && ring is not null && new Guid(identity.ClusterId.Span) != ring.ClusterId)
             fault(Path.Combine(path, "ring"), "the ring and the identity file belong to different clusters");
         var found = Stores(identity);

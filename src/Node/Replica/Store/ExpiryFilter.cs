@@ -8,18 +8,18 @@ namespace AkkaKv.Node;
 /// versions it superseded stay superseded.
 /// </summary>
 /// <remarks>
-/// A value is dropped only after the expiry delay, and only if the clock has been verified (<see cref="ClockWatch.DropsBefore"/>). A node
+/// A value is dropped only after the expiry delay, and only if the clock has been verified (<see cref="ClockMonitor.DropsBefore"/>). A node
 /// that starts with its clock a year ahead drops nothing.
 /// </remarks>
 internal sealed class ExpiryFilter : ICompactionFilter
 {
-    private readonly ClockWatch _clocks;
+    private readonly ClockMonitor _clocks;
     private readonly NodeMeters _meters;
 
-    /// <summary>The latest value of <see cref="ClockWatch.DropsBefore"/> that was not null.</summary>
+    /// <summary>The latest value of <see cref="ClockMonitor.DropsBefore"/> that was not null.</summary>
     private long _verified = long.MinValue;
 
-    public ExpiryFilter(ClockWatch clocks, NodeMeters meters)
+    public ExpiryFilter(ClockMonitor clocks, NodeMeters meters)
     {
         _clocks = clocks;
         _meters = meters;

@@ -21,7 +21,7 @@ internal static class OwnerCheck
         var partition = ring.PartitionOf(start);
         var leaves = shape.RangeOf(partition, partitions);
         // Until the stores use the ring with the move, they still accept writes whose coordinators do not know the new owner.
-        if (fenceEpoch > disk.RingTaken.Epoch)
+        if (fenceEpoch > disk.AppliedRing.Epoch)
             return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not use ring {fenceEpoch} yet");
         if (leaves != new LeafRange((int)range.FromLeaf, (int)range.UntilLeaf) || !ring.WriteOwnerIdsOf(partition).Contains(self))
             return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not own the partition in ring {ring.Epoch}");

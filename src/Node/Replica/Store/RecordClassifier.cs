@@ -12,7 +12,7 @@ namespace AkkaKv.Node;
 /// deleted or dropped by compaction.
 /// </remarks>
 /// <param name="clocks">Decides which expiry times are safe to act on.</param>
-internal sealed class RecordClassifier(ClockWatch clocks) : IRowClassifier
+internal sealed class RecordClassifier(ClockMonitor clocks) : IRowClassifier
 {
     /// <summary>
     /// How much longer than the expiry delay a deleted or expired strong key is kept. Its record remembers which writes took effect, so a

@@ -268,7 +268,7 @@ internal sealed class RecordMerge
 
     /// <summary>True if a version may have been written after an overdue attempt was sent. Other nodes' clocks may be behind.</summary>
     private bool IsProtected(Dot dot, HybridTimestamp timestamp, AssignDotRequest request) =>
-        timestamp.UnixMilliseconds + (dot.Actor.Replica == _self ? 0 : ClockWatch.ToleranceMilliseconds) >= request.ProtectedSince;
+        timestamp.UnixMilliseconds + (dot.Actor.Replica == _self ? 0 : ClockMonitor.ToleranceMilliseconds) >= request.ProtectedSince;
 
     /// <summary>Counts the live values that a write superseded.</summary>
     private static int CountSuperseded(Record stored, Record written, long? expiredBy) => stored.Versions.Count(version =>

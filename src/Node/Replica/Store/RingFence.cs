@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// Requests are checked when they take effect, not when they arrive, so a request that became stale while queued is not applied. Once a
-/// store has adopted a ring with a <em>pending</em> move (<see cref="RingTaken"/>), any later read from it includes every write whose
+/// store has adopted a ring with a <em>pending</em> move (<see cref="AppliedRing"/>), any later read from it includes every write whose
 /// coordinator was unaware of the new replicas.
 /// </remarks>
 internal sealed class RingFence
@@ -77,7 +77,7 @@ internal sealed class RingFence
 /// Thread-safe.
 /// </summary>
 /// <param name="stores">The number of stores.</param>
-internal sealed class RingTaken(int stores)
+internal sealed class AppliedRing(int stores)
 {
     private readonly long[] _epochs = new long[stores];
     private long _limit = long.MaxValue;

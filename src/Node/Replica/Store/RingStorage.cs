@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>A member uses a decided ring even if it cannot store it, so that it enforces the access policy and keeps serving reads. A restart
 /// would bring back the older ring, so until the write succeeds the node promises nothing that depends on the new one: it is read-only,
-/// does not vote, and reports only the stored epoch (<see cref="RingTaken"/>).</para>
+/// does not vote, and reports only the stored epoch (<see cref="AppliedRing"/>).</para>
 /// <para>A restart must not bring back an older access policy either. The node therefore creates the marker <c>ring-N.unsaved</c>, which
 /// is empty so that it fits on a full disk. A node that finds a marker starts without a ring (<see cref="Outdated"/>).</para>
 /// <para>Written by the ring keeper. <see cref="Failure"/> may be read from any thread.</para>
@@ -20,7 +20,7 @@ internal sealed class RingStorage
 
     private readonly IFileSystem _files;
     private readonly DataDirectory _directory;
-    private readonly RingTaken _taken;
+    private readonly AppliedRing _taken;
     private RingDocument? _stored;
     private volatile string? _failure;
 
@@ -29,7 +29,7 @@ internal sealed class RingStorage
     /// <param name="directory">The data directory.</param>
     /// <param name="stored">The ring in the directory; null for none.</param>
     /// <param name="taken">Is limited to the stored epoch while a ring is unsaved.</param>
-    public RingStorage(IFileSystem files, DataDirectory directory, RingDocument? stored, RingTaken taken)
+    public RingStorage(IFileSystem files, DataDirectory directory, RingDocument? stored, AppliedRing taken)
     {
         (_files, _directory, _stored, _taken) = (files, directory, stored, taken);
         if (stored is null) return;

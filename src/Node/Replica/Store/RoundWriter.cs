@@ -23,7 +23,7 @@ namespace AkkaKv.Node;
 /// <param name="watch">Tracks writes to a range that is about to be dropped.</param>
 internal sealed class RoundWriter(
     IStorageEngine engine, RowCache cache, RecordMerge merge, PendingWrites pending, IStorePort port, TimeProvider time, RingFence fence,
-    RangeWatch watch)
+    RangeWriteTracker watch)
 {
     /// <summary>The number of rows looked up together. It is small because rows can be large.</summary>
     private const int GroupLimit = 16;
@@ -112,7 +112,7 @@ internal sealed class RoundWriter(
     {
         try
         {
-            if (write.Work.Request is StoreBarrier or RangeWatchRequest)
+            if (write.Work.Request is StoreBarrier or TrackRangeRequest)
             {
                 // Every earlier write is either in this round or in a batch that becomes durable before it.
                 round.ReplyAfterCommit(write, Stored);

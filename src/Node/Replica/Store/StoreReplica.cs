@@ -25,7 +25,7 @@ namespace AkkaKv.Node;
 /// RemoveRequest, PruneRequest          -> PurgeApplied when durable
 /// StoreBarrier                         -> ReplicaStored when all earlier writes are durable
 /// RewriteRequest                       -> ReplicaStored; the node sends this to itself after losing rows
-/// RangeWatchRequest, RangeDropRequest  -> ReplicaStored
+/// TrackRangeRequest, RangeDropRequest  -> ReplicaStored
 /// IngestRequest                        -> ReplicaStored when the table is durable
 /// </code>
 /// <para>A range drop or an ingestion is exclusive: it runs between two rounds, and no write is applied meanwhile. Reads continue.</para>
@@ -49,7 +49,7 @@ internal sealed class StoreReplica
     private readonly ReplicaReads _reads;
     private readonly RowCache _cache;
     private readonly RingFence _fence = new();
-    private readonly RangeWatch _watch = new();
+    private readonly RangeWriteTracker _watch = new();
     private readonly Queue<(object Caller, ReplicaWork Work)> _exclusives = new();
 
     /// <summary>The <see cref="ReplicaGate.LossVersion"/> with which the cache is consistent.</summary>
@@ -312,7 +312,7 @@ internal sealed class StoreReplica
             case HintSettled settled:
                 Enqueue(caller, work, RowId.Of(settled.Key));
                 break;
-            case RangeWatchRequest watch:
+            case TrackRangeRequest watch:
                 // Watch every write from now on. The caller checks earlier writes on disk, so respond only once they are durable.
                 _watch.Begin(watch);
                 Enqueue(caller, work, RowId.FromRowKey(StoreBarrier.RowKey));

@@ -9,11 +9,11 @@ namespace AkkaKv.Node;
 /// <param name="MinimumToken">The lowest fencing token for a new holder.</param>
 internal readonly record struct LeaseTerms(long RemainingMilliseconds, bool IsAgeUnknown, int WaitersAhead, ulong MinimumToken);
 
-/// <summary>Decides when a lease may go to a new holder (<see cref="LeaseWatch"/>), and to which one (<see cref="LeaseQueues"/>).</summary>
+/// <summary>Decides when a lease may go to a new holder (<see cref="LeaseTimers"/>), and to which (<see cref="LeaseQueues"/>).</summary>
 /// <param name="minimumToken">The lowest fencing token for a new holder.</param>
 internal sealed class LeaseArbiter(ulong minimumToken)
 {
-    private readonly LeaseWatch _watch = new();
+    private readonly LeaseTimers _watch = new();
     private readonly LeaseQueues _queues = new();
 
     /// <summary>Applies a request to a register that is about to be proposed.</summary>

@@ -20,7 +20,7 @@ internal readonly record struct RegisterResponse(bool IsMade, ulong Revision)
 
 /// <summary>Exclusive, time-limited ownership of a key. The key's value is the holder's name.</summary>
 /// <param name="Holder">The holder (<see cref="Acquire.Holder"/>).</param>
-/// <param name="DurationMilliseconds">How long the lease lasts after its last change, as measured by <see cref="LeaseWatch"/>.</param>
+/// <param name="DurationMilliseconds">How long the lease lasts after its last change, as measured by <see cref="LeaseTimers"/>.</param>
 /// <param name="FencingToken">The revision at which the holder acquired the lease.</param>
 internal readonly record struct RegisterLease(Guid Holder, long DurationMilliseconds, ulong FencingToken);
 

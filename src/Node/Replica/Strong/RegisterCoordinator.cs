@@ -18,7 +18,7 @@ internal interface IRegisterPort
 /// <param name="Time">The clock, for deadlines.</param>
 /// <param name="Clocks">Decides whether this node's clock is accurate enough to expire values.</param>
 /// <param name="Random">The source of backoff jitter for coordinators that compete for a key.</param>
-internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimeProvider Time, ClockWatch Clocks, Random Random)
+internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimeProvider Time, ClockMonitor Clocks, Random Random)
 {
     /// <summary>The delay before a request is first resent to silent replicas. Their responses count until the deadline.</summary>
     public long ResendMilliseconds { get; init; } = 500;

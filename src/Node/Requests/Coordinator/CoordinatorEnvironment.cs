@@ -22,7 +22,7 @@ internal sealed record CoordinatorEnvironment(
     long HedgeAfterMilliseconds)
 {
     /// <summary>Tracks whether this node's clock is accurate enough for timestamps and expiration.</summary>
-    public ClockWatch Clocks { get; init; } = new(Time);
+    public ClockMonitor Clocks { get; init; } = new(Time);
 
     public SiblingLimits Siblings { get; init; } = SiblingLimits.Default;
 

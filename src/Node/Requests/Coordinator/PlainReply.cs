@@ -48,7 +48,7 @@ internal sealed record PlainReply : DeferredReply
 
     /// <summary>The response to a get; null unless the record is plain and has a live value that this node can present.</summary>
     public static PlainReply? ToRead(
-        Ring ring, Get request, Token token, ReadOnlyMemory<byte> record, ulong purgeNumber, ClockWatch clocks, DateTimeOffset now)
+        Ring ring, Get request, Token token, ReadOnlyMemory<byte> record, ulong purgeNumber, ClockMonitor clocks, DateTimeOffset now)
     {
         var entries = default(PlainRecord.EntryBuffer);
         if (!TryRead(ring, request, record, entries, out var plain) || plain.IsTombstone) return null;

@@ -12,7 +12,7 @@ internal sealed class LaneActivity
 {
     /// <summary>
     /// How often an idle lane sends a heartbeat. It keeps firewalls from dropping the connection, and gives the peer the clock reading
-    /// that <see cref="ClockWatch.DropsBefore"/> needs once a minute.
+    /// that <see cref="ClockMonitor.DropsBefore"/> needs once a minute.
     /// </summary>
     public const long KeepAliveMilliseconds = 30_000;
 

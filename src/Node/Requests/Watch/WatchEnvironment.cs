@@ -40,7 +40,7 @@ internal sealed record WatchEnvironment(
     public long TimeoutMilliseconds { get; init; } = 2_000;
 
     /// <summary>How long after its expiry a key may be purged, and so disappear from the key indexes.</summary>
-    public long ExpiryDelayMilliseconds { get; init; } = ClockWatch.DropAfterMilliseconds;
+    public long ExpiryDelayMilliseconds { get; init; } = ClockMonitor.DropAfterMilliseconds;
 
     /// <summary>The maximum number of keys in a page. It leaves room for <see cref="WatchCaughtUp"/> in the last batch.</summary>
     public int PageKeys { get; init; } = TopicEvents.BatchEvents - 1;

@@ -89,7 +89,8 @@ internal sealed record ClusterView(string Name, Ring Ring)
                 .. disk.Hints.Totals.Where(held => held.OldestAt > 0 && peers.IsReachable(held.Target))
                     .Select(held => (ring.NameOf(held.Target), held, DateTimeOffset.FromUnixTimeMilliseconds(held.OldestAt))),
             ],
-            PurgeBlockedBy = context.Settings.RepairJobs.Purges && node.Reclaim.Space.Latest is { } space && PurgeSchedule.IsWorthPurging(space)
+            PurgeBlockedBy = context.Settings.RepairJobs.Purges && node.Reclaim.Space.Latest is { } space
+                && PurgeSchedule.IsWorthPurging(space)
                 ? node.Reclaim.Blockers.Current(ring)
                 : null,
             Security = [.. SecurityOf(node, ring)],
@@ -127,11 +128,11 @@ internal sealed record ClusterView(string Name, Ring Ring)
 
     private static AbsentMember Absence(NodeParts node, Ring ring, RingMember member)
     {
-        var standing = node.Peers.Liveness.StandingOf(member.ReplicaId);
-        DateTimeOffset? since = standing is null or { Kind: StandingKind.Up } ? null : standing.Since;
-        var witnesses = standing?.Witnesses.Select(ring.NameOf).Order(StringComparer.Ordinal) ?? Enumerable.Empty<string>();
-        var reasons = new[] { standing?.Reason ?? "", node.Peers.States.TryGetValue(member.ReplicaId, out var lane) ? lane.Detail : "" };
-        return new AbsentMember(member.Name, standing?.Kind == StandingKind.Down, since, [.. witnesses])
+        var health = node.Peers.Liveness.HealthOf(member.ReplicaId);
+        DateTimeOffset? since = health is null or { Kind: HealthState.Up } ? null : health.Since;
+        var witnesses = health?.Witnesses.Select(ring.NameOf).Order(StringComparer.Ordinal) ?? Enumerable.Empty<string>();
+        var reasons = new[] { health?.Reason ?? "", node.Peers.States.TryGetValue(member.ReplicaId, out var lane) ? lane.Detail : "" };
+        return new AbsentMember(member.Name, health?.Kind == HealthState.Down, since, [.. witnesses])
         {
             Reason = string.Join("; ", reasons.Where(reason => reason.Length > 0)),
         };

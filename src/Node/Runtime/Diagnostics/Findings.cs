@@ -107,7 +107,7 @@ internal static class Findings
 
     private static IEnumerable<Finding> Clocks(ClusterView view)
     {
-        IEnumerable<(string Name, long Lead)> off = Math.Abs(view.ClockLeadMilliseconds) > ClockWatch.ToleranceMilliseconds
+        IEnumerable<(string Name, long Lead)> off = Math.Abs(view.ClockLeadMilliseconds) > ClockMonitor.ToleranceMilliseconds
             ? [(view.Name, view.ClockLeadMilliseconds)]
             : view.ClocksOff;
         return off.Select(clock => new Finding(

@@ -40,8 +40,8 @@ internal static class NodeGauges
     {
         meter.CreateObservableGauge(
             "akkakv.liveness.members",
-            () => Enum.GetValues<StandingKind>().Select(kind => new Measurement<int>(
-                parts.Peers.Liveness.Standings.Count(standing => standing.Kind == kind),
+            () => Enum.GetValues<HealthState>().Select(kind => new Measurement<int>(
+                parts.Peers.Liveness.AllHealth.Count(health => health.Kind == kind),
                 new KeyValuePair<string, object?>("verdict", kind.ToString().ToLowerInvariant()))),
             "{member}", "Other ring members by state (up, suspected or down), as seen by this node");
         meter.CreateObservableGauge(

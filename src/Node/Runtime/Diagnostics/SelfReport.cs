@@ -16,7 +16,7 @@ internal static class SelfReport
     public static byte[] Of(NodeParts node, bool withHistory)
     {
         var report = node.Context.Ring is { } ring ? Collect(node, ring) : new MemberStatistics();
-        report.Http = node.Life.HttpAddress?.ToString();
+        report.Http = node.Lifecycle.HttpAddress?.ToString();
         report.Process = Process(node);
         report.Security = Security(node);
         if (withHistory) report.History = History(node.Traffic.History);
@@ -103,7 +103,7 @@ internal static class SelfReport
         OpenListeners =
         [
             .. ListenerExposure.Open(
-                node.Context.Settings, node.Context.Access.Mode, servesHttp: node.Life.HttpAddress is not null),
+                node.Context.Settings, node.Context.Access.Mode, servesHttp: node.Lifecycle.HttpAddress is not null),
         ],
     };
 

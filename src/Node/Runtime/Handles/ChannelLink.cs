@@ -24,7 +24,7 @@ internal sealed class ChannelLink(NodeContext node, PeerTable peers)
     /// <summary>True if this node has received a frame from every peer that has a broker, so that they can all reach it.</summary>
     public bool IsReachedByAll => node.Ring is { } ring && ring.Members.All(member =>
         member.ReplicaId == Self
-        || (peers.Memories.Of(member.ReplicaId) is not null && !peers.Features.Knows(member.ReplicaId, NodeFeature.Channels))
+        || (peers.Progress.Of(member.ReplicaId) is not null && !peers.Features.Knows(member.ReplicaId, NodeFeature.Channels))
         || peers.States.GetValueOrDefault(member.ReplicaId) is { IsOpen: true, IsOpenFromThere: true });
 
     /// <summary>This node, and every peer that has a broker and an open lane.</summary>

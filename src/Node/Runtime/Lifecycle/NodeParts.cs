@@ -13,10 +13,10 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     {
         Context = context;
         Disk = disk;
-        Peers = new PeerTable(context, disk, new PeerMemories(files, context.Settings.DataDirectory, context.Time));
+        Peers = new PeerTable(context, disk, new PeerProgressFile(files, context.Settings.DataDirectory, context.Time));
         Channels = new ChannelLink(context, Peers);
         Traffic = new Traffic(context, disk);
-        Life = new NodeLife(context, disk, Peers);
+        Lifecycle = new NodeLifecycle(context, disk, Peers);
         Reports = new MemberReports(context, Peers);
         Findings = new FindingLog(context.Time);
         Explainer = new KeyExplainer(context.Self, Replicas.AskAsync);
@@ -52,7 +52,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public Traffic Traffic { get; }
 
     /// <summary>The node's lifecycle.</summary>
-    public NodeLife Life { get; }
+    public NodeLifecycle Lifecycle { get; }
 
     public ReplicaLink Replicas { get; } = new();
 
@@ -94,7 +94,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         NodeDisk? disk = null;
         try
         {
-            var clocks = new ClockWatch(time) { ExpiryDelayMilliseconds = (long)settings.Reclaim.ExpiryDelay.TotalMilliseconds };
+            var clocks = new ClockMonitor(time) { ExpiryDelayMilliseconds = (long)settings.Reclaim.ExpiryDelay.TotalMilliseconds };
             var context = new NodeContext(settings, directory.ReplicaId, clocks, meters, time);
             var ring = directory.ReadRing();
             if (ring is not null && NodeFeatures.Obstacle(ring, settings.Security) is { } obstacle)
@@ -105,7 +105,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             // Read the vote now, so that a corrupt one fails startup instead of crashing an actor later.
             _ = directory.ReadVote();
             if (ring is not null && StoredRing(ring, directory, settings) is var stored && disk.Ring.Outdated is null)
-                node.Life.Use(stored);
+                node.Lifecycle.Use(stored);
             return node;
         }
         catch (Exception e) when (e is IOException or StorageException or InvalidDataException or NodeStartException)
@@ -121,9 +121,9 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     /// <summary>Closes the components. Call it only after the last actor system has terminated.</summary>
     public async ValueTask DisposeAsync()
     {
-        Life.End();
+        Lifecycle.End();
         Traffic.Dispose();
-        Peers.Memories.Save();
+        Peers.Progress.Save();
         await Disk.DisposeAsync().ConfigureAwait(false);
         Context.Meters.Dispose();
     }

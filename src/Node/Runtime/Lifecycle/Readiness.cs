@@ -64,7 +64,7 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
         foreach (var member in ring.Members)
         {
             var replica = member.ReplicaId;
-            if (replica == node.Self || peers.Liveness.StandingOf(replica)?.Kind == StandingKind.Down) continue;
+            if (replica == node.Self || peers.Liveness.HealthOf(replica)?.Kind == HealthState.Down) continue;
             if (!peers.IsReachable(replica)) return $"it has not reached {member.Name} yet";
             if (!peers.States[replica].IsOpenFromThere || !peers.Liveness.IsTrustedBy(replica))
                 return $"{member.Name} has not reached it yet";

@@ -65,5 +65,5 @@ internal sealed class NodeExportSource(NodeParts parts, RequestPath path, NodeSt
     }
 
     private ValueTask ThrottleAsync(ReplicaRows rows, CancellationToken cancellation) =>
-        streams.Throttle is { } throttle && !rows.Rows.IsEmpty ? throttle.SpendAsync(StreamCodec.BytesOf(rows), cancellation) : default;
+        parts.Moves.Throttle is { } throttle && !rows.Rows.IsEmpty ? throttle.SpendAsync(StreamCodec.BytesOf(rows), cancellation) : default;
 }

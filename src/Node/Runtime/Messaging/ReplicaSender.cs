@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Sends one actor's requests to replicas: to the local store that holds the row, or over the lane to the replica's node. Each request gets
-/// an <see cref="WorkResponse"/> with its number, which is a rejection if there is no lane.
+/// a <see cref="WorkResponse"/> with its number, which is a rejection if there is no lane.
 /// </summary>
 /// <param name="path">The stores and lanes.</param>
 /// <param name="self">This node's replica.</param>

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// Acts on one peer's verdict about this node's disk (<see cref="PeerDiskCheck"/>). A welcome counts toward confirming the disk
 /// (<see cref="IdentityCheck"/>). A rejection may retire the data directory or stop the node.
 /// </summary>
-internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLife life, LanePeer peer)
+internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLifecycle life, LanePeer peer)
 {
     /// <summary>When the peer first rejected this node because another process has its replica ID; null after a welcome.</summary>
     private long? _occupiedSince;

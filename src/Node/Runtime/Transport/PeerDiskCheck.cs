@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Decides whether a peer must be rejected because its disk is outdated or a copy, or because its replica was removed from the ring
-/// (<see cref="PeerMemories"/>). The peer acts on the verdict in its <see cref="LocalDiskCheck"/>.
+/// (<see cref="PeerProgressFile"/>). The peer acts on the verdict in its <see cref="LocalDiskCheck"/>.
 /// </summary>
 internal sealed class PeerDiskCheck(NodeContext node, PeerTable peers, LanePeer peer, PeerAddress address, LaneOutbox outbox)
 {
@@ -23,7 +23,7 @@ internal sealed class PeerDiskCheck(NodeContext node, PeerTable peers, LanePeer 
             return LaneVerdict.Removed;
         }
 
-        var verdict = peers.Memories.Judge(hello, out reason);
+        var verdict = peers.Progress.Judge(hello, out reason);
         if (verdict == LaneVerdict.Repeated && IsAliveElsewhere(hello, sender)) return LaneVerdict.Copied;
         if (verdict != LaneVerdict.None) return HasMajorityWithoutPeer() ? verdict : LaneVerdict.Doubtful;
 

@@ -22,10 +22,10 @@ public sealed class LivenessTests : IDisposable
 
         Assert.False(_node.Parts.Peers.IsReachable(LoneNode.Second));
         Assert.True(_node.Parts.Peers.IsReachable(LoneNode.Third));
-        Assert.Equal(StandingKind.Suspected, _node.Parts.Peers.Liveness.StandingOf(LoneNode.Second)!.Kind);
+        Assert.Equal(HealthState.Suspected, _node.Parts.Peers.Liveness.HealthOf(LoneNode.Second)!.Kind);
         Hear(LoneNode.Third, new Suspicion(LoneNode.Second, default));
         Tick(TimeSpan.FromMilliseconds(250));
-        Assert.Equal(StandingKind.Down, _node.Parts.Peers.Liveness.StandingOf(LoneNode.Second)!.Kind);
+        Assert.Equal(HealthState.Down, _node.Parts.Peers.Liveness.HealthOf(LoneNode.Second)!.Kind);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class LivenessTests : IDisposable
             Tick(TimeSpan.FromMilliseconds(250));
         }
 
-        Assert.Equal(StandingKind.Up, liveness.StandingOf(LoneNode.Second)!.Kind);
+        Assert.Equal(HealthState.Up, liveness.HealthOf(LoneNode.Second)!.Kind);
         Assert.Equal(areEchoed, liveness.ExchangesHeartbeats(LoneNode.Second, Now));
     }
 
@@ -74,9 +74,9 @@ public sealed class LivenessTests : IDisposable
             Tick(TimeSpan.FromMilliseconds(250));
         }
 
-        Assert.Equal(StandingKind.Suspected, _node.Parts.Peers.Liveness.StandingOf(LoneNode.Second)!.Kind);
-        Assert.Equal(StandingKind.Up, _node.Parts.Peers.Liveness.StandingOf(LoneNode.Third)!.Kind);
-        Assert.All(_node.Parts.Peers.Liveness.Standings, standing => Assert.True(standing.IsHint));
+        Assert.Equal(HealthState.Suspected, _node.Parts.Peers.Liveness.HealthOf(LoneNode.Second)!.Kind);
+        Assert.Equal(HealthState.Up, _node.Parts.Peers.Liveness.HealthOf(LoneNode.Third)!.Kind);
+        Assert.All(_node.Parts.Peers.Liveness.AllHealth, health => Assert.True(health.IsHint));
     }
 
     [Fact]
@@ -91,10 +91,10 @@ public sealed class LivenessTests : IDisposable
         Hear(LoneNode.Second, new Incarnation(1, 1));
         Hear(LoneNode.Third, new Suspicion(LoneNode.Second, new Incarnation(1, 0)));
         Tick(TimeSpan.Zero);
-        Assert.Empty(_node.Parts.Peers.Liveness.StandingOf(LoneNode.Second)!.Witnesses);
+        Assert.Empty(_node.Parts.Peers.Liveness.HealthOf(LoneNode.Second)!.Witnesses);
         Hear(LoneNode.Third, new Suspicion(LoneNode.Second, new Incarnation(1, 1)));
         Tick(TimeSpan.Zero);
-        Assert.Equal(LoneNode.Third, Assert.Single(_node.Parts.Peers.Liveness.StandingOf(LoneNode.Second)!.Witnesses));
+        Assert.Equal(LoneNode.Third, Assert.Single(_node.Parts.Peers.Liveness.HealthOf(LoneNode.Second)!.Witnesses));
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class LivenessTests : IDisposable
             Tick(TimeSpan.FromMilliseconds(250));
         }
 
-        Assert.Equal(StandingKind.Down, _node.Parts.Peers.Liveness.StandingOf(LoneNode.Second)!.Kind);
+        Assert.Equal(HealthState.Down, _node.Parts.Peers.Liveness.HealthOf(LoneNode.Second)!.Kind);
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class LivenessTests : IDisposable
         }
 
         hearer.Tick(now);
-        Assert.Equal(698, hearer.Standings.Count(standing => standing.Witnesses.Contains(members[0])));
+        Assert.Equal(698, hearer.AllHealth.Count(health => health.Witnesses.Contains(members[0])));
     }
 
     private long Now => Monotonic.Milliseconds(_node.Time);

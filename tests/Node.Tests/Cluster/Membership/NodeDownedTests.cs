@@ -25,8 +25,8 @@ public sealed class NodeDownedTests
     {
         var (world, watch) = Side(self: 3, heard: [3, 4, 5], quarantinedBy: [1, 2]);
         Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now));
-        Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now + DowningWatch.PatienceMilliseconds - 1));
-        Assert.NotNull(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now + DowningWatch.PatienceMilliseconds));
+        Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now + DowningDetector.PatienceMilliseconds - 1));
+        Assert.NotNull(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now + DowningDetector.PatienceMilliseconds));
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class NodeDownedTests
     [Fact]
     public void Removed_node_should_rejoin_through_any_live_cluster_member()
     {
-        var (world, watch) = (new RingOfFive(), new DowningWatch(RingOfFive.Id(1)));
+        var (world, watch) = (new RingOfFive(), new DowningDetector(RingOfFive.Id(1)));
         world.TheirAkka[2] = (0, 1);
         world.TheirAkka[3] = (3, 3);
         world.Heard.ExceptWith([4, 5]);
@@ -77,20 +77,20 @@ public sealed class NodeDownedTests
     [InlineData(new[] { 2, 3 }, 2, 1, true)]
     public void Smaller_of_two_coexisting_clusters_should_rejoin(int[] own, int members, int lowest, bool givesWay)
     {
-        var (world, watch) = (new RingOfFive(own[0]), new DowningWatch(RingOfFive.Id(own[0])));
+        var (world, watch) = (new RingOfFive(own[0]), new DowningDetector(RingOfFive.Id(own[0])));
         world.InAkka.IntersectWith(own);
         foreach (var other in Enumerable.Range(1, 5).Except(own)) world.TheirAkka[other] = (members, lowest);
         foreach (var other in Enumerable.Range(1, 5).Except(own)) world.Restart(other);
         world.Pass(TimeSpan.FromSeconds(1));
         Assert.Null(watch.Check(world.Akka(), world.Ring, world.Latest, world.Now));
-        world.Pass(TimeSpan.FromMilliseconds(DowningWatch.SettleMilliseconds));
+        world.Pass(TimeSpan.FromMilliseconds(DowningDetector.SettleMilliseconds));
         Assert.Equal(givesWay, watch.Check(world.Akka(), world.Ring, world.Latest, world.Now) is not null);
     }
 
     [Fact]
     public void Members_of_one_cluster_should_leave_each_other_alone()
     {
-        var (world, watch) = (new RingOfFive(), new DowningWatch(RingOfFive.Id(1)));
+        var (world, watch) = (new RingOfFive(), new DowningDetector(RingOfFive.Id(1)));
         for (var second = 0; second < 60; second++)
         {
             world.Pass(TimeSpan.FromSeconds(1));
@@ -114,9 +114,9 @@ public sealed class NodeDownedTests
         Assert.Equal(new RejoinBackoff(Settings, new Random(9)).Next(0, 0), new RejoinBackoff(Settings, new Random(9)).Next(0, 0));
     }
 
-    private static (RingOfFive World, DowningWatch Watch) Side(int self, int[] heard, params int[] quarantinedBy)
+    private static (RingOfFive World, DowningDetector Watch) Side(int self, int[] heard, params int[] quarantinedBy)
     {
-        var (world, watch) = (new RingOfFive(self), new DowningWatch(RingOfFive.Id(self)));
+        var (world, watch) = (new RingOfFive(self), new DowningDetector(RingOfFive.Id(self)));
         world.Heard.IntersectWith(heard);
         world.Unreachable.UnionWith(Enumerable.Range(1, 5).Except(heard));
         world.Pass(TimeSpan.FromSeconds(3));

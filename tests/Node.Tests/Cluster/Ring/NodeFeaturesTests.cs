@@ -53,10 +53,10 @@ public sealed class NodeFeaturesTests : IDisposable
     {
         var files = new FaultInjectionFileSystem();
         files.CreateDirectory("/data");
-        var memories = new PeerMemories(files, "/data", _node.Time);
-        memories.Note(Hello(LoneNode.Second, 1, Feature));
-        memories.Save();
-        Assert.Equal(Feature, Assert.Single(new PeerMemories(files, "/data", _node.Time).Of(LoneNode.Second)!.Features));
+        var peerProgress = new PeerProgressFile(files, "/data", _node.Time);
+        peerProgress.Note(Hello(LoneNode.Second, 1, Feature));
+        peerProgress.Save();
+        Assert.Equal(Feature, Assert.Single(new PeerProgressFile(files, "/data", _node.Time).Of(LoneNode.Second)!.Features));
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class NodeFeaturesTests : IDisposable
     public void Dispose() => _node.Dispose();
 
     private void Said(ReplicaId member, ulong starts, params NodeFeature[] features) =>
-        _node.Parts.Peers.Memories.Note(Hello(member, starts, features));
+        _node.Parts.Peers.Progress.Note(Hello(member, starts, features));
 
     private static LaneHello Hello(ReplicaId member, ulong starts, params NodeFeature[] features) =>
         new(Guid.Empty, member, "", 1, 1, starts) { Features = [.. features] };

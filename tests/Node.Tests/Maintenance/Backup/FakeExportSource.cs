@@ -77,7 +77,7 @@ internal sealed class FakeExportSource : IExportSource
         ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await Task.CompletedTask;
-        if (Step(source, isGated: request.FenceEpoch is not null) is { } refusal) throw new RepairException(refusal);
+        if (Step(source, isGated: request.FenceEpoch is not null) is { } refusal) throw new RefusalException(refusal);
         var rows = request.Filter == RowFilter.None ? [] : Scan(source, request.Bounds.From, request.Bounds.Until);
         foreach (var frame in rows.Chunk(3))
         {

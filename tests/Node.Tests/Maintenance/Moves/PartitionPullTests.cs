@@ -39,7 +39,7 @@ public sealed class PartitionPullTests
             {
                 progress = await Pull(progress).RunAsync([B, C], CancellationToken.None);
             }
-            catch (RepairException)
+            catch (RefusalException)
             {
                 Assert.True(_kept[^1].Bytes >= progress.Bytes);
                 progress = _kept[^1];

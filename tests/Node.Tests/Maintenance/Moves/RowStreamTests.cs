@@ -67,7 +67,7 @@ public sealed class RowStreamTests : IDisposable
         {
             _corruptAt = offset;
             var received = new List<string>();
-            var failure = await Assert.ThrowsAsync<RepairException>(() => KeysAsync(Everything, received));
+            var failure = await Assert.ThrowsAsync<RefusalException>(() => KeysAsync(Everything, received));
             Assert.Contains("corrupted in transit", failure.Message, StringComparison.Ordinal);
             Assert.Equal(_rows.Keys[..received.Count], received);
         }
@@ -77,7 +77,7 @@ public sealed class RowStreamTests : IDisposable
     public async Task Connection_without_an_open_lane_session_should_get_no_rows()
     {
         _sessions.Inbound[Hello.Replica] = Hello.Session + 1;
-        var failure = await Assert.ThrowsAsync<RepairException>(() => KeysAsync(Everything));
+        var failure = await Assert.ThrowsAsync<RefusalException>(() => KeysAsync(Everything));
         Assert.Equal((RefusalReason.Unreachable, 0), (failure.Refusal.Reason, _rows.Scans));
     }
 
@@ -86,14 +86,14 @@ public sealed class RowStreamTests : IDisposable
     {
         var checks = 0;
         _check = () => ++checks > 3 ? new ReplicaRefusal(RefusalReason.Rebuilding, "lost") : null;
-        var failure = await Assert.ThrowsAsync<RepairException>(() => KeysAsync(Everything));
+        var failure = await Assert.ThrowsAsync<RefusalException>(() => KeysAsync(Everything));
         Assert.Equal((RefusalReason.Rebuilding, "lost"), (failure.Refusal.Reason, failure.Refusal.Detail));
     }
 
     [Fact]
     public async Task Invalid_partition_should_be_rejected()
     {
-        var failure = await Assert.ThrowsAsync<RepairException>(() => KeysAsync(new RowStreamRequest(new RepairRange(3, 2, 40))));
+        var failure = await Assert.ThrowsAsync<RefusalException>(() => KeysAsync(new RowStreamRequest(new RepairRange(3, 2, 40))));
         Assert.Contains("valid partition", failure.Message, StringComparison.Ordinal);
     }
 

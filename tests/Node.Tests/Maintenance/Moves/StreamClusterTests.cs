@@ -39,5 +39,5 @@ public sealed class StreamClusterTests
     }
 
     private static bool IsAtRest(NodeParts node) => node.Context.Ring is { IsMoving: false, Document.Members.Length: 4 } ring
-        && node.Disk.RingTaken.Epoch == ring.Epoch && node.Moves.Report(node.Context.Self, ring.Epoch).HoldsOnlyItsOwn;
+        && node.Disk.AppliedRing.Epoch == ring.Epoch && node.Moves.Report(node.Context.Self, ring.Epoch).HoldsOnlyItsOwn;
 }

@@ -182,7 +182,7 @@ public sealed class DiskScenarios
         foreach (var node in cluster.Nodes.Where(node => node.Running.Parts.Context.Self != replica))
         {
             await Eventually.HoldsAsync(
-                () => node.Running.Parts.Peers.Memories.Of(replica)?.Stores[0].Synced >= synced, $"{node.Name} has seen {replica} synced up to row {synced}");
+                () => node.Running.Parts.Peers.Progress.Of(replica)?.Stores[0].Synced >= synced, $"{node.Name} has seen {replica} synced up to row {synced}");
         }
     }
 

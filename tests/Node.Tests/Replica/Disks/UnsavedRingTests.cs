@@ -35,7 +35,7 @@ public sealed class UnsavedRingTests
         Assert.Equal(HttpStatusCode.Unauthorized, (await full.Http.PutAsync("/kv/app/2", "pear", App)).Status);
         using (var redis = await full.ConnectRedisAsync())
             Assert.Contains("WRONGPASS", await redis.TextAsync("AUTH", "app", TestPolicy.PasswordOf("app")), StringComparison.Ordinal);
-        Assert.True(full.Running.Parts.Disk.RingTaken.Epoch < EpochOf(full));
+        Assert.True(full.Running.Parts.Disk.AppliedRing.Epoch < EpochOf(full));
         Assert.Contains("cannot store the current ring", (await full.Http.GetAsync("/health/ready")).Text, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, (await cluster[1].Http.GetAsync("/kv/app/1?r=all", Root)).Status);
         for (var key = 0; key < 12; key++)

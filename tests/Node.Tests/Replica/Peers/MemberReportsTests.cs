@@ -28,7 +28,7 @@ public sealed class MemberReportsTests : IDisposable
     public async Task Only_reachable_members_that_support_reports_should_be_queried()
     {
         _node.Reaches(LoneNode.Second, LoneNode.Third);
-        _node.Parts.Peers.Memories.Note(new LaneHello(_node.Document.ClusterId, LoneNode.Second, "n2", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
+        _node.Parts.Peers.Progress.Note(new LaneHello(_node.Document.ClusterId, LoneNode.Second, "n2", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
         var told = await Reports(_ => "{}").GatherAsync(_node.Ring, withHistory: true);
         Assert.Equal(["n1", "n2"], _asked.Order());
         Assert.Equal(2, told.Count);
@@ -78,7 +78,7 @@ public sealed class MemberReportsTests : IDisposable
     {
         _node.Reaches(LoneNode.Second, LoneNode.Third);
         foreach (var peer in (ReplicaId[])[LoneNode.Second, LoneNode.Third])
-            _node.Parts.Peers.Memories.Note(new LaneHello(_node.Document.ClusterId, peer, "", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
+            _node.Parts.Peers.Progress.Note(new LaneHello(_node.Document.ClusterId, peer, "", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
         Assert.Equal(1, ClusterView.Of(_node.Parts)!.FailuresSurvivable);
 
         var reports = Reports(

@@ -35,7 +35,7 @@ public sealed class ExpiryFilterTests : IDisposable
     [Fact]
     public async Task Clock_that_was_not_checked_should_drop_nothing()
     {
-        var record = Expiring(Now - 2 * ClockWatch.DropAfterMilliseconds);
+        var record = Expiring(Now - 2 * ClockMonitor.DropAfterMilliseconds);
         Assert.Equal(record, await CompactedAsync(record));
 
         _node.Parts.Context.Clocks.Observe(LoneNode.Second, Now - 5000);
@@ -48,7 +48,7 @@ public sealed class ExpiryFilterTests : IDisposable
     {
         HearPeers();
         var filter = new ExpiryFilter(_node.Parts.Context.Clocks, NodeMeters.Unobserved);
-        var expired = Now - 2 * ClockWatch.DropAfterMilliseconds;
+        var expired = Now - 2 * ClockMonitor.DropAfterMilliseconds;
         byte[][] rows =
         [
             RecordCodec.Encode(Expiring(null)),
@@ -65,7 +65,7 @@ public sealed class ExpiryFilterTests : IDisposable
     {
         HearPeers();
         var filter = new ExpiryFilter(_node.Parts.Context.Clocks, NodeMeters.Unobserved);
-        var both = Record.Merge(Expiring(Now - 2 * ClockWatch.DropAfterMilliseconds), Expiring(null, writer: 2));
+        var both = Record.Merge(Expiring(Now - 2 * ClockMonitor.DropAfterMilliseconds), Expiring(null, writer: 2));
         var filtered = RecordCodec.Decode(filter.Filter("k"u8, RecordCodec.Encode(both)).ToArray());
         Assert.Equal([false, true], filtered.Siblings.Select(sibling => sibling.DroppedValueHash is null));
         Assert.Equal(both.Siblings[1], filtered.Siblings[1]);

@@ -30,7 +30,7 @@ public sealed class RangeDropTests : TestKit
     {
         await StoreAsync("old", default);
         var exchange = new Exchange { Meanwhile = () => StoreAsync("hinted", Target) };
-        var handover = new RangeHandover(exchange, AskAsync, All, 1);
+        var handover = new RangeHandoff(exchange, AskAsync, All, 1);
 
         Assert.Equal("the range was written to in the meantime", await handover.RunAsync(0, [Target], CancellationToken.None));
         Assert.Equal("hinted", await ValueAsync("hinted"));
@@ -52,7 +52,7 @@ public sealed class RangeDropTests : TestKit
     {
         await StoreAsync("old", default);
         var exchange = new Exchange { Outcome = ExchangeOutcome.Failed };
-        var handover = new RangeHandover(exchange, AskAsync, All, 1);
+        var handover = new RangeHandoff(exchange, AskAsync, All, 1);
         Assert.StartsWith("could not send an owner its missing records", await handover.RunAsync(0, [Target], CancellationToken.None), StringComparison.Ordinal);
         Assert.Equal("old", await ValueAsync("old"));
     }

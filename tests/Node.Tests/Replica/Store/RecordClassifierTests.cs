@@ -11,7 +11,7 @@ public sealed class RecordClassifierTests
     private const long Now = 1_800_000_000_000;
     private const long Delay = 5000;
 
-    private readonly ClockWatch _clocks = new(new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(Now)))
+    private readonly ClockMonitor _clocks = new(new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(Now)))
     {
         ExpiryDelayMilliseconds = Delay,
     };

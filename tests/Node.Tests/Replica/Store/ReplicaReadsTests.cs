@@ -55,7 +55,7 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
     {
         await WriteAsync("a", "1");
         var first = RowKey.First(default);
-        Handle(new RangeWatchRequest(first, RowKey.End));
+        Handle(new TrackRangeRequest(first, RowKey.End));
         _replica.Drain();
 
         Handle(new RangeDropRequest(first, RowKey.End));

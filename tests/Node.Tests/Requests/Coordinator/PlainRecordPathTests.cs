@@ -52,7 +52,7 @@ public sealed class PlainRecordPathTests
             Assert.Equal((Presenter.ETagOf(record), Presenter.VersionOf(_ring, record)), (done.ETag, done.Version));
             Assert.Equal(Presenter.ContextOf(_ring, KeyToken, record, purge).ToArray(), done.Context.ToArray());
 
-            var found = PlainReply.ToRead(_ring, new Get(Key), KeyToken, bytes, purge, new ClockWatch(_time), now);
+            var found = PlainReply.ToRead(_ring, new Get(Key), KeyToken, bytes, purge, new ClockMonitor(_time), now);
             var expected = Presenter.Read(_ring, KeyToken, record, purge, isSloppy: false, now);
             if (expected is Found) Assert.Equal(ProtocolCodec.Encode(expected), MessageBody.Of(found!).ToMemory().ToArray());
             else Assert.Null(found);
@@ -66,7 +66,7 @@ public sealed class PlainRecordPathTests
         var bytes = RecordCodec.Encode(MergeOf(RandomReplica(new Random(1)), 1).AssignDot(null, request).Record!);
         var get = (Get)ProtocolCodec.Decode(MessageKind.Get, ProtocolCodec.Encode(new Get(Key) { OmitsMetadata = true }));
 
-        var found = (Found)PlainReply.ToRead(_ring, get, KeyToken, bytes, 0, new ClockWatch(_time), _time.GetUtcNow())!.Expand();
+        var found = (Found)PlainReply.ToRead(_ring, get, KeyToken, bytes, 0, new ClockMonitor(_time), _time.GetUtcNow())!.Expand();
 
         Assert.Equal("v"u8.ToArray(), found.Value.ToArray());
         Assert.Equal((0, "", ""), (found.Context.Length, found.ETag, found.Version));

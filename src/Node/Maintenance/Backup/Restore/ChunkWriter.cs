@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 internal interface IRestoreSender
 {
     /// <summary>Completes once the rows are durable on the owner, and no longer uses their memory even if it fails.</summary>
-    /// <exception cref="RepairException">The owner is unreachable or rejected the rows.</exception>
+    /// <exception cref="RefusalException">The owner is unreachable or rejected the rows.</exception>
     Task SendAsync(ReplicaId owner, RestoreLoad load, IReadOnlyList<ReplicaRows> frames, CancellationToken cancellation);
 }
 
@@ -54,7 +54,7 @@ internal sealed class ChunkWriter(
             {
                 await sender.SendAsync(owner, load, [new ReplicaRows([], IsEnd: true)], cancellation).ConfigureAwait(false);
             }
-            catch (RepairException e)
+            catch (RefusalException e)
             {
                 // A ring that is still spreading only delays a chunk.
                 if (e.Refusal.Reason != RefusalReason.StaleRing)
@@ -100,7 +100,7 @@ internal sealed class ChunkWriter(
             {
                 await sender.SendAsync(owner, load, frames, cancellation).ConfigureAwait(false);
             }
-            catch (RepairException e)
+            catch (RefusalException e)
             {
                 if (e.Refusal.Reason == RefusalReason.StalePurge) purges.Adopt(tokens, e.Refusal.PurgeNumber);
                 throw RestoreException.Unavailable($"{ring.NameOf(owner)} did not store partition {partition}: {e.Refusal.Detail}.");

@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// <param name="rows">This node's rows.</param>
 /// <param name="loader">Stores the new records.</param>
 /// <param name="ring">Returns this node's ring.</param>
-/// <param name="requireFreeSpace">Throws <see cref="RepairException"/> if the disk is nearly full.</param>
+/// <param name="requireFreeSpace">Throws <see cref="RefusalException"/> if the disk is nearly full.</param>
 /// <param name="time">The clock.</param>
 internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func<Ring> ring, Action requireFreeSpace, TimeProvider time)
     : IRestoreTarget
@@ -36,12 +36,12 @@ internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func
 
             isEnd = frame.IsEnd;
             if ((isEnd || bulk.IsFull) && (await bulk.CommitAsync(cancellation).ConfigureAwait(false)).Rejection is { } rejection)
-                throw new RepairException(rejection);
+                throw new RefusalException(rejection);
         }
 
         // A move that begins after this check streams the rows. One that began earlier has owners that the sender may not know.
         if (RingFence.ChangedIn(ring(), range) > load.Rows.FenceEpoch)
-            throw new RepairException(new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed"));
+            throw new RefusalException(new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed"));
     }
 
     private bool HasClientValue(ReadOnlyMemory<byte> rowKey, ReadOnlyMemory<byte> stored) =>
@@ -59,7 +59,7 @@ internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func
         }
         catch (Exception e) when (e is IOException or StorageException or ObjectDisposedException)
         {
-            throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, $"its own rows cannot be read: {e.Message}"));
+            throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, $"its own rows cannot be read: {e.Message}"));
         }
     }
 }

@@ -28,7 +28,7 @@ internal sealed class BulkLoad(
     /// <inheritdoc/>
     public void Add(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber)
     {
-        if (Validate(rowKey) is { } error) throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, error));
+        if (Validate(rowKey) is { } error) throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, error));
         _lastKey.ResetWrittenCount();
         _lastKey.Write(rowKey);
         _bytes += rowKey.Length + record.Length;
@@ -93,6 +93,6 @@ internal sealed class BulkLoad(
 
     private static bool IsDiskFailure(Exception e) => e is IOException or StorageException or ObjectDisposedException;
 
-    private static RepairException DiskFailure(Exception e) => new(new ReplicaRefusal(
+    private static RefusalException DiskFailure(Exception e) => new(new ReplicaRefusal(
         RefusalReason.ReadOnly, $"the received rows cannot be written; check this node's disk and its free space: {e.Message}"));
 }

@@ -24,11 +24,11 @@ internal interface IBulkLoad : IDisposable
     /// <param name="rowKey">The row key, greater than the previous one.</param>
     /// <param name="record">The encoded record.</param>
     /// <param name="purgeNumber">The purge number that the source read the row under. A higher one than the local one is adopted.</param>
-    /// <exception cref="RepairException">The row is out of order, out of range or not a record, or the disk failed.</exception>
+    /// <exception cref="RefusalException">The row is out of order, out of range or not a record, or the disk failed.</exception>
     void Add(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber);
 
     /// <summary>Makes the current chunk durable, and starts the next one. The chunk may be empty.</summary>
-    /// <exception cref="RepairException">Part of the chunk may not be stored, for example because a purge has started.</exception>
+    /// <exception cref="RefusalException">Part of the chunk may not be stored, for example because a purge has started.</exception>
     Task<LoadedChunk> CommitAsync(CancellationToken cancellation);
 }
 

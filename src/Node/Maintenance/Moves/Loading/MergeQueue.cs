@@ -22,7 +22,7 @@ internal sealed class MergeQueue(IRecordWriter writer)
 
     /// <summary>Stores the queued rows durably, and empties the queue.</summary>
     /// <returns>The first rejection of a row because of its content; null if there was none.</returns>
-    /// <exception cref="RepairException">A store rejected a row for another reason.</exception>
+    /// <exception cref="RefusalException">A store rejected a row for another reason.</exception>
     public async Task<ReplicaRefusal?> FlushAsync(CancellationToken cancellation)
     {
         ReplicaRefusal? rejection = null;
@@ -33,7 +33,7 @@ internal sealed class MergeQueue(IRecordWriter writer)
             // Changed means that a promise forbids storing a strong key's record. The caller settles that key.
             foreach (var refusal in replies.OfType<ReplicaRefusal>().Where(refusal => refusal.Reason != RefusalReason.Changed))
             {
-                if (!RowDelivery.IsContentError(refusal)) throw new RepairException(refusal);
+                if (!RowDelivery.IsContentError(refusal)) throw new RefusalException(refusal);
                 rejection ??= refusal;
             }
         }

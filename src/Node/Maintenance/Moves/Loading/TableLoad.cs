@@ -62,7 +62,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
     }
 
     /// <summary>Ingests the table. The chunk is durable once the merge queue has been flushed too.</summary>
-    /// <exception cref="RepairException">The store rejected the table.</exception>
+    /// <exception cref="RefusalException">The store rejected the table.</exception>
     public async Task CommitAsync(CancellationToken cancellation)
     {
         DrainBuffer();
@@ -144,7 +144,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
     private async Task SendAsync(ReplicaRequest request, CancellationToken cancellation)
     {
         if (await target.Send(request, _ringEpoch, cancellation).ConfigureAwait(false) is ReplicaRefusal refusal)
-            throw new RepairException(refusal);
+            throw new RefusalException(refusal);
     }
 
     /// <summary>Adds a record's hash to its leaf, or removes it again. A leaf is an XOR of hashes, so both are the same.</summary>

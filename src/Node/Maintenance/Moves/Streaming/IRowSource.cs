@@ -9,6 +9,6 @@ internal interface IRowSource
     /// Returns frames of rows, in row key order, until one has <see cref="ReplicaRows.IsEnd"/> set. Any frame may be empty. A frame's
     /// memory is valid only until the next frame is requested.
     /// </summary>
-    /// <exception cref="RepairException">The source rejected the request or failed, or a frame was corrupted in transit.</exception>
+    /// <exception cref="RefusalException">The source rejected the request or failed, or a frame was corrupted in transit.</exception>
     IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation);
 }

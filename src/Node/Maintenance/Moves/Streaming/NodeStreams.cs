@@ -70,7 +70,7 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
             return;
         }
 
-        if (RefusalOf(load.Rows) is { } refusal) throw new RepairException(refusal);
+        if (RefusalOf(load.Rows) is { } refusal) throw new RefusalException(refusal);
         var next = 0;
         await Task.Run(() => _restore.LoadAsync(load, () => new(frames[next++]), cancellation), cancellation).ConfigureAwait(false);
     }
@@ -83,7 +83,7 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
     {
         var directory = _node.Settings.DataDirectory;
         if (DiskSpace.Of(directory) is not { Free: var free } || free >= _disk.NeededBytes) return;
-        throw new RepairException(new ReplicaRefusal(
+        throw new RefusalException(new ReplicaRefusal(
             RefusalReason.ReadOnly,
             $"the disk of {directory} is nearly full: {free} bytes are free, and {_disk.NeededBytes} are reserved for client writes. " +
             "Free some space, and the transfer will resume"));

@@ -18,7 +18,7 @@ internal interface IRestoreTarget
     /// <param name="load">Describes the rows.</param>
     /// <param name="next">Returns the next frame. A frame's memory is valid only until the next call.</param>
     /// <param name="cancellation">Cancels the load.</param>
-    /// <exception cref="RepairException">Some rows may not be stored. Loading them again is harmless.</exception>
+    /// <exception cref="RefusalException">Some rows may not be stored. Loading them again is harmless.</exception>
     /// <exception cref="InvalidDataException">A row is malformed.</exception>
     Task LoadAsync(RestoreLoad load, Func<ValueTask<ReplicaRows>> next, CancellationToken cancellation);
 }

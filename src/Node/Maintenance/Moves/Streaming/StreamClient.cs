@@ -56,7 +56,7 @@ internal sealed class StreamClient(LaneSessions sessions, Func<LaneRoute, Cancel
     }
 
     /// <summary>Sends a restore's rows to one of their owners, and waits until they are durable there.</summary>
-    /// <exception cref="RepairException">The owner rejected the rows or failed. It may have stored some of them.</exception>
+    /// <exception cref="RefusalException">The owner rejected the rows or failed. It may have stored some of them.</exception>
     public async Task LoadAsync(ReplicaId owner, RestoreLoad load, IEnumerable<ReplicaRows> frames, CancellationToken cancellation)
     {
         if (!sessions.Outbound.TryGetValue(owner, out var route))
@@ -114,7 +114,7 @@ internal sealed class StreamClient(LaneSessions sessions, Func<LaneRoute, Cancel
     private static async Task<ReadOnlyMemory<byte>> ReceiveAsync(StreamChannel channel, FrameKind expected, CancellationToken cancellation)
     {
         var (kind, body) = await channel.ReceiveAsync(cancellation).ConfigureAwait(false);
-        if (kind == FrameKind.Refusal) throw new RepairException(StreamCodec.ReadRefusal(body));
+        if (kind == FrameKind.Refusal) throw new RefusalException(StreamCodec.ReadRefusal(body));
         return kind == expected ? body : throw new InvalidDataException($"its type is {kind} instead of {expected}");
     }
 
@@ -175,5 +175,5 @@ internal sealed class StreamClient(LaneSessions sessions, Func<LaneRoute, Cancel
         channel.Dispose();
     }
 
-    private static RepairException Failure(RefusalReason reason, string detail) => new(new ReplicaRefusal(reason, detail));
+    private static RefusalException Failure(RefusalReason reason, string detail) => new(new ReplicaRefusal(reason, detail));
 }

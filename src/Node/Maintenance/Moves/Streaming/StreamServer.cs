@@ -52,7 +52,7 @@ internal sealed class StreamServer(
     }
 
     /// <summary>Reads a stream for this node itself, with the same checks. Uses the disk on the enumerating thread.</summary>
-    /// <exception cref="RepairException">The request was rejected, or the rows cannot be read.</exception>
+    /// <exception cref="RefusalException">The request was rejected, or the rows cannot be read.</exception>
     public IEnumerable<ReplicaRows> ReadLocally(RowStreamRequest request)
     {
         using var frames = FrameScan.Frames(rows, purges, request).GetEnumerator();
@@ -64,10 +64,10 @@ internal sealed class StreamServer(
             }
             catch (Exception e) when (e is StorageException or IOException or InvalidDataException or ObjectDisposedException)
             {
-                throw new RepairException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
+                throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
             }
 
-            yield return check(request) is { } refusal ? throw new RepairException(refusal) : frames.Current;
+            yield return check(request) is { } refusal ? throw new RefusalException(refusal) : frames.Current;
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class StreamServer(
             {
                 await Restores!.LoadAsync(load, NextAsync, cancellation).ConfigureAwait(false);
             }
-            catch (RepairException e)
+            catch (RefusalException e)
             {
                 // The sender reads the response only after its last frame.
                 while (!isEnd) await NextAsync().ConfigureAwait(false);

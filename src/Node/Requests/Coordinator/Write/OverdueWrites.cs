@@ -29,7 +29,7 @@ internal sealed record OverdueWrites(long FirstAttemptMilliseconds, long RetryMi
     /// <param name="write">The attempt.</param>
     /// <param name="now">Monotonic milliseconds.</param>
     /// <param name="clocks">This node's physical clock.</param>
-    public long? ProtectedSince(WriteRequest write, long now, ClockWatch clocks)
+    public long? ProtectedSince(WriteRequest write, long now, ClockMonitor clocks)
     {
         if (now < write.ReceivedAt) return null;
         var age = now - write.ReceivedAt + write.DelayMilliseconds;

@@ -50,7 +50,7 @@ internal readonly struct WriteIntent
     /// <param name="unseen">What the replicas have reported, if anything.</param>
     /// <param name="clocks">The clock for expiration times.</param>
     public AssignDotRequest CreateDotRequest(
-        VersionVector supersedes, CausalContext? context, ObservedRecord observed, UnseenVersions? unseen, ClockWatch clocks) => new()
+        VersionVector supersedes, CausalContext? context, ObservedRecord observed, UnseenVersions? unseen, ClockMonitor clocks) => new()
         {
             Write = Request,
             Supersedes = supersedes,

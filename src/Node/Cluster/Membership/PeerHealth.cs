@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>A node's verdict about a member.</summary>
-internal enum StandingKind
+internal enum HealthState
 {
     /// <summary>This node has no reason to suspect the member.</summary>
     Up,
@@ -25,5 +25,5 @@ internal enum StandingKind
 /// <param name="IsHint">True if Akka reports the member as unreachable. Akka does not say which node cannot reach it.</param>
 /// <param name="Since">When the verdict last changed. Used only for display.</param>
 /// <param name="Reason">A human-readable description of the problem, from local evidence; empty if there is none.</param>
-internal sealed record PeerStanding(
-    ReplicaId Replica, StandingKind Kind, ImmutableArray<ReplicaId> Witnesses, bool IsHint, DateTimeOffset Since, string Reason);
+internal sealed record PeerHealth(
+    ReplicaId Replica, HealthState Kind, ImmutableArray<ReplicaId> Witnesses, bool IsHint, DateTimeOffset Since, string Reason);

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// The file <c>leaves.doubts</c> in a store's directory: a bitmap of the blocks that drops and ingestions have changed since the
 /// <see cref="LeafFile"/> was written. It takes 512 bytes, whereas rewriting the leaves would take up to 8 MiB.
 /// </summary>
-internal static class LeafDoubtFile
+internal static class DirtyBlocksFile
 {
     public const string Name = "leaves.doubts";
 

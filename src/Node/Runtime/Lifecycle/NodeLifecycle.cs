@@ -23,7 +23,7 @@ internal enum NodePhase
 }
 
 /// <summary>Tracks a node's lifecycle: startup, first ring, serving, downing, and forced or requested shutdown. Thread-safe.</summary>
-internal sealed class NodeLife
+internal sealed class NodeLifecycle
 {
     private readonly NodeContext _context;
     private readonly NodeDisk _disk;
@@ -37,7 +37,7 @@ internal sealed class NodeLife
     private volatile bool _isDeliveringFirstRing;
     private volatile TaskCompletionSource<NodeDowned> _downed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public NodeLife(NodeContext context, NodeDisk disk, PeerTable peers)
+    public NodeLifecycle(NodeContext context, NodeDisk disk, PeerTable peers)
     {
         (_context, _disk, _peers) = (context, disk, peers);
         _readiness = new Readiness(context, peers);
@@ -84,7 +84,7 @@ internal sealed class NodeLife
     public Task<NodeStartException> WhenRefused => _refused.Task;
 
     /// <summary>Completes when the current actor system has been downed or quarantined, and it is this node's turn to rejoin.</summary>
-    public Task<NodeDowned> WhenShutOut => _downed.Task;
+    public Task<NodeDowned> WhenDowned => _downed.Task;
 
     /// <summary>The backoff before this node rejoins after being downed.</summary>
     public RejoinBackoff RejoinBackoff { get; }

@@ -21,7 +21,7 @@ namespace AkkaKv.Node;
 /// <para>Bounds: <see cref="ServingLimit"/> concurrent peer requests; more are rejected. Each local exchange has one request in flight, and
 /// each push from a peer has up to <see cref="RecordPush.MaximumRows"/> writes to the local stores in flight.</para>
 /// </remarks>
-internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
+internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
 {
     private const int ServingLimit = 8;
 
@@ -47,8 +47,8 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isPruning;
     private bool _isFetchingNumbers;
 
-    public RepairActor(
-        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, RepairLog exchanges, NodeRepair repair,
+    public AntiEntropyActor(
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RepairLog exchanges, NodeRepair repair,
         ReplicaClient replicaClient)
     {
         (_node, _disk, _peers, _exchanges, _repair) = (node, disk, peers, exchanges, repair);
@@ -101,9 +101,9 @@ internal sealed class RepairActor : ReceiveActor, IWithTimers, IDisposable
     public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, NodeLife life, RepairLog exchanges, NodeRepair repair,
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RepairLog exchanges, NodeRepair repair,
         ReplicaClient replicaClient) =>
-        Akka.Actor.Props.Create(() => new RepairActor(node, disk, peers, life, exchanges, repair, replicaClient));
+        Akka.Actor.Props.Create(() => new AntiEntropyActor(node, disk, peers, life, exchanges, repair, replicaClient));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();

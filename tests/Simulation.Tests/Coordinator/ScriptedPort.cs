@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>A port that records replica requests, so that the test controls the content and order of the responses.</summary>
-internal sealed class HandPort : ICoordinatorPort
+internal sealed class ScriptedPort : ICoordinatorPort
 {
     private readonly Dictionary<ulong, ClientReply> _replies = [];
     private readonly EventQueue _events = new();

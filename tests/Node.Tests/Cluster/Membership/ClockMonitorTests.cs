@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-public sealed class ClockWatchTests
+public sealed class ClockMonitorTests
 {
     private const long Start = 1_700_000_000_000;
 
@@ -12,11 +12,11 @@ public sealed class ClockWatchTests
     private static readonly ReplicaId D = new(4);
 
     private readonly TwoClocks _time = new();
-    private readonly ClockWatch _watch;
+    private readonly ClockMonitor _watch;
 
-    public ClockWatchTests()
+    public ClockMonitorTests()
     {
-        _watch = new ClockWatch(_time);
+        _watch = new ClockMonitor(_time);
         _watch.Use([A, B, C]);
     }
 
@@ -33,7 +33,7 @@ public sealed class ClockWatchTests
     {
         _watch.Observe(B, Start);
         _watch.Observe(C, Start);
-        Assert.Equal(Start - ClockWatch.DropAfterMilliseconds, _watch.DropsBefore);
+        Assert.Equal(Start - ClockMonitor.DropAfterMilliseconds, _watch.DropsBefore);
 
         _time.Physical += 86_400_000;
         Assert.Equal(86_400_000, _watch.LeadMilliseconds);

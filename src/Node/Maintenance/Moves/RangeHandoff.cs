@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// <param name="queryStores">Sends a request to every store of this node.</param>
 /// <param name="rows">The partition's range of row keys.</param>
 /// <param name="partitions">The partition count that the caller expects.</param>
-internal sealed class RangeHandover(IPartitionExchange exchange, QueryStores queryStores, (byte[] From, byte[] Until) rows, int partitions)
+internal sealed class RangeHandoff(IPartitionExchange exchange, QueryStores queryStores, (byte[] From, byte[] Until) rows, int partitions)
 {
     /// <summary>True to fail if a Merkle tree is not ready, in the hope that a retry is cheaper than offering every record.</summary>
     public bool WaitsForTrees { get; init; }
@@ -20,7 +20,7 @@ internal sealed class RangeHandover(IPartitionExchange exchange, QueryStores que
     /// <returns>Why the partition is kept for now; null if it was dropped.</returns>
     public async Task<string?> RunAsync(int partition, ImmutableArray<ReplicaId> owners, CancellationToken cancellation)
     {
-        var watched = await queryStores(new RangeWatchRequest(rows.From, rows.Until), cancellation).ConfigureAwait(false);
+        var watched = await queryStores(new TrackRangeRequest(rows.From, rows.Until), cancellation).ConfigureAwait(false);
         if (Refused(watched) is { } unwatched) return unwatched;
         var exchanges = owners.Select(owner => SendMissingAsync(partition, owner, cancellation));
         var reports = await Task.WhenAll(exchanges).ConfigureAwait(false);

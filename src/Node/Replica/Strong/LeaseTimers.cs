@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <para>A process that reads a lease for the first time waits for the full duration. Beyond <see cref="Limit"/> leases, the oldest
 /// observations are evicted, and their countdowns restart.</para>
 /// </remarks>
-internal sealed class LeaseWatch
+internal sealed class LeaseTimers
 {
     /// <summary>The maximum number of tracked leases.</summary>
     public const int Limit = 65_536;

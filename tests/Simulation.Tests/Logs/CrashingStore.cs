@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>The store of a process that crashes after some requests. Later requests are not sent and never complete.</summary>
-internal sealed class MortalStore(IKeyValueStore store, int requests) : IKeyValueStore
+internal sealed class CrashingStore(IKeyValueStore store, int requests) : IKeyValueStore
 {
     private readonly TaskCompletionSource _death = new();
     private int _left = requests;

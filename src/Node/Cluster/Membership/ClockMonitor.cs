@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// <para>With an even number of peers, the median is the whole interval between the middle two offsets, and skew is measured to its nearer
 /// end. So if one of three nodes has a wrong clock, the other two still trust their own.</para>
 /// </remarks>
-internal sealed class ClockWatch
+internal sealed class ClockMonitor
 {
     /// <summary>How far a clock may be from the median of its peers.</summary>
     public const long ToleranceMilliseconds = 1000;
@@ -36,7 +36,7 @@ internal sealed class ClockWatch
     private (long From, long To, long Until)? _middle;
 
     /// <summary>Starts with no peer readings.</summary>
-    public ClockWatch(TimeProvider time)
+    public ClockMonitor(TimeProvider time)
     {
         _time = time;
         Hybrid = new HybridLogicalClock(new BoundedTime(this));
@@ -178,7 +178,7 @@ internal sealed class ClockWatch
         public long Offset => Math.Max(Current, Previous);
     }
 
-    private sealed class BoundedTime(ClockWatch watch) : TimeProvider
+    private sealed class BoundedTime(ClockMonitor watch) : TimeProvider
     {
         public override DateTimeOffset GetUtcNow()
         {

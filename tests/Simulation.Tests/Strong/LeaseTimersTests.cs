@@ -3,13 +3,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>A coordinator expires a lease based only on its own observations.</summary>
-public sealed class LeaseWatchTests
+public sealed class LeaseTimersTests
 {
     private static readonly Guid Anna = new(1, 0, 0, new byte[8]);
 
     private static readonly byte[] Key = RowKey.Of("lock"u8);
 
-    private readonly LeaseWatch _watch = new();
+    private readonly LeaseTimers _watch = new();
 
     [Fact]
     public void Lease_should_expire_when_unchanged_for_slightly_longer_than_its_duration()

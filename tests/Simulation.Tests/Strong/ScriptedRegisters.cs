@@ -6,7 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>
 /// A <see cref="RegisterCoordinator"/> with scripted replicas. It records their requests, and the test decides when they respond.
 /// </summary>
-internal sealed class RegisterHand : IRegisterPort
+internal sealed class ScriptedRegisters : IRegisterPort
 {
     private readonly EventQueue _events = new();
     private readonly Owners _owners;
@@ -14,12 +14,12 @@ internal sealed class RegisterHand : IRegisterPort
     private readonly List<(ReplicaId Owner, ulong Number, ReplicaRequest Request, long RingEpoch)> _asks = [];
 
     /// <summary>Starts with a ring in which all keys are strong.</summary>
-    public RegisterHand(Ring ring, long? hedgeAfterMilliseconds = null)
+    public ScriptedRegisters(Ring ring, long? hedgeAfterMilliseconds = null)
         : this(new Ring(ring.Document with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] }), new Owners(), hedgeAfterMilliseconds)
     {
     }
 
-    private RegisterHand(Ring ring, Owners owners, long? hedgeAfterMilliseconds)
+    private ScriptedRegisters(Ring ring, Owners owners, long? hedgeAfterMilliseconds)
     {
         _owners = owners;
         _hedgeAfterMilliseconds = hedgeAfterMilliseconds;
@@ -38,7 +38,7 @@ internal sealed class RegisterHand : IRegisterPort
         _asks.Add((replica, number, request, ringEpoch));
 
     /// <summary>Creates another coordinator for the same replicas.</summary>
-    public RegisterHand Another() => new(Coordinator.Ring, _owners, _hedgeAfterMilliseconds);
+    public ScriptedRegisters Another() => new(Coordinator.Ring, _owners, _hedgeAfterMilliseconds);
 
     /// <summary>A replica loses its rows.</summary>
     public void Forget(ReplicaId owner)
@@ -114,7 +114,7 @@ internal sealed class RegisterHand : IRegisterPort
     private RegisterCoordinator Begin(Ring ring)
     {
         var time = new NodeClock(_events);
-        var environment = new RegisterEnvironment(new ReplicaId(1), _owners.LastProcess++ << 56, time, new ClockWatch(time), new Random(1));
+        var environment = new RegisterEnvironment(new ReplicaId(1), _owners.LastProcess++ << 56, time, new ClockMonitor(time), new Random(1));
         return new RegisterCoordinator(environment with { HedgeAfterMilliseconds = _hedgeAfterMilliseconds }, this, ring);
     }
 

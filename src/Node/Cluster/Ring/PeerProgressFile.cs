@@ -29,7 +29,7 @@ internal sealed record PeerMemory(ulong Starts, ulong Process, ImmutableArray<St
 /// retired, so a disk from before the rebuild is also detected.</para>
 /// <para>Thread-safe.</para>
 /// </remarks>
-internal sealed class PeerMemories
+internal sealed class PeerProgressFile
 {
     public const string FileName = "peers";
 
@@ -50,7 +50,7 @@ internal sealed class PeerMemories
     private long _savedAt;
 
     /// <summary>Loads the file from a data directory. A missing or corrupt file is treated as empty, so rollbacks go undetected.</summary>
-    public PeerMemories(IFileSystem files, string directory, TimeProvider time)
+    public PeerProgressFile(IFileSystem files, string directory, TimeProvider time)
     {
         _files = files;
         _path = Path.Combine(directory, FileName);

@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// replica ID breaks a tie. However, a quarantine between two members of the same cluster never ends on its own. So after
 /// <see cref="PatienceMilliseconds"/>, a quarantined node on the surviving side also rejoins.</para>
 /// </remarks>
-internal sealed class DowningWatch
+internal sealed class DowningDetector
 {
     /// <summary>Two Akka clusters that coexist for this long will not merge on their own.</summary>
     public const long SettleMilliseconds = 15_000;
@@ -29,7 +29,7 @@ internal sealed class DowningWatch
     private string? _removed;
     private long? _apartSince;
 
-    public DowningWatch(ReplicaId self) => _self = self;
+    public DowningDetector(ReplicaId self) => _self = self;
 
     /// <summary>This node's position among the nodes on its side, which rejoin one at a time.</summary>
     public int RejoinPosition => Math.Max(0, _side.Order().ToList().IndexOf(_self));

@@ -7,10 +7,10 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <param name="From">The first row key.</param>
 /// <param name="Until">The end, exclusive; empty for the end of the token space.</param>
-internal sealed record RangeWatchRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until) : ReplicaRequest;
+internal sealed record TrackRangeRequest(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until) : ReplicaRequest;
 
 /// <summary>
-/// Asks a store to drop a range unless it was written to since its <see cref="RangeWatchRequest"/>, because the owners may lack that write.
+/// Asks a store to drop a range unless it was written to since its <see cref="TrackRangeRequest"/>, because the owners may lack that write.
 /// The response is <see cref="ReplicaStored"/>, or a rejection with <see cref="RefusalReason.Changed"/>. Local only.
 /// </summary>
 /// <param name="From">The first row key, as in the watch request.</param>
@@ -20,7 +20,7 @@ internal sealed record RangeDropRequest(ReadOnlyMemory<byte> From, ReadOnlyMemor
 /// <summary>
 /// Watches one range of a store for writes. One is enough, because a node hands off one range at a time. Not thread-safe.
 /// </summary>
-internal sealed class RangeWatch
+internal sealed class RangeWriteTracker
 {
     private ReadOnlyMemory<byte> _from;
     private ReadOnlyMemory<byte> _until;
@@ -28,7 +28,7 @@ internal sealed class RangeWatch
     private bool _isChanged;
 
     /// <summary>Starts watching a range, replacing the previous one.</summary>
-    public void Begin(RangeWatchRequest request) => (_from, _until, _isWatching, _isChanged) = (request.From, request.Until, true, false);
+    public void Begin(TrackRangeRequest request) => (_from, _until, _isWatching, _isChanged) = (request.From, request.Until, true, false);
 
     /// <summary>Notes that a row is about to be written.</summary>
     public void Note(ReadOnlySpan<byte> rowKey)
