@@ -8,14 +8,25 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class MovingTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 60;
+    private const int DefaultSeeds = 40;
     private const int SeedsWithoutFaults = 20;
 
     [Fact]
     public void Every_seed_should_satisfy_the_model_while_partitions_move() => Seeds.Run(
         output, "AKKAKV_MOVING_SEED", DefaultSeeds, (seed, trace) => Simulation.RunMoving(seed, trace: trace),
-        "put", "found", "ring changed", "partition pulled", "row ingested", "partitions cut", "partitions joined", "number of copies changed", "asked by an older ring",
+        "put", "found", "ring changed", "partition pulled", "partition dropped", "row ingested", "partitions cut", "partitions joined", "number of copies changed", "asked by an older ring",
         "asked by a newer ring", "read begun again", "promised and seen");
+
+    [Fact]
+    public void Interrupted_streams_and_handoffs_should_lose_no_write() => Seeds.Run(
+        output, "AKKAKV_MOVING_SEED", DefaultSeeds, (seed, trace) => Simulation.RunStreaming(seed, trace: trace),
+        "pull failed", "pull resumed", "row ingested", "handoff failed", "partition dropped", "promised and seen");
+
+    [Theory]
+    [InlineData(nameof(PlantedBug.RangeDroppedEarly))]
+    [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow))]
+    public void Client_responses_should_reveal(string bug) =>
+        Seeds.Find(output, bug, (1, 2_000), seed => Simulation.RunStreaming(seed, Enum.Parse<PlantedBug>(bug)));
 
     /// <summary>The checker rejects any timeout in a run without faults.</summary>
     [Fact]

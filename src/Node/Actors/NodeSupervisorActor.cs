@@ -133,7 +133,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var streams = new NodeStreams(node, disk, peers, moves.Throttle, repair, replicas.AskAsync);
         var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, _parts.Repairs), "changes");
         _parts.RingChanges.Attach(changes);
-        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair, streams, replicas, settler), "transfers");
+        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair.Exchange, streams, replicas, settler), "transfers");
         Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicas, settler, _parts.RingChanges), "disks");
         var restores = new RestoreCoordinator(
             node, disk, peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,

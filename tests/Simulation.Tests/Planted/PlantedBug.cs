@@ -88,6 +88,12 @@ internal enum PlantedBug
     /// </summary>
     MovePulledBeforeFence,
 
+    /// <summary>An old owner hands off and drops a partition while it still serves its reads. Covered by <see cref="MovingTests"/>.</summary>
+    RangeDroppedEarly,
+
+    /// <summary>A pull resumes after the last row that it received, not the last durable one. Covered by <see cref="MovingTests"/>.</summary>
+    PullResumesAfterReceivedRow,
+
     /// <summary>
     /// Replicas send a strong key's promise before it is synced. This and the following bugs are used by <see cref="StrongBug"/>.
     /// </summary>
@@ -98,6 +104,12 @@ internal enum PlantedBug
 
     /// <summary>Replicas expose unsynced data to readers.</summary>
     ShownBeforeSync,
+
+    /// <summary>The owners that remain when the number of replicas shrinks do not pull from the others.</summary>
+    RemainingOwnerDoesNotPull,
+
+    /// <summary>A repair stores a register although the replica has promised a higher ballot.</summary>
+    RepairIgnoresPromises,
 
     /// <summary>A listing advances beyond the end of an index page. This and the next bug are used by <see cref="ListingTests"/>.</summary>
     ListingPassesShortPage,

@@ -49,7 +49,7 @@ public sealed class MoveScenarios
         var context = PutAndRead("v0");
         Take(Next(MovePhase.Pending), "A", "B", "C", "D", "E");
         _cluster.Settle();
-        Assert.Contains((Partition, 2), _cluster["D"].Disk.Pulled);
+        Assert.True(_cluster["D"].Mover.HasPulled(Partition, 2));
 
         // D misses a write behind the stream's cursor. The write is acknowledged only if enough of the other new owners have it.
         _cluster.Network.Drops = (_, to, message) => to.Name is "B" or "D" && message is ReplicaStore;
@@ -102,7 +102,7 @@ public sealed class MoveScenarios
         var isLater = false;
         Simulation.Events.After(200_000, () => isLater = true);
         Simulation.RunUntil(() => isLater, "time passed");
-        Assert.Empty(_cluster["D"].Disk.Pulled);
+        Assert.False(_cluster["D"].Mover.HasPulled(Partition, 2));
         _cluster.Send<Written>("B", _cluster.Put(_key, "v1", context));
 
         Take(pending, "C");
@@ -282,7 +282,7 @@ public sealed class MoveScenarios
 
         public long PersistedBy(ReplicaId member) => IsHasty ? long.MaxValue : simulation.NodeOf(member).Replica.TakenEpoch;
 
-        public bool HasPulled(ReplicaId member, int partition, long epoch) => simulation.NodeOf(member).Disk.Pulled.Contains((partition, epoch));
+        public bool HasPulled(ReplicaId member, int partition, long epoch) => simulation.NodeOf(member).Mover.HasPulled(partition, epoch);
 
         public bool HoldsOnlyItsOwn(ReplicaId member, long epoch) => true;
     }

@@ -8,14 +8,13 @@ namespace AkkaKv.Simulation.Tests;
 /// One seeded run of a key that becomes strong and then ordinary, twice. Clients write and read it through the nodes' real routers and
 /// coordinators while members join and leave. <see cref="RuleHistory"/> checks the responses.
 /// </summary>
-internal sealed class RuleRun : IStrongRun
+internal sealed class RuleRun
 {
     private const string Key = "key";
     private const int RequestsPerPhase = 40;
 
     private static readonly TimeSpan CompareInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly Dictionary<SimNode, CoordinatorSettler> _settlers;
     private readonly Dictionary<(SimNode Node, int Incarnation), RepairLog> _repairs = [];
     private readonly HashSet<RepairLog> _comparing = [];
 
@@ -23,7 +22,6 @@ internal sealed class RuleRun : IStrongRun
     private readonly Dictionary<RepairLog, Ring> _compared = [];
     private readonly SortedDictionary<string, int> _coverage = new(StringComparer.Ordinal);
     private readonly RuleHistory _history = new();
-    private readonly StrongMoves _moves;
     private readonly RuleBug _bug;
     private readonly WriterPool _writers;
     private readonly Dictionary<ulong, Ballot> _proposed = [];
@@ -54,9 +52,7 @@ internal sealed class RuleRun : IStrongRun
             if (message is RegisterAccept accept) CheckUnique(accept);
             return false;
         };
-        _moves = new StrongMoves(this);
-        (Simulation.Moves.PullWith, Simulation.Moves.StoreWith, Simulation.Moves.IsCompared) = (_moves.Pull, _moves.Store, IsCompared);
-        _settlers = Simulation.Nodes.ToDictionary(node => node, node => new CoordinatorSettler(node));
+        Simulation.Moves.IsCompared = IsCompared;
     }
 
     public Simulation Simulation { get; }
@@ -80,8 +76,6 @@ internal sealed class RuleRun : IStrongRun
             foreach (var line in run.Simulation.Trace.Lines) trace!(line);
         }
     }
-
-    public IRegisterSettler SettlerOf(SimNode node) => _settlers[node];
 
     public void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
 
@@ -125,7 +119,7 @@ internal sealed class RuleRun : IStrongRun
             if (_history.Operations[^1] is not { Request: Get { R: var level }, Reply: not null } || level != Consistency.All) throw new SimulationFault("All is well, and the key cannot be read.");
         }
 
-        foreach (var what in (string[])["ring changed", "partition pulled", "asked by an older ring"])
+        foreach (var what in (string[])["given", "ring changed", "partition pulled", "asked by an older ring"])
             _coverage[what] = Simulation.Checker.Coverage.GetValueOrDefault(what);
         _coverage["answered strongly"] = _history.Strong;
         if (_history.Fault is not { } fault) return;
@@ -275,7 +269,7 @@ internal sealed class RuleRun : IStrongRun
             // If the peer's process exits, the second part never completes.
             var late = new TaskCompletionSource<bool>();
             node.Later(500_000, () => late.TrySetResult(false));
-            var isEqual = await _moves.GiveAsync(node, other, partition) && await await Task.WhenAny(_moves.GiveAsync(other, node, partition), late.Task);
+            var isEqual = await SimRepair.GiveAsync(node, other, partition) && await await Task.WhenAny(SimRepair.GiveAsync(other, node, partition), late.Task);
             log.Add(partition, peer, new ExchangeReport { Outcome = isEqual ? ExchangeOutcome.Equal : ExchangeOutcome.Failed }, ring.Epoch);
             if (!isEqual || node.Ring != ring) break;
         }

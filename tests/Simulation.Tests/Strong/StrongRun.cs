@@ -8,7 +8,7 @@ namespace AkkaKv.Simulation.Tests;
 /// One seeded run of strong keys. Clients use one or two keys during a period of faults, in which members may join and leave. Then the
 /// faults end, and each majority of the replicas is read in turn. Each key's history must be linearizable.
 /// </summary>
-internal sealed class StrongRun : IStrongRun
+internal sealed class StrongRun
 {
     private const int LastReads = 4;
 
@@ -22,7 +22,6 @@ internal sealed class StrongRun : IStrongRun
     private readonly Dictionary<SimNode, StrongNode> _nodes;
     private readonly SortedDictionary<string, int> _coverage = new(StringComparer.Ordinal);
     private readonly StrongDisks _disks;
-    private readonly StrongMoves _moves;
     private readonly StrongShape _shape;
     private int _lastValue;
     private bool _isCalm;
@@ -38,8 +37,7 @@ internal sealed class StrongRun : IStrongRun
             WriteQuorum = _shape.Quorums.Write,
             ReadQuorum = _shape.Quorums.Read,
         });
-        _moves = new StrongMoves(this, bug);
-        (Simulation.Moves.PullWith, Simulation.Moves.StoreWith, Simulation.Moves.EditsAtOnce) = (_moves.Pull, _moves.Store, _shape.EditsAtOnce);
+        (Simulation.Moves.SettlerOf, Simulation.Moves.EditsAtOnce) = (SettlerOf, _shape.EditsAtOnce);
         Simulation.Moves.ReplaceChance = _shape.ReplaceChance;
         Simulation.Moves.Uninformed = _shape.AreFoundersUninformed ? Simulation.Nodes[.._shape.Nodes] : _shape.IsOneUninformed ? [Simulation.Nodes[^1]] : [];
         Simulation.HandsOver = !_shape.HandsNothingOver;
@@ -111,13 +109,16 @@ internal sealed class StrongRun : IStrongRun
         })));
     }
 
-    /// <summary>The corresponding <see cref="BuggyStorage"/> bug.</summary>
+    /// <summary>The corresponding bug in the simulated nodes.</summary>
     private static PlantedBug InStores(StrongBug bug) => bug switch
     {
         StrongBug.PromiseToldBeforeSync => PlantedBug.PromiseToldBeforeSync,
         StrongBug.ConsentToldBeforeSync => PlantedBug.ConsentToldBeforeSync,
         StrongBug.ShownBeforeSync => PlantedBug.ShownBeforeSync,
         StrongBug.OlderRingServed => PlantedBug.MoveFenceIgnored,
+        StrongBug.PulledBeforeFence => PlantedBug.MovePulledBeforeFence,
+        StrongBug.ShorterListNotPulled => PlantedBug.RemainingOwnerDoesNotPull,
+        StrongBug.RepairIgnoresPromises => PlantedBug.RepairIgnoresPromises,
         _ => PlantedBug.None,
     };
 
@@ -169,7 +170,7 @@ internal sealed class StrongRun : IStrongRun
         faults.End();
         Simulation.Settle();
         Simulation.RunUntil(() => _disks.AreWhole, "a lost disk was rebuilt");
-        foreach (var what in (string[])["ring changed", "partition pulled", "asked by an older ring"])
+        foreach (var what in (string[])["partition dropped", "ring changed", "partition pulled", "asked by an older ring"])
             _coverage[what] = Simulation.Checker.Coverage.GetValueOrDefault(what);
         foreach (var key in Keys)
         {
@@ -216,7 +217,7 @@ internal sealed class StrongRun : IStrongRun
         }
     }
 
-    private void Give(SimNode node, SimNode owner) => _ = _moves.GiveAsync(node, owner, node.Ring.PartitionOf(Simulation.TokenOf(Keys[0])));
+    private void Give(SimNode node, SimNode owner) => _ = SimRepair.GiveAsync(node, owner, node.Ring.PartitionOf(Simulation.TokenOf(Keys[0])));
 
     /// <summary>Repeats an action for as long as faults are injected.</summary>
     /// <param name="milliseconds">The mean interval; 0 for never.</param>

@@ -9,11 +9,10 @@ namespace AkkaKv.Simulation.Tests;
 /// TTL, while nodes fail and partitions move. Watchers are slow at times and move between nodes, and the buffers are often tiny.
 /// <see cref="WatchHistory"/> checks every event. Once the faults have healed, every watcher's view must equal the store.
 /// </summary>
-internal sealed class WatchRun : IStrongRun
+internal sealed class WatchRun
 {
     private const string StrongPrefix = "w/strong";
 
-    private readonly Dictionary<SimNode, CoordinatorSettler> _settlers;
     private readonly List<SimWatcher> _watchers = [];
     private readonly List<string> _keys = ["w/a", "w/b", "w/c", "last/a", "each/a"];
 
@@ -51,14 +50,11 @@ internal sealed class WatchRun : IStrongRun
             faults, seed, shape.Between(replicas, 6), replicas, isTraced: isTraced, spares: spares, isModelled: false,
             watches: new WatchShape(settings, shape.OneOf([1, 2, 255]), bug));
         (_bug, _ttlChance, _writeEvery) = (bug, shape.OneOf([0, 0.4]), shape.OneOf([5, 30, 100]));
-        _settlers = Simulation.Nodes.ToDictionary(node => node, node => new CoordinatorSettler(node));
         _history = new WatchHistory(Simulation);
         foreach (var node in Simulation.Nodes) node.Disk.OnPersisted = (rowKey, row) => _history.OnPersisted(node, rowKey, row);
         if (shape.Of(0.3)) return;
         _keys.AddRange([$"{StrongPrefix}1", $"{StrongPrefix}2", $"{StrongPrefix}3"]);
         MakeStrong(Simulation, StrongPrefix);
-        var moves = new StrongMoves(this);
-        (Simulation.Moves.PullWith, Simulation.Moves.StoreWith) = (moves.Pull, moves.Store);
     }
 
     public Simulation Simulation { get; }
@@ -93,8 +89,6 @@ internal sealed class WatchRun : IStrongRun
         });
         foreach (var node in simulation.Nodes) node.TakeRing(simulation.Ring);
     }
-
-    public IRegisterSettler SettlerOf(SimNode node) => _settlers[node];
 
     public void Cover(string what) => Simulation.Checker.Cover(what);
 

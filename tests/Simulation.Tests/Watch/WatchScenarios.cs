@@ -81,7 +81,7 @@ public sealed class WatchScenarios
         var watcher = Watch(B, Prefix);
         var dot = new Dot(new VersionActor(VersionActor.Restore, 1), 1);
         var version = new Sibling { Dot = dot, WriteId = default, Timestamp = default, Value = "restored"u8.ToArray() };
-        using var load = A.Replica.CreateLoader(writer: null!, DotSet.Empty).Begin(TokenRange.All);
+        using var load = A.Replica.CreateLoader(writer: null!, _ => DotSet.Empty).Begin(TokenRange.All);
         load.Add(RowKey.Of("w/1"u8), RecordCodec.Encode(new Record(VersionVector.Empty.With(dot), [version])), 0);
 
         _cluster.Events.After(0, () => _ = load.CommitAsync(default));

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using AkkaKv.Protocol;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Simulation.Tests;
 
@@ -45,8 +46,8 @@ internal sealed class SimDisk
     /// <summary>The newest committed ring that the node has received.</summary>
     public Ring? Ring { get; set; }
 
-    /// <summary>The fully streamed moves, by partition and starting epoch.</summary>
-    public HashSet<(int Partition, long Epoch)> Pulled { get; } = [];
+    /// <summary>Holds the <see cref="TransferLog"/>.</summary>
+    public FaultInjectionFileSystem Files => field ??= new();
 
     public bool IsCleanlyStopped { get; set; } = true;
 

@@ -107,12 +107,15 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
     public Task DropRangeAsync(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
         var dropped = new TaskCompletionSource();
-        Log(() => Persist([.. Scan(from, until).Select(row => new KeyValuePair<byte[], Row?>(row.Key.ToArray(), null))]), dropped.SetResult);
+        Drop(from, until, dropped.SetResult);
         return dropped.Task;
     }
 
-    /// <summary>Begins an ingestion of records that have the given causal history.</summary>
-    public IIngestion BeginIngestion(DotSet known)
+    public void Drop(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, Action synced) =>
+        Log(() => Persist([.. Scan(from, until).Select(row => new KeyValuePair<byte[], Row?>(row.Key.ToArray(), null))]), synced);
+
+    /// <summary>Begins an ingestion of records that have the given causal histories.</summary>
+    public IIngestion BeginIngestion(Func<StorageRow, DotSet> known)
     {
         var ingestion = new SimIngestion(node, known, Log, Persist, ended => _ingestions.Remove(ended));
         _ingestions.Add(ingestion);

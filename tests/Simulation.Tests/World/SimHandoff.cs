@@ -59,6 +59,9 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
 
     private int? LeftOver => Simulation.HandsOver ? _copies.LeftOver : null;
 
+    /// <summary>A partition whose stray copies arrived after its move. In a real node, a purge finds them.</summary>
+    private int? LateCopies => LeftOver is { } partition && _node.Mover.IsClean ? partition : null;
+
     /// <summary>Called when the lane to a peer opens or reopens.</summary>
     public void Opened(ReplicaId other)
     {
@@ -69,7 +72,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     /// <summary>Keeps ticking while there is data to hand off to a reachable node, or a report to send.</summary>
     public void LookAfter()
     {
-        if (_isTicking || (!IsFull && !Served.Any() && LeftOver is null && !(Simulation.TellsHints && _reportedVersion != _replica.Hints.Version))) return;
+        if (_isTicking || (!IsFull && !Served.Any() && LateCopies is null && !(Simulation.TellsHints && _reportedVersion != _replica.Hints.Version))) return;
         _isTicking = true;
         _node.Later(TickMicroseconds, () =>
         {
@@ -77,7 +80,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
             Report();
             foreach (var target in Served.Where(target => !_running.Contains(target)).ToList()) Begin(target);
             if (IsFull && !_isCollapsing) Collapse();
-            if (!_isClearing && LeftOver is { } partition) Clear(partition);
+            if (!_isClearing && LateCopies is { } partition) Clear(partition);
             LookAfter();
         });
     }

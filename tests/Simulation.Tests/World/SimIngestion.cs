@@ -4,12 +4,12 @@ namespace AkkaKv.Simulation.Tests;
 
 /// <summary>An ingestion into a <see cref="SimEngine"/>. <see cref="LoadRun"/> tests bulk loads against the real engine.</summary>
 /// <param name="node">The node.</param>
-/// <param name="known">The causal history of the ingested records.</param>
+/// <param name="known">Returns the causal history of a row.</param>
 /// <param name="log">Queues a change that becomes durable with the next fsync, and a callback for that moment.</param>
 /// <param name="persist">Writes rows to the disk.</param>
 /// <param name="ended">Called on disposal.</param>
 internal sealed class SimIngestion(
-    SimNode node, DotSet known, Action<Action, Action> log, Action<IEnumerable<KeyValuePair<byte[], Row?>>> persist,
+    SimNode node, Func<StorageRow, DotSet> known, Action<Action, Action> log, Action<IEnumerable<KeyValuePair<byte[], Row?>>> persist,
     Action<SimIngestion> ended) : IIngestion
 {
     private readonly List<KeyValuePair<byte[], Row?>> _added = [];
@@ -20,7 +20,7 @@ internal sealed class SimIngestion(
     public IngestionOutcome Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         if (node.Disk.RowOf(key.ToArray()) is { } row) return value.SequenceEqual(row.Value) ? IngestionOutcome.Unchanged : IngestionOutcome.Conflict;
-        _added.Add(new(key.ToArray(), new Row(value.ToArray(), known)));
+        _added.Add(new(key.ToArray(), new Row(value.ToArray(), known(new StorageRow(key.ToArray(), value.ToArray())))));
         return IngestionOutcome.Added;
     }
 

@@ -117,8 +117,14 @@ internal sealed class SimLane : ILanePort
     void ILanePort.ToRepair(ReplicaWork work)
     {
         var (push, known) = ((RecordPush)work.Request, Taken(work.Number, work.Request).Known);
-        if (Simulation.Moves.StoreWith is { } store) store(_node, push, work.RingEpoch, reply => Answer(work.Number, reply, null));
+        if (push.Rows.Any(row => RegisterCodec.IsRegister(row.Record))) StoreAndSettle();
         else _node.Replica.Handle(push, known, work.RingEpoch, reply => Answer(work.Number, reply, null));
+
+        async void StoreAndSettle()
+        {
+            foreach (var (row, history) in push.Rows.Zip(known)) Simulation.Moves.Remember(new(row.RowKey, row.Record), history);
+            Answer(work.Number, await _node.Mover.Repair.Server.AskAsync(push, work.RingEpoch, default), null);
+        }
     }
 
     void ILanePort.ToChannels(ulong number, ChannelRequest request) => throw new SimulationFault("Simulated nodes do not publish.");

@@ -82,6 +82,21 @@ internal sealed class SimNetwork
         }
     }
 
+    /// <summary>Sends a request that is served at most once. The task never completes if the caller's process ends.</summary>
+    public Task<ReplicaReply> CallAsync(SimNode from, SimNode to, object request, Func<Task<ReplicaReply>> serve)
+    {
+        var (response, incarnation, isServed) = (new TaskCompletionSource<ReplicaReply>(), from.Incarnation, false);
+        from.Later(60_000, () => response.TrySetResult(new ReplicaRefusal(RefusalReason.Expired, "the request timed out")));
+        Send(from, to, request, async () =>
+        {
+            if (isServed) return;
+            isServed = true;
+            var reply = await serve();
+            Send(to, from, reply, () => _ = from.Incarnation == incarnation && response.TrySetResult(reply));
+        });
+        return response.Task;
+    }
+
     private void Arrive(SimNode from, SimNode to, IProtocolMessage message)
     {
         if (_held.TryGetValue((from, to), out var held)) held.Add(message);

@@ -30,6 +30,7 @@ internal sealed class SimNode : ICoordinatorPort
     private ulong _lastTicket;
     private bool _isSweeping;
     private SimHandoff? _handoff;
+    private SimMover? _mover;
 
     public SimNode(Simulation simulation, string name, ReplicaId id)
     {
@@ -70,6 +71,8 @@ internal sealed class SimNode : ICoordinatorPort
 
     public SimStorage Replica { get; private set; }
 
+    public SimMover Mover => _mover ??= new SimMover(this);
+
     public Coordinator Coordinator { get; private set; }
 
     public RequestRouter<SimCaller> Router { get; private set; }
@@ -100,6 +103,7 @@ internal sealed class SimNode : ICoordinatorPort
     {
         if (!Disk.IsCleanlyStopped && Simulation.Bug != PlantedBug.EpochNotRaisedAfterCrash) Disk.Epoch++;
         Disk.IsCleanlyStopped = false;
+        _mover = null;
         Clocks = new ClockMonitor(Time);
         Clocks.Use(Simulation.Nodes.Select(node => node.Id));
         Watches = Simulation.Watches is { } shape ? new SimWatches(this, shape) : null;
@@ -131,7 +135,7 @@ internal sealed class SimNode : ICoordinatorPort
         foreach (var other in Simulation.Nodes.Where(other => other != this && other.IsUp)) Greet(other);
         Simulation.Trace.Add($"{this} starts in epoch {Disk.Epoch}");
         LookAfterHints();
-        if (Ring.IsMoving) Simulation.Moves.Pull(this);
+        ScheduleMoves();
     }
 
     /// <summary>Persists and adopts a committed ring.</summary>
@@ -158,8 +162,14 @@ internal sealed class SimNode : ICoordinatorPort
         Router.Ring = ring;
         Watches?.Step(hub => hub.UseRing(ring));
         foreach (var lane in _lanes.Values.ToList()) lane.UseRing();
-        Simulation.Moves.Pull(this);
+        ScheduleMoves();
         LookAfterHints();
+    }
+
+    /// <summary>Lets the <see cref="Mover"/> react to a change. Nothing has moved under the first ring.</summary>
+    public void ScheduleMoves()
+    {
+        if (Ring.Epoch > 1) Later(10, () => Mover.StartDueSteps());
     }
 
     /// <summary>This process's end of the lane to another node.</summary>
@@ -170,12 +180,12 @@ internal sealed class SimNode : ICoordinatorPort
     }
 
     /// <summary>The handoff state, for failure messages.</summary>
-    public string StateOfHandoff => $"{this}: {_handoff}";
+    public string StateOfHandoff => $"{this}: {_handoff}, {_mover}";
 
     /// <summary>True if this node holds only data that it owns.</summary>
     public bool HoldsOnlyItsOwn => _handoff!.HoldsOnlyItsOwn;
 
-    /// <summary>Checks for hints to replay and for rows of partitions that have moved away.</summary>
+    /// <summary>Checks for hints to replay and for stray copies.</summary>
     public void LookAfterHints() => _handoff!.LookAfter();
 
     public void Crash()

@@ -31,7 +31,11 @@ internal class SimStorage : IStorePort, IStoreObserver
         _replica = new StoreReplica(this, Engine, _merge, node.Time, keepsKeys: true, cache: node.Disk.Cache)
         {
             Hints = new HintStore(Hints, node.Id, IsWriter, node.Time),
-            OnRingApplied = epoch => TakenEpoch = epoch,
+            OnRingApplied = epoch =>
+            {
+                TakenEpoch = epoch;
+                node.ScheduleMoves();
+            },
             Observer = this,
             Changes = node.Watches?.Log,
         };
@@ -105,12 +109,12 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     /// <summary>Creates the real bulk loader. It ingests even a single row, unless told to use the ordinary write path.</summary>
     /// <param name="writer">The ordinary write path.</param>
-    /// <param name="known">The causal history of the records to load.</param>
+    /// <param name="known">Returns the causal history of a row.</param>
     /// <param name="ingests">False to merge all rows.</param>
-    public BulkLoader CreateLoader(IRecordWriter writer, DotSet known, bool ingests = true) => new(writer, Purges)
+    public BulkLoader CreateLoader(IRecordWriter writer, Func<StorageRow, DotSet> known, bool ingests = true) => new(writer, Purges)
     {
         Targets = ingests ? [new IngestionTarget((_, _) => Engine.BeginIngestion(known), _merge, SendAsync, () => Node.Ring.Epoch)] : [],
-        Limits = new LoadLimits { MinimumTableBytes = 0 },
+        Limits = new LoadLimits { MinimumTableBytes = 0, TableRows = 3 },
     };
 
     /// <summary>Shuts down cleanly.</summary>
@@ -198,7 +202,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         }
     }
 
-    void IStorePort.Drop(RangeDropRequest drop) => throw new NotSupportedException();
+    void IStorePort.Drop(RangeDropRequest drop) => Engine.Drop(drop.From, drop.Until, () => Step(() => _replica.OnCommitCompleted(null)));
 
     void IStorePort.Ingest(IIngestion ingestion) => ((SimIngestion)ingestion).Commit(failure => Step(() => _replica.OnIngested(failure)));
 
@@ -251,7 +255,7 @@ internal class SimStorage : IStorePort, IStoreObserver
     /// <summary>Writes one of the replica's batches.</summary>
     protected virtual void Write(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, Action synced) => Engine.Write(rows, synced);
 
-    private Task<ReplicaReply> SendAsync(ReplicaRequest request, long ringEpoch, CancellationToken cancellation)
+    public Task<ReplicaReply> SendAsync(ReplicaRequest request, long ringEpoch, CancellationToken cancellation)
     {
         var response = new TaskCompletionSource<ReplicaReply>();
         Handle(request, null, DotSet.Empty, (reply, _) => response.TrySetResult(reply), ringEpoch);

@@ -12,7 +12,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <see cref="RecordMerge"/>, <see cref="Record"/> and its codec, <see cref="Ring"/>, <see cref="ClaimPlanner"/>, <see cref="Routing"/>,
 /// <see cref="RequestCheck"/>, contexts, hybrid clocks, <see cref="Replication"/>, <see cref="LaneProtocol"/> with its frames as bytes,
 /// <see cref="StoreReplica"/>, <see cref="HintIndex"/>, <see cref="Handoff"/>, <see cref="StrayCopies"/>, <see cref="HintReports"/>,
-/// <see cref="CatchUp"/>.</para>
+/// <see cref="CatchUp"/>, <see cref="MoveScheduler"/>, <see cref="MoveWorker"/>.</para>
 /// <para><em>Simulated</em>: time (<see cref="EventQueue"/>, <see cref="NodeClock"/>); the network (<see cref="SimNetwork"/>: delayed
 /// frames, lost messages, links cut in one or both directions); disks (<see cref="SimDisk"/> and <see cref="SimEngine"/>: rows are durable
 /// after an fsync, and a crash loses the rest); processes that crash, stop, restart or pause for seconds (<see cref="SimNode"/>); failure
@@ -224,6 +224,23 @@ internal sealed class Simulation
         return Run(simulation, trace);
     }
 
+    /// <summary>
+    /// Runs a seed whose keys share one moving partition, so that streams have many frames. Few replicas make a missed row visible, and
+    /// only client responses and the final contents are checked.
+    /// </summary>
+    public static IReadOnlyDictionary<string, int> RunStreaming(int seed, PlantedBug bug = PlantedBug.None, Action<string>? trace = null)
+    {
+        var shape = new Chance(seed ^ 0x5eed);
+        var replicas = shape.OneOf([1, 1, 2, 3]);
+        var faults = Faults.Draw(new Chance(seed)) with { RingChangeEveryMilliseconds = shape.Between(60, 400) };
+        var simulation = new Simulation(
+            seed, faults, Names(replicas + 4), replicas, (replicas / 2) + 1, (replicas + 1) / 2, bug, trace is not null, isScripted: false,
+            looksInside: false, spares: 3);
+        (simulation.Moves.EditsAtOnce, simulation.Moves.ReplaceChance) = (2, 0.5);
+        simulation.Keys = [.. Enumerable.Range(0, 1_000).Select(number => $"key{number}").Where(key => simulation.Ring.PartitionOf(TokenOf(key)) == seed % 16).Take(10)];
+        return Run(simulation, trace);
+    }
+
     /// <summary>Runs a seed with more keys, which are listed throughout. In half of the seeds, members join and leave; N=3, W=2, R=2.</summary>
     public static IReadOnlyDictionary<string, int> RunListing(
         int seed, PlantedBug bug = PlantedBug.None, Action<string>? trace = null, bool hasFaults = true)
@@ -360,7 +377,7 @@ internal sealed class Simulation
     private void Run()
     {
         Trace.Add($"{Nodes.Length} nodes, N={Ring.Document.Replicas} W={Ring.Document.WriteQuorum} R={Ring.Document.ReadQuorum}, {Faults}");
-        Keys = HasShortHistories
+        Keys = !Keys.IsEmpty ? Keys : HasShortHistories
             ? [.. Enumerable.Range(0, 12).Select(number => $"{Chance.OneOf(["key", "key", "key", "key", "each", "last"])}{number}")]
             : [.. Enumerable.Range(0, _isListing ? 12 : Chance.Between(1, 4)).Select(number => Chance.Of(0.35) ? $"last{number}" : number % 2 == 1 ? $"each{number}" : $"key{number}")];
         var count = HasShortHistories ? Chance.Between(2, 3) : Chance.Between(2, 6);

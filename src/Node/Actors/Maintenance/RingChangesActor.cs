@@ -298,17 +298,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             ? RingChange.Apply(ring, [edit])
             : null);
 
-    /// <summary>
-    /// This node's progress with the moves. While keys are being converted to strong keys, the node reports that it holds only its own data
-    /// only after it has replayed its hints and compared its partitions.
-    /// </summary>
-    private MoveReport OwnReport()
-    {
-        var report = _moves.Report(_node.Self, _disk.AppliedRing.Epoch);
-        var isCompared = _node.Ring is not { Conflicts.HasBecoming: true }
-            || (_disk.Hints.Count == 0 && _repairs.IsComparedSince(report.PersistedEpoch));
-        return isCompared ? report : report with { HoldsOnlyItsOwn = false };
-    }
+    private MoveReport OwnReport() => _moves.Report(_node.Self, _disk.AppliedRing.Epoch, _node.Ring, _disk.Hints, _repairs.IsComparedSince);
 
     /// <summary>True while partitions move, members join or leave, or keys become strong, so that a next step may be due.</summary>
     private static bool IsUnsettled(RingDocument ring) =>

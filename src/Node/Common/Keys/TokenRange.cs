@@ -22,4 +22,6 @@ internal readonly record struct TokenRange(Token First, Token Last)
     }
 
     public bool Contains(Token token) => token >= First && token <= Last;
+
+    public bool Overlaps(TokenRange other) => First <= other.Last && other.First <= Last;
 }

@@ -101,7 +101,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, RepairLog lo
     /// <param name="peer">The peer.</param>
     /// <param name="send">Sends requests to the peer.</param>
     /// <param name="adopt">Persists the peer's purge number locally.</param>
-    private sealed class PeerSide(ReplicaId peer, SendToReplica send, Action<ulong> adopt) : IRepairSide
+    internal sealed class PeerSide(ReplicaId peer, SendToReplica send, Action<ulong> adopt) : IRepairSide
     {
         public async Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation)
         {

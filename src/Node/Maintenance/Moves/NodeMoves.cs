@@ -6,8 +6,8 @@ namespace AkkaKv.Node;
 /// <param name="Arriving">The number of partitions moving to this node.</param>
 /// <param name="Pulled">The number of those partitions that have finished streaming.</param>
 /// <param name="PulledBytes">The bytes streamed for the arriving partitions.</param>
-/// <param name="ToHandOn">The number of partitions that the node does not own and must still hand off to their owners.</param>
-internal readonly record struct MoveStatistics(int Arriving, int Pulled, long PulledBytes, int ToHandOn)
+/// <param name="ToHandOff">The number of partitions that the node does not own and must still hand off to their owners.</param>
+internal readonly record struct MoveStatistics(int Arriving, int Pulled, long PulledBytes, int ToHandOff)
 {
     public int Remaining => Arriving - Pulled;
 }
@@ -35,14 +35,10 @@ internal sealed record ReceiveProgress
 /// <summary>Tracks this node's progress on partition moves. Written by <c>TransferActor</c>; safe to read from any thread.</summary>
 internal sealed class NodeMoves(TransferLog log)
 {
-    private readonly Lock _gate = new();
-    private readonly HashSet<(int Partition, long Epoch)> _pulled = [];
+    private volatile Snapshot _latest = new(default, new ReceiveProgress(), [], 0);
     private volatile bool _isPaused;
-    private volatile ReceiveProgress _progress = new();
-    private MoveStatistics _statistics;
 
-    /// <summary>The latest ring epoch at which the node was found to hold no stray copies; 0 for none.</summary>
-    private long _ownOnlyAtEpoch;
+    private sealed record Snapshot(MoveStatistics Statistics, ReceiveProgress Progress, List<(int, long)> Pulled, long CleanEpoch);
 
     /// <summary>True while an operator has paused this node's moves. It starts no transfers and hands off no stray copies.</summary>
     public bool IsPaused
@@ -57,56 +53,42 @@ internal sealed class NodeMoves(TransferLog log)
     /// <summary>Adapts the node's streaming rate to its load; null if that is disabled.</summary>
     public StreamThrottle? Throttle { get; init; }
 
-    public ReceiveProgress Progress
-    {
-        get => _progress;
-        set => _progress = value;
-    }
+    public ReceiveProgress Progress => _latest.Progress;
 
-    /// <summary>Replaces the set of moves that have finished streaming to this node.</summary>
-    public void Use(IEnumerable<(int Partition, long Epoch)> pulled)
+    public MoveStatistics Statistics => _latest.Statistics;
+
+    public void Update(MoveScheduler scheduler, ReceiveProgress progress)
     {
-        lock (_gate)
+        var pulls = log.Pulls.Where(pull => scheduler.Arriving.Contains((pull.Partition, pull.Epoch))).ToList();
+        var pulled = pulls.Where(pull => pull.IsComplete).Select(pull => (pull.Partition, pull.Epoch)).ToList();
+        progress = progress with
         {
-            _pulled.Clear();
-            _pulled.UnionWith(pulled);
-        }
+            PartialBytes = pulls.Where(pull => !pull.IsComplete).Sum(pull => pull.Bytes),
+            Error = scheduler.HasFailures ? progress.Error : null,
+        };
+        MoveStatistics statistics = new(scheduler.Arriving.Count, pulled.Count, pulls.Sum(pull => pull.Bytes), scheduler.StrayPartitions);
+        _latest = new Snapshot(statistics, progress, pulled, scheduler.CleanEpoch);
     }
 
-    public MoveStatistics Figures
+    /// <summary>Reports the progress of pulls and handoffs, given the epoch of the ring that all stores enforce.</summary>
+    public MoveReport Report(ReplicaId self, long appliedEpoch)
     {
-        get
-        {
-            lock (_gate) return _statistics;
-        }
+        var (statistics, _, pulled, cleanEpoch) = _latest;
+        // Rows that the node owned under an older ring may be stray under this one.
+        return new MoveReport(
+            self.Value, appliedEpoch, MoveReports.Encode(pulled), cleanEpoch >= appliedEpoch && appliedEpoch > 0, statistics.PulledBytes,
+            (IsPaused ? "paused; " : "")
+            + $"{statistics.Pulled} of {statistics.Arriving} partitions received, {statistics.ToHandOff} to hand off");
     }
 
-    /// <summary>Replaces the statistics.</summary>
-    /// <param name="statistics">The new statistics.</param>
-    /// <param name="ownOnlyAtEpoch">
-    /// The ring epoch at which the node holds no stray copies (rows of partitions that it does not own); 0 if it holds some or has not
-    /// checked yet.
-    /// </param>
-    public void Note(MoveStatistics statistics, long ownOnlyAtEpoch)
+    /// <summary>
+    /// The report from which the next ring is planned. A node must also have replayed its hints before it leaves or keys become strong,
+    /// and for the latter must have compared its partitions under the ring (<see cref="RuleChange"/>).
+    /// </summary>
+    public MoveReport Report(ReplicaId self, long appliedEpoch, Ring? ring, HintIndex hints, Func<long, bool> isComparedSince)
     {
-        lock (_gate) (_statistics, _ownOnlyAtEpoch) = (statistics, ownOnlyAtEpoch);
-    }
-
-    /// <summary>Builds the progress report for the member that plans the next step of each move.</summary>
-    /// <param name="self">This node.</param>
-    /// <param name="takenEpoch">
-    /// The ring epoch that all of the node's stores have applied. Rows that it owned at an older epoch may be stray copies at this one.
-    /// </param>
-    public MoveReport Report(ReplicaId self, long takenEpoch)
-    {
-        lock (_gate)
-        {
-            return new MoveReport(
-                self.Value, takenEpoch, MoveReports.Encode(_pulled), _ownOnlyAtEpoch >= takenEpoch && takenEpoch > 0,
-                _statistics.PulledBytes,
-                (IsPaused ? "paused; " : "")
-                + FormattableString.Invariant(
-                    $"{_statistics.Pulled} of {_statistics.Arriving} partitions received, {_statistics.ToHandOn} to hand off"));
-        }
+        var report = Report(self, appliedEpoch);
+        var isDone = hints.Targets.Count == 0 && (ring is not { Conflicts.HasBecoming: true } || isComparedSince(appliedEpoch));
+        return isDone ? report : report with { HoldsOnlyItsOwn = false };
     }
 }

@@ -61,6 +61,8 @@ internal sealed class TransferLog
         lock (_gate) return _pulls.GetValueOrDefault((partition, epoch)) ?? PullProgress.Begin(partition, epoch);
     }
 
+    public bool IsComplete((int Partition, long Epoch) move) => Of(move.Partition, move.Epoch).IsComplete;
+
     /// <summary>Saves a transfer's progress. Durable when it returns.</summary>
     public void Keep(PullProgress progress)
     {

@@ -11,7 +11,11 @@ internal static class OwnerCheck
     /// <param name="ring">Its ring.</param>
     /// <param name="range">The partition.</param>
     /// <param name="fenceEpoch">For a transfer to a new owner, the epoch of the ring in which the move began; otherwise null.</param>
-    public static ReplicaRefusal? RefusalOf(ReplicaId self, NodeDisk disk, Ring ring, RepairRange range, long? fenceEpoch)
+    public static ReplicaRefusal? RefusalOf(ReplicaId self, NodeDisk disk, Ring ring, RepairRange range, long? fenceEpoch) =>
+        RefusalOf(self, ring, disk.AppliedRing.Epoch, range, fenceEpoch, disk.Gate);
+
+    public static ReplicaRefusal? RefusalOf(
+        ReplicaId self, Ring ring, long appliedEpoch, RepairRange range, long? fenceEpoch, ReplicaGate? gate = null)
     {
         var shape = new LeafShape((int)Math.Min(range.LeafBits, LeafShape.SliceBits));
         var partitions = ring.Document.Partitions.Length;
@@ -21,12 +25,12 @@ internal static class OwnerCheck
         var partition = ring.PartitionOf(start);
         var leaves = shape.RangeOf(partition, partitions);
         // Until the stores use the ring with the move, they still accept writes whose coordinators do not know the new owner.
-        if (fenceEpoch > disk.AppliedRing.Epoch)
+        if (fenceEpoch > appliedEpoch)
             return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not use ring {fenceEpoch} yet");
         if (leaves != new LeafRange((int)range.FromLeaf, (int)range.UntilLeaf) || !ring.WriteOwnerIdsOf(partition).Contains(self))
             return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not own the partition in ring {ring.Epoch}");
         // The new owner may stream from this node alone, so this node must have all of the partition's rows.
-        return fenceEpoch is not null && shape.RowsOf(leaves) is var (from, until) && disk.Gate.IsLost(from, until)
+        return fenceEpoch is not null && shape.RowsOf(leaves) is var (from, until) && gate?.IsLost(from, until) == true
             ? new ReplicaRefusal(RefusalReason.Rebuilding, "the node is rebuilding lost rows of this partition from the other owners")
             : null;
     }

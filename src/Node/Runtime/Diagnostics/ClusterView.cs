@@ -96,7 +96,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
             Security = [.. SecurityOf(node, ring)],
             UnfinishedRestore = node.Backups.LastRestore.Unfinished,
             Now = context.Time.GetUtcNow(),
-            Moves = node.Moves.Figures,
+            Moves = node.Moves.Statistics,
             IsPaused = node.Moves.IsPaused,
             FailuresSurvivable = RingHealth.FailuresSurvivable(node),
             PartitionsWithoutWriteQuorum = RingHealth.PartitionsWithoutWriteQuorum(node),

@@ -74,10 +74,10 @@ internal static class NodeGauges
                 new KeyValuePair<string, object?>("phase", phase.ToString().ToLowerInvariant()))),
             "{partition}", "Partitions that are moving to new owners");
         meter.CreateObservableGauge(
-            "akkakv.transfer.arriving", () => parts.Moves.Figures.Remaining,
+            "akkakv.transfer.arriving", () => parts.Moves.Statistics.Remaining,
             "{partition}", "Incoming partitions that have not finished streaming to this node");
         meter.CreateObservableGauge(
-            "akkakv.transfer.to_hand_on", () => parts.Moves.Figures.ToHandOn,
+            "akkakv.transfer.to_hand_on", () => parts.Moves.Statistics.ToHandOff,
             "{partition}", "Partitions that this node must still hand off to their owners");
     }
 

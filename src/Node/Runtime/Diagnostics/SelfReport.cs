@@ -66,7 +66,7 @@ internal static class SelfReport
 
     public static MovingInfo Moves(NodeParts node, Ring ring)
     {
-        var local = node.Moves.Figures;
+        var local = node.Moves.Statistics;
         var progress = node.Moves.Progress;
         return new MovingInfo
         {
@@ -75,7 +75,7 @@ internal static class SelfReport
             Arriving = local.Arriving,
             Pulled = local.Pulled,
             PulledBytes = local.PulledBytes,
-            ToHandOff = local.ToHandOn,
+            ToHandOff = local.ToHandOff,
             Paused = node.Moves.IsPaused,
             CompletedPartitions = progress.CompletedPartitions,
             CompletedBytes = progress.CompletedBytes,

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using AkkaKv.Protocol;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
@@ -8,6 +9,29 @@ internal static class FrameScan
 {
     /// <summary>A scan is reopened after this many frames, so that a slow stream does not keep obsolete SSTables on disk.</summary>
     private const int FramesPerScan = 256;
+
+    /// <summary>Reads the frames for a request for as long as this node may serve it.</summary>
+    /// <exception cref="RefusalException">The check has failed, or the rows cannot be read.</exception>
+    public static IEnumerable<ReplicaRows> CheckedFrames(
+        IReplicaRows rows, PurgeTable purges, RowStreamRequest request, Func<RowStreamRequest, ReplicaRefusal?> check)
+    {
+        if (check(request) is { } rejected) throw new RefusalException(rejected);
+        using var frames = Frames(rows, purges, request).GetEnumerator();
+        while (true)
+        {
+            try
+            {
+                if (!frames.MoveNext()) yield break;
+            }
+            catch (Exception e) when (e is StorageException or IOException or InvalidDataException or ObjectDisposedException)
+            {
+                throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
+            }
+
+            // Check again after reading. If the partition was dropped or lost before the scan opened, the frame may lack rows.
+            yield return check(request) is { } refusal ? throw new RefusalException(refusal) : frames.Current;
+        }
+    }
 
     /// <summary>Reads the frames for a request. Uses the disk on the enumerating thread.</summary>
     public static IEnumerable<ReplicaRows> Frames(IReplicaRows rows, PurgeTable purges, RowStreamRequest request)

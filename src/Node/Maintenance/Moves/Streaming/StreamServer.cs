@@ -1,5 +1,4 @@
 using AkkaKv.Protocol;
-using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
@@ -53,23 +52,7 @@ internal sealed class StreamServer(
 
     /// <summary>Reads a stream for this node itself, with the same checks. Uses the disk on the enumerating thread.</summary>
     /// <exception cref="RefusalException">The request was rejected, or the rows cannot be read.</exception>
-    public IEnumerable<ReplicaRows> ReadLocally(RowStreamRequest request)
-    {
-        using var frames = FrameScan.Frames(rows, purges, request).GetEnumerator();
-        while (true)
-        {
-            try
-            {
-                if (!frames.MoveNext()) yield break;
-            }
-            catch (Exception e) when (e is StorageException or IOException or InvalidDataException or ObjectDisposedException)
-            {
-                throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, e.Message));
-            }
-
-            yield return check(request) is { } refusal ? throw new RefusalException(refusal) : frames.Current;
-        }
-    }
+    public IEnumerable<ReplicaRows> ReadLocally(RowStreamRequest request) => FrameScan.CheckedFrames(rows, purges, request, check);
 
     /// <summary>Serves requests until one fails, and returns its rejection.</summary>
     private async Task<ReplicaRefusal> ServeRequestsAsync(StreamChannel channel, LaneHello hello, CancellationToken cancellation)
@@ -94,7 +77,7 @@ internal sealed class StreamServer(
                 return new ReplicaRefusal(RefusalReason.NotComparable, $"the source received an invalid request: {e.Message}");
             }
 
-            if ((CheckSession(hello) ?? check(request)) is { } rejected) return rejected;
+            if (load is not null && (CheckSession(hello) ?? check(request)) is { } rejected) return rejected;
             var serving = load is null ? SendRowsAsync(channel, hello, request, cancellation) : LoadAsync(channel, load, cancellation);
             if (await serving.ConfigureAwait(false) is { } refusal) return refusal;
         }
@@ -103,27 +86,24 @@ internal sealed class StreamServer(
     private async Task<ReplicaRefusal?> SendRowsAsync(
         StreamChannel channel, LaneHello hello, RowStreamRequest request, CancellationToken cancellation)
     {
-        using var frames = FrameScan.Frames(rows, purges, request).GetEnumerator();
-        while (true)
+        try
         {
-            try
+            foreach (var frame in FrameScan.CheckedFrames(rows, purges, request, _ => CheckSession(hello) ?? check(request)))
             {
-                if (!frames.MoveNext()) return null;
-                StreamCodec.Write(channel, frames.Current);
-            }
-            catch (Exception e) when (e is StorageException or IOException or InvalidDataException)
-            {
-                return new ReplicaRefusal(RefusalReason.Unreadable, e.Message);
+                StreamCodec.Write(channel, frame);
+                await SendAsync(channel, cancellation).ConfigureAwait(false);
+                // Rows that the filter skipped were read too.
+                var bytesRead = Math.Max(StreamCodec.BytesOf(frame), frame.IsEnd ? 0 : request.FrameBytes);
+                await rateLimiter.SpendAsync(bytesRead, cancellation).ConfigureAwait(false);
+                // Sends often complete synchronously. Let other work use this thread between frames.
+                await Task.Yield();
             }
 
-            // Check again after reading. If the partition was dropped or lost before the scan opened, the frame may lack rows.
-            if ((CheckSession(hello) ?? check(request)) is { } refusal) return refusal;
-            await SendAsync(channel, cancellation).ConfigureAwait(false);
-            // Rows that the filter skipped were read too.
-            var bytesRead = Math.Max(StreamCodec.BytesOf(frames.Current), frames.Current.IsEnd ? 0 : request.FrameBytes);
-            await rateLimiter.SpendAsync(bytesRead, cancellation).ConfigureAwait(false);
-            // Sends often complete synchronously. Let other work use this thread between frames.
-            await Task.Yield();
+            return null;
+        }
+        catch (Exception e) when (e is RefusalException or InvalidDataException)
+        {
+            return (e as RefusalException)?.Refusal ?? new ReplicaRefusal(RefusalReason.Unreadable, e.Message);
         }
     }
 

@@ -1,0 +1,157 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// Decides which partitions this node pulls, and when it hands off and drops those that it no longer owns. Pure: callers pass the time in
+/// monotonic milliseconds, run each <see cref="MoveStep"/>, and report its result.
+/// </summary>
+/// <remarks>
+/// <para>A partition is handed off only when its move is done, and every store rejects the writes that older rings route here.</para>
+/// <para>A range is never pulled and handed off at the same time. A pull skips rows that this node already has, so the handoff would not
+/// notice it and would drop them. A canceled pull counts until its result arrives.</para>
+/// </remarks>
+/// <param name="self">This node.</param>
+/// <param name="parallelPulls">The limit on concurrent pulls. There is at most one scan and one handoff.</param>
+/// <param name="retryMilliseconds">The pause before a retry. It doubles with each consecutive failure of a handoff.</param>
+/// <param name="isPulled">True for a move whose pull is complete, possibly since before a restart.</param>
+internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retryMilliseconds, Func<(int, long), bool> isPulled)
+{
+    public const int MaximumDoublings = 9;
+
+    /// <summary>The first retries do not pause, because a source often gets the ring or opens its lane a moment after this node.</summary>
+    private const int QuickRetries = 3;
+
+    private readonly Dictionary<(int Partition, long Epoch), TokenRange> _pulling = [];
+    private readonly Dictionary<(int Partition, long Epoch), Retry> _failedPulls = [];
+    private readonly Dictionary<int, Retry> _failedHandoffs = [];
+
+    /// <summary>Partitions that were dropped during the current scan, which may still list them.</summary>
+    private readonly HashSet<int> _droppedDuringScan = [];
+
+    private Ring? _ring;
+    private int _memberIndex;
+    private TokenRange? _handingOff;
+
+    /// <summary>The stray partitions, and the ring for which they were found.</summary>
+    private SortedSet<int> _stray = [];
+    private (long Epoch, int Partitions) _scanned;
+    private bool _isScanning;
+
+    /// <summary>True if a canceled pull may have stored rows that the latest scan did not see.</summary>
+    private bool _needsScan;
+
+    private readonly record struct Retry(int Failures, long NotBefore);
+
+    /// <summary>The moves that bring a partition to this node.</summary>
+    public IReadOnlySet<(int Partition, long Epoch)> Arriving { get; private set; } = new SortedSet<(int, long)>();
+
+    public int StrayPartitions => _stray.Count;
+
+    public bool HasFailures => _failedPulls.Count + _failedHandoffs.Count > 0;
+
+    /// <summary>The epoch of the ring in which this node is known to have no stray partition; 0 for none.</summary>
+    public long CleanEpoch => _stray.Count == 0 && !_needsScan && !_isScanning ? _scanned.Epoch : 0;
+
+    /// <summary>Returns true if the ring is new. The caller then cancels the pulls that are no longer <see cref="Arriving"/>.</summary>
+    public bool UseRing(Ring ring)
+    {
+        if (ring.Epoch == _ring?.Epoch) return false;
+        (_ring, _memberIndex) = (ring, ring.Document.Members.Select(member => member.ReplicaId).ToList().IndexOf(self));
+        Arriving = new SortedSet<(int, long)>(
+            from entry in ring.Document.Partitions.Index()
+            where entry.Item.Phase == MovePhase.Pending && entry.Item.Next.Contains(_memberIndex)
+            where RingMoves.PullersOf(ring.Document, entry.Item).Contains(_memberIndex)
+            select (entry.Index, entry.Item.ChangedInEpoch));
+        foreach (var ended in _failedPulls.Keys.Except(Arriving).ToList()) _failedPulls.Remove(ended);
+        return true;
+    }
+
+    /// <summary>Returns the steps to start now.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="appliedEpoch">The epoch of the ring that all stores enforce.</param>
+    /// <param name="canPull">False while moves are paused, or the disk cannot be trusted with new rows.</param>
+    /// <param name="canHandOff">False while moves are paused.</param>
+    public List<MoveStep> StartDue(long now, long appliedEpoch, bool canPull, bool canHandOff)
+    {
+        if (_ring is not { } ring) return [];
+        List<MoveStep> steps = canPull ? [.. StartPulls(ring, now)] : [];
+        // A store that is still on an older ring may accept a write for a partition that has moved to other nodes.
+        if (!_isScanning && (_needsScan || _scanned.Epoch < ring.Epoch) && appliedEpoch >= ring.Epoch)
+        {
+            (_isScanning, _needsScan) = (true, false);
+            _droppedDuringScan.Clear();
+            steps.Add(new ScanStep(ring));
+        }
+
+        if (canHandOff && StartHandoff(ring, now) is { } handoff) steps.Add(handoff);
+        return steps;
+    }
+
+    public void Complete(MoveResult result, long now)
+    {
+        var (failures, partitions) = (result.Step.Failures, result.Step.Ring.Document.Partitions.Length);
+        switch (result.Step)
+        {
+            case PullStep { Move: var move }:
+                Invariant.Assert(_pulling.Remove(move));
+                if (!Arriving.Contains(move)) _needsScan = true;
+                else if (result.Failure is null) _failedPulls.Remove(move);
+                else _failedPulls[move] = new Retry(failures + 1, now + (failures < QuickRetries ? 0 : retryMilliseconds));
+                break;
+            case ScanStep scan:
+                _stray = [.. partitions == _scanned.Partitions ? result.Stray.Except(_droppedDuringScan) : result.Stray];
+                (_isScanning, _scanned) = (false, (scan.Ring.Epoch, partitions));
+                _failedHandoffs.Clear();
+                break;
+            case HandoffStep { Partition: var partition }:
+                _handingOff = null;
+                // If the partition count has changed, this number now means another range.
+                if (partitions != _scanned.Partitions || !_stray.Contains(partition)) break;
+                if (result.Failure is null) OnDropped(partition);
+                else _failedHandoffs[partition] = new(failures + 1, now + (retryMilliseconds << Math.Min(failures, MaximumDoublings)));
+                break;
+        }
+    }
+
+    private IEnumerable<PullStep> StartPulls(Ring ring, long now)
+    {
+        // Retries go last, so that a source that is down does not hold up the partitions of the others.
+        var retries = from failed in _failedPulls where now >= failed.Value.NotBefore orderby failed.Value.NotBefore select failed.Key;
+        foreach (var move in Arriving.Where(move => !_failedPulls.ContainsKey(move)).Concat(retries))
+        {
+            if (_pulling.Count >= parallelPulls) break;
+            var range = ring.RangeOf(move.Partition);
+            if (_handingOff?.Overlaps(range) == true || isPulled(move) || !_pulling.TryAdd(move, range)) continue;
+            var owners = RingMoves.SourcesOf(ring.Document, ring.PartitionAt(move.Partition), _memberIndex);
+            // The first source sends most of the data. Rotate the list, so that the sources share that work.
+            var sources = owners.Select((_, at) => ring.Document.Members[owners[(at + move.Partition) % owners.Length]].ReplicaId);
+            yield return new PullStep(ring, move.Partition, [.. sources], _failedPulls.GetValueOrDefault(move).Failures);
+        }
+    }
+
+    private HandoffStep? StartHandoff(Ring ring, long now)
+    {
+        if (_handingOff is not null || _scanned.Partitions != ring.Document.Partitions.Length) return null;
+        foreach (var partition in _stray)
+        {
+            var (state, range) = (ring.PartitionAt(partition), ring.RangeOf(partition));
+            // While the owners of a partition change, this node's copy may still be needed. A scan remains valid for the partitions that
+            // have not changed since, so a rapid series of rings does not hold up their handoff.
+            if (state.Phase != MovePhase.None || state.ChangedInEpoch > _scanned.Epoch) continue;
+            if (ring.WriteOwnerIdsOf(partition).Contains(self) || _pulling.Values.Any(range.Overlaps)) continue;
+            if (_failedHandoffs.TryGetValue(partition, out var retry) && now < retry.NotBefore) continue;
+            _handingOff = range;
+            return new HandoffStep(ring, partition, retry.Failures);
+        }
+
+        return null;
+    }
+
+    private void OnDropped(int partition)
+    {
+        _failedHandoffs.Remove(partition);
+        _stray.Remove(partition);
+        _droppedDuringScan.Add(partition);
+    }
+}
