@@ -66,7 +66,7 @@ internal sealed class SimMover
         foreach (var step in _scheduler.StartDue(Now, _node.Replica.TakenEpoch, canPull: true, Simulation.HandsOver))
         {
             _running.Add(step, new CancellationTokenSource());
-            _node.Later(ThreadDelay(), () => Run(step));
+            _node.Later(ThreadDelay() + (step is HandoffStep ? Simulation.Moves.HandoffDelayMicroseconds : 0), () => Run(step));
         }
 
         _moves.Update(_scheduler, new ReceiveProgress());

@@ -24,6 +24,9 @@ internal sealed class SimMoves
     /// <summary>Whether a node has compared its partitions, as it must before keys become strong.</summary>
     public Func<SimNode, bool> IsCompared { get; set; } = _ => true;
 
+    /// <summary>A handoff repairs the rows that a pull has missed. A delay gives clients time to notice them.</summary>
+    public int HandoffDelayMicroseconds { get; set; }
+
     /// <summary>The maximum number of edits in one ring change.</summary>
     public int EditsAtOnce { get; set; } = 1;
 

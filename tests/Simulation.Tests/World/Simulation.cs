@@ -232,11 +232,16 @@ internal sealed class Simulation
     {
         var shape = new Chance(seed ^ 0x5eed);
         var replicas = shape.OneOf([1, 1, 2, 3]);
-        var faults = Faults.Draw(new Chance(seed)) with { RingChangeEveryMilliseconds = shape.Between(60, 400) };
+        var faults = (shape.Of(0.5) ? Faults.None : Faults.Draw(new Chance(seed))) with
+        {
+            RingChangeEveryMilliseconds = shape.Between(60, 400),
+            RefusalChance = 0.15,
+        };
         var simulation = new Simulation(
             seed, faults, Names(replicas + 4), replicas, (replicas / 2) + 1, (replicas + 1) / 2, bug, trace is not null, isScripted: false,
             looksInside: false, spares: 3);
         (simulation.Moves.EditsAtOnce, simulation.Moves.ReplaceChance) = (2, 0.5);
+        simulation.Moves.HandoffDelayMicroseconds = shape.OneOf([0, 500_000, 500_000]);
         simulation.Keys = [.. Enumerable.Range(0, 1_000).Select(number => $"key{number}").Where(key => simulation.Ring.PartitionOf(TokenOf(key)) == seed % 16).Take(10)];
         return Run(simulation, trace);
     }
