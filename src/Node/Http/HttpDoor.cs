@@ -20,106 +20,8 @@ public static class HttpDoor
     /// </summary>
     public static IEndpointRouteBuilder MapAkkaKv(this IEndpointRouteBuilder routes)
     {
-        var own = HeadRoutes.Before(AccessGate.Before(PageGate.Before(routes)));
-        foreach (var pattern in new[] { "/kv", "/kv/{**key}" })
-        {
-            own.MapPut(pattern, HandleKeyAsync);
-            own.MapGet(pattern, HandleKeyAsync);
-            own.MapDelete(pattern, HandleKeyAsync);
-        }
-
-        MultiEndpoints.Map(own);
-        BatchEndpoint.Map(own);
-        CounterEndpoint.Map(own);
-        LeaseEndpoints.Map(own);
-        WatchEndpoint.Map(own);
-        HealthEndpoints.Map(own);
-        StatusEndpoint.Map(own);
-        HintsEndpoint.Map(own);
-        DisksEndpoint.Map(own);
-        ExchangesEndpoint.Map(own);
-        EventsEndpoint.Map(own);
-        LanesEndpoint.Map(own);
-        RepairEndpoints.Map(own);
-        CompactionEndpoints.Map(own);
-        BackupEndpoints.Map(own);
-        RestoreEndpoints.Map(own);
-        ConfigEndpoint.Map(own);
-        ExplainEndpoint.Map(own);
-        RingEndpoint.Map(own);
-        AkkaEndpoints.Map(own);
-        ChangeEndpoints.Map(own);
-        UserEndpoints.Map(own);
-        IdentityEndpoint.Map(own);
-        ConsoleEndpoint.Map(own);
-        FaultInjectionEndpoints.Map(own);
-        OpenApiEndpoint.Map(own);
+        RouteTable.Map(routes);
         return routes;
-    }
-
-    /// <summary>Handles GET, HEAD, PUT and DELETE under <c>/kv</c>. It must not block, because it may run on an HTTP loop.</summary>
-    internal static async Task HandleKeyAsync(HttpContext http)
-    {
-        CacheHeaders.Add(http);
-        try
-        {
-            var (request, method) = (new KvRequest(http.Request), http.Request.Method);
-            ClientRequest? message = HttpMethods.IsPut(method) ? await request.ReadPutAsync().ConfigureAwait(false)
-                : HttpMethods.IsDelete(method) ? request.ReadDelete()
-                : request.Key is null ? null
-                : request.ReadGet();
-            if (message is null)
-            {
-                await ListingEndpoint.HandleAsync(http, request).ConfigureAwait(false);
-                return;
-            }
-
-            if (message is WriteRequest write && request.HasEmptyContext)
-                message = await MissingKeyContext.ResolveAsync(http, write).ConfigureAwait(false);
-            var reply = await AskAsync(http, message, message.Timeout).ConfigureAwait(false);
-            await RespondAsync(http, request, message, reply).ConfigureAwait(false);
-        }
-        catch (BadHttpInput input)
-        {
-            await FailAsync(http, input.Failure).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Runs a handler and turns a <see cref="BadHttpInput"/> exception into an error response.</summary>
-    internal static async Task GuardAsync(HttpContext http, Func<Task> handler)
-    {
-        try
-        {
-            await handler().ConfigureAwait(false);
-        }
-        catch (BadHttpInput input)
-        {
-            await FailAsync(http, input.Failure).ConfigureAwait(false);
-        }
-    }
-
-    private static Task RespondAsync(HttpContext http, KvRequest request, ClientRequest message, ClientReply reply)
-    {
-        switch (reply)
-        {
-            case Found found:
-                return FoundResponse.SendAsync(http, (Get)message, found);
-            case NotFound notFound:
-                Describe(http, MissingKeyContext.ForRead(http, message.Key, notFound), "", "", notFound.Replicas);
-                var text = $"The key has no value. {request.PlusNote}".TrimEnd();
-                return JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", text));
-            case WriteDone done:
-                Describe(http, done.Context, done.ETag, done.Version, done.Replicas);
-                if (done.Warning.Length + request.PlusNote.Length > 0)
-                    http.Response.Headers["X-AkkaKv-Warning"] = $"{done.Warning} {request.PlusNote}".Trim();
-                if (done.UnseenReplaced > 0)
-                    http.Response.Headers["X-AkkaKv-Unseen-Replaced"] = done.UnseenReplaced.ToString(CultureInfo.InvariantCulture);
-                if (done.Siblings > 0) http.Response.Headers["X-AkkaKv-Siblings"] = done.Siblings.ToString(CultureInfo.InvariantCulture);
-                http.Response.StatusCode = StatusCodes.Status204NoContent;
-                return Task.CompletedTask;
-            default:
-                return FailAsync(http, (RequestFailure)reply);
-        }
     }
 
     /// <summary>Sends a request to the node's router if the caller has the right to, and returns the reply.</summary>
@@ -209,7 +111,13 @@ public static class HttpDoor
         if (failure is StaleWrite stale) json.WriteString("stamp", stale.Stamp.ToString(CultureInfo.InvariantCulture));
     }
 
-    internal static Task NotReadyAsync(HttpContext http, NodeParts node) => FailAsync(http, WaitingForRing(node));
+    /// <summary>Returns the node's ring, or rejects the request if the node has none yet.</summary>
+    internal static Ring RequireRing(this NodeParts node) => node.Context.Ring ?? throw node.NotReadyError();
+
+    /// <summary>Like <see cref="RequireRing"/>, for handlers that also need the node's actors.</summary>
+    internal static Ring RequireActiveRing(this NodeParts node) => node.Lifecycle.ActiveRing ?? throw node.NotReadyError();
+
+    internal static BadHttpInput NotReadyError(this NodeParts node) => new(WaitingForRing(node));
 
     internal static NotReady WaitingForRing(NodeParts node) => new($"it is waiting for {node.Lifecycle.WaitingFor}");
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Node.Tests;
 
-public sealed class RouteRulesTests
+public sealed class RouteTableTests
 {
     [Fact]
     public async Task Every_mapped_route_should_have_a_rule_and_enforce_it()
@@ -22,14 +22,15 @@ public sealed class RouteRulesTests
         await cluster[0].Running.Parts.RingChanges.ChangeAccessAsync(_ => TestPolicy.Enforced.User("viewer").Grant("viewer", Protocol.AccessRight.Admin, "v/"));
         using var client = new HttpClient { BaseAddress = cluster.Http.Address };
 
+        var rules = RouteTable.All.ToDictionary(route => route.MethodAndPattern, route => route.Rule);
         var open = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var route in mapped!.Endpoints.Cast<RouteEndpoint>())
         {
             var pattern = route.RoutePattern.RawText!;
             foreach (var method in route.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["GET"])
             {
-                var rule = RouteRules.Of(RouteRules.IsRead(method), pattern);
-                Assert.True(rule is not null, $"{method} {pattern} has no rule. Add it to RouteRules.");
+                var declared = $"{(method == "HEAD" ? "GET" : method)} {pattern}";
+                Assert.True(rules.TryGetValue(declared, out var rule), $"{declared} is mapped, but is not in RouteTable.");
                 if (rule is RouteRule.Open or RouteRule.Identity)
                 {
                     open.Add(pattern);
@@ -54,20 +55,41 @@ public sealed class RouteRulesTests
         }
     }
 
-    [Theory]
-    [InlineData("/cluster/new")]
-    [InlineData("/kv:new")]
-    public async Task Route_without_a_rule_should_be_denied(string path)
-    {
-        await using var app = WebApplication.CreateSlimBuilder().Build();
-        AccessGate.Before(app).MapGet(path, _ => throw new InvalidOperationException("The handler ran."));
-        var http = new DefaultHttpContext { Request = { Method = "GET" }, RequestServices = app.Services };
-
-        await ((IEndpointRouteBuilder)app).DataSources.Single().Endpoints.Single().RequestDelegate!(http);
-
-        Assert.Equal(StatusCodes.Status403Forbidden, http.Response.StatusCode);
-    }
+    [Fact]
+    public void Cluster_routes_should_need_an_administrator_for_changes_and_backups_and_a_viewer_otherwise() =>
+        Assert.All(RouteTable.All.Where(route => route.Pattern.StartsWith("/cluster", StringComparison.Ordinal)), route =>
+        {
+            var isBackup = route.Pattern.Split('/', ':')[2] is "backup" or "restore";
+            Assert.Equal(isBackup || route.Method != "GET" ? RouteRule.Admin : RouteRule.Viewer, route.Rule);
+        });
 
     [Fact]
-    public void Reading_a_backup_should_need_an_administrator() => Assert.Equal(RouteRule.Admin, RouteRules.Of(isRead: true, "/cluster/backup/x"));
+    public void Only_routes_that_a_backup_or_restore_repeats_should_be_audited_as_transfers() => Assert.Equal(
+        ["/cluster/backup:export", "/cluster/restore:compare", "/cluster/restore:chunk", "/cluster/restore:checkpoint"],
+        RouteTable.All.Where(route => route.IsTransfer).Select(route => route.Pattern));
+
+    [Theory]
+    [InlineData("localhost", StatusCodes.Status403Forbidden)]
+    [InlineData("other.example", StatusCodes.Status421MisdirectedRequest)]
+    public async Task Routes_under_a_path_prefix_should_be_denied_after_the_host_check_and_before_filters(string host, int status)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Services.AddSingleton(NodeSettings.FromHocon("akkakv.node.name = n1"));
+        await using var app = builder.Build();
+        app.MapGroup("/store").AddEndpointFilter((_, _) => throw new InvalidOperationException("The filter ran.")).MapAkkaKv();
+        var endpoints = ((IEndpointRouteBuilder)app).DataSources.Single().Endpoints;
+
+        Assert.NotEmpty(endpoints);
+        foreach (var endpoint in endpoints)
+        {
+            var http = new DefaultHttpContext
+            {
+                Request = { Method = endpoint.Metadata.GetRequiredMetadata<HttpRoute>().Method, Host = new HostString(host) },
+                Connection = { RemoteIpAddress = IPAddress.Loopback },
+                RequestServices = app.Services,
+            };
+            await endpoint.RequestDelegate!(http);
+            Assert.Equal(status, http.Response.StatusCode);
+        }
+    }
 }

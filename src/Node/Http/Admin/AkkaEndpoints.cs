@@ -15,30 +15,39 @@ internal static class AkkaEndpoints
     private const int EventLimit = 1_000;
     private static readonly TimeSpan WriteGracePeriod = TimeSpan.FromSeconds(2);
 
-    public static void Map(IEndpointRouteBuilder routes)
+    public static HttpRoute[] Routes =>
+    [
+        new("GET /cluster/akka", RouteRule.Viewer, WithCluster((http, cluster) => HttpDoor.OkAsync(http, Describe(cluster))),
+            () => ApiOperation.Returning<AkkaClusterResponse>("akkaCluster", "List the Akka cluster members")),
+        new("GET /cluster/akka/events", RouteRule.Viewer, WithCluster(TailAsync), () => new(
+            "akkaEvents", "Stream Akka cluster events", [],
+            new ApiResult(200, "One event per line, starting with the current members.", ApiContent.JsonLines<AkkaEventInfo>()))),
+        Command("join", (cluster, address) => cluster.Join(address), "akkaJoin", "Join the Akka cluster at an address"),
+        Command("leave", (cluster, address) => cluster.Leave(address), "akkaLeave", "Make a member leave the Akka cluster"),
+        Command("down", (cluster, address) => cluster.Down(address), "akkaDown", "Down an Akka member"),
+        new("POST /cluster/akka:down-unreachable", RouteRule.Admin, WithCluster(DownUnreachableAsync),
+            () => new("akkaDownUnreachable", "Down all unreachable Akka members", [], Submitted)),
+    ];
+
+    private static ApiResult Submitted => new(202, "The command was submitted. It moves no data.", ApiContent.Json<AkkaCommandResponse>());
+
+    private static HttpRoute Command(string verb, Action<Cluster, Address> command, string id, string summary) => new(
+        $"POST /cluster/akka:{verb}", RouteRule.Admin, WithCluster((http, cluster) => SubmitAsync(http, cluster, command)),
+        () => new(id, summary, [new("address", "An Akka address. The default is the responding node.")], Submitted));
+
+    private static NodeHandler WithCluster(Func<HttpContext, Cluster, Task> handler) => (http, node) =>
+        node.Lifecycle.System is { WhenTerminated.IsCompleted: false } system
+            ? handler(http, Cluster.Get(system))
+            : HttpDoor.FailAsync(http, new NotReady("its actor system is being restarted"));
+
+    private static Task DownUnreachableAsync(HttpContext http, Cluster cluster)
     {
-        routes.MapGet("/cluster/akka", http => WithCluster(http, cluster => HttpDoor.OkAsync(http, Describe(cluster))));
-        routes.MapGet("/cluster/akka/events", http => WithCluster(http, cluster => TailAsync(http, cluster)));
-        routes.MapPost("/cluster/akka:join", http => Submit(http, (cluster, address) => cluster.Join(address)));
-        routes.MapPost("/cluster/akka:leave", http => Submit(http, (cluster, address) => cluster.Leave(address)));
-        routes.MapPost("/cluster/akka:down", http => Submit(http, (cluster, address) => cluster.Down(address)));
-        routes.MapPost("/cluster/akka:down-unreachable", http => WithCluster(http, cluster =>
-        {
-            var unreachable = cluster.State.Unreachable.Select(member => member.Address).ToList();
-            foreach (var address in unreachable) cluster.Down(address);
-            return AcceptAsync(http, unreachable);
-        }));
+        var unreachable = cluster.State.Unreachable.Select(member => member.Address).ToList();
+        foreach (var address in unreachable) cluster.Down(address);
+        return AcceptAsync(http, unreachable);
     }
 
-    private static Task WithCluster(HttpContext http, Func<Cluster, Task> handler) => HttpDoor.GuardAsync(http, () =>
-    {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        return node.Lifecycle.System is { } system && !system.WhenTerminated.IsCompleted
-            ? handler(Cluster.Get(system))
-            : HttpDoor.FailAsync(http, new NotReady("its actor system is being restarted"));
-    });
-
-    private static Task Submit(HttpContext http, Action<Cluster, Address> command) => WithCluster(http, cluster =>
+    private static Task SubmitAsync(HttpContext http, Cluster cluster, Action<Cluster, Address> command)
     {
         var text = http.Request.Query["address"].ToString();
         Address address;
@@ -55,7 +64,7 @@ internal static class AkkaEndpoints
             throw new BadHttpInput($"'{text}' has no host and port. Use the form {cluster.SelfAddress}.");
         command(cluster, address);
         return AcceptAsync(http, [address]);
-    });
+    }
 
     /// <summary>Responds with 202, because the command takes effect only after gossip converges.</summary>
     private static Task AcceptAsync(HttpContext http, IEnumerable<Address> addresses)

@@ -1,9 +1,10 @@
 using System.Globalization;
 using AkkaKv.Protocol;
+using static AkkaKv.Node.ApiParameter;
 
 namespace AkkaKv.Node;
 
-/// <summary>The routes behind <c>akkakv backup create</c>. None is a GET, because the viewer token must not read keys or hashes.</summary>
+/// <summary>The routes behind <c>akkakv backup create</c>. All need an administrator, as a backup has all keys and hashes.</summary>
 internal static class BackupEndpoints
 {
     /// <summary>Enough for two concurrent backups. This bounds the memory that exports use.</summary>
@@ -11,40 +12,56 @@ internal static class BackupEndpoints
 
     private const int RecordLimitBytes = 1024;
 
-    public static void Map(IEndpointRouteBuilder routes)
+    private static ApiParameter ClusterId => new("cluster", "The expected cluster ID. Other clusters respond with 409.");
+
+    /// <summary>Creates the routes for one node, with their own limit on concurrent exports.</summary>
+    public static HttpRoute[] CreateRoutes()
     {
         var slots = new SemaphoreSlim(ExportLimit);
-        routes.MapPost("/cluster/backup:metadata", http => HandleAsync(http, node => DescribeAsync(http, node)));
-        routes.MapPost("/cluster/backup:export", http => HandleAsync(http, node => ExportAsync(http, node, slots)));
-        routes.MapPost("/cluster/backup:record", http => HandleAsync(http, node => RecordAsync(http, node)));
+        return
+        [
+            Step("metadata", (http, node) => DescribeAsync(http, node.Context), () => ApiOperation.Returning<BackupMetadataResponse>(
+                "backupMetadata", "Get the ring and the time for a backup", ClusterId)),
+            Step("export", (http, node) => ExportAsync(http, node.Backups, slots), () => new(
+                "exportRange", "Export the keys of a token range for a backup",
+                [Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId],
+                new(200, "A header and the changed entries. The response may end before the last token.", ApiContent.Binary),
+                ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."))
+            {
+                Details = "The body lists the digests of the previous backup, and is empty for a full backup.",
+                Body = ApiContent.Binary,
+            }) with { IsTransfer = true },
+            Step("record", (http, node) => RecordAsync(http, node.Backups, node.Context.Time), () => ApiOperation.Returning<LastBackupInfo>(
+                "recordBackup", "Record a successful backup for the status and metrics", ClusterId)
+                with { Body = ApiContent.Json<LastBackupInfo>() }),
+        ];
     }
 
-    private static Task HandleAsync(HttpContext http, Func<NodeParts, Task> handle) => HttpDoor.GuardAsync(http, () =>
-    {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Lifecycle.ActiveRing is not { } ring || ring.MemberOf(node.Context.Self) is not { IsPresent: true })
-        {
-            return HttpDoor.NotReadyAsync(http, node);
-        }
+    private static HttpRoute Step(string verb, NodeHandler handler, Func<ApiOperation> describe) =>
+        new($"POST /cluster/backup:{verb}", RouteRule.Admin, (http, node) => HandleAsync(http, node, handler), describe);
 
+    private static Task HandleAsync(HttpContext http, NodeParts node, NodeHandler handler)
+    {
+        var ring = node.RequireActiveRing();
+        if (ring.MemberOf(node.Context.Self) is not { IsPresent: true }) throw node.NotReadyError();
         // A client that fails over between servers must not mix the keys of two clusters.
         var expected = http.Request.Query["cluster"].ToString();
         return expected.Length > 0 && !(Guid.TryParse(expected, out var id) && id == ring.Document.ClusterId)
             ? HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error(
                 "WrongCluster", $"{node.Context.Settings.Name} belongs to another cluster. Use the servers of one cluster only."))
-            : handle(node);
-    });
+            : handler(http, node);
+    }
 
-    private static Task DescribeAsync(HttpContext http, NodeParts node) => HttpDoor.OkAsync(http, new BackupMetadataResponse
+    private static Task DescribeAsync(HttpContext http, NodeContext node) => HttpDoor.OkAsync(http, new BackupMetadataResponse
     {
-        Time = node.Context.Time.GetUtcNow(),
-        Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(node.Context.Ring!.Document))),
-        MinimumFencingToken = node.Context.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
+        Time = node.Time.GetUtcNow(),
+        Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(node.Ring!.Document))),
+        MinimumFencingToken = node.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
     });
 
     private static RingDocument WithoutSecret(RingDocument ring) => ring with { ContextKey = [.. new byte[ring.ContextKey.Length]] };
 
-    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
+    private static async Task ExportAsync(HttpContext http, BackupHandle backups, SemaphoreSlim slots)
     {
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
@@ -52,7 +69,7 @@ internal static class BackupEndpoints
         try
         {
             var known = await ReadKnownAsync(http, range).ConfigureAwait(false);
-            await node.Backups.Export!.RunAsync(range, known, body =>
+            await backups.Export!.RunAsync(range, known, body =>
             {
                 CacheHeaders.Add(http);
                 http.Response.ContentType = "application/octet-stream";
@@ -94,11 +111,11 @@ internal static class BackupEndpoints
         }
     }
 
-    private static async Task RecordAsync(HttpContext http, NodeParts node)
+    private static async Task RecordAsync(HttpContext http, BackupHandle backups, TimeProvider time)
     {
         var body = await RequestBody.ReadAsync(http.Request, RecordLimitBytes, (_, _) => new BadRequest("The body is too large."))
             .ConfigureAwait(false);
-        var backup = ReadBackup(body, node.Context.Time.GetUtcNow());
+        var backup = ReadBackup(body, time.GetUtcNow());
         // Under a keep-concurrent rule, a put without the current context would add a sibling each time.
         var reply = await HttpDoor.AskAsync(http, new Get(LastBackup.Key) { IsFromNode = true }, null).ConfigureAwait(false);
         if (reply is not RequestFailure)
@@ -109,8 +126,8 @@ internal static class BackupEndpoints
         }
 
         if (reply is RequestFailure failure) throw new BadHttpInput(failure);
-        node.Backups.LastBackup.Note(backup);
-        await HttpDoor.OkAsync(http, node.Backups.LastBackup.Latest!).ConfigureAwait(false);
+        backups.LastBackup.Note(backup);
+        await HttpDoor.OkAsync(http, backups.LastBackup.Latest!).ConfigureAwait(false);
     }
 
     private static LastBackupInfo ReadBackup(byte[] body, DateTimeOffset now)

@@ -2,78 +2,112 @@ using System.Globalization;
 using System.Text;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Http.Features;
+using static AkkaKv.Node.ApiParameter;
 
 namespace AkkaKv.Node;
 
 /// <summary>Routes that stage, preview and commit ring changes, and control the resulting partition moves.</summary>
 internal static class ChangeEndpoints
 {
-    public static void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapGet("/cluster/plan", http => HandleAsync(http, (_, _) => { }));
-        routes.MapPost("/cluster/plan:clear", http => HandleAsync(
-            http, (node, ring) => Clear(node, ring, http.Request.Query["edit"].ToString())));
-        Stage("join", (node, query) => new JoinEdit(Card(node, Text(query, "node"))));
-        Stage("leave", (_, query) => new LeaveEdit(Text(query, "node")));
-        Stage("remove", (_, query) => new RemoveEdit(Text(query, "node")));
-        Stage("weight", (_, query) => new WeightEdit(Text(query, "node"), Number(query, "weight")));
-        Stage("move", (node, query) => Place(node, query));
-        Stage("partitions", (_, query) => new PartitionsEdit(Number(query, "count")));
-        Stage("replicas", (_, query) => Replicas(query));
-        routes.MapPost("/cluster/plan:rule", http => HandleAsync(
-            http, (node, ring) => node.RingChanges.Staged.Add(ring.Document, Rule(http), node.Peers.Features)));
-        Stage("replace", (node, query) => new ReplaceEdit(
-            Member(node, Text(query, "node")).ReplicaId, Card(node, Text(query, "with")), query["lost"] == "true"));
-        routes.MapGet("/cluster/rules", RulesAsync);
-        routes.MapPost("/cluster/commit", CommitAsync);
-        routes.MapPost("/cluster/recover", RecoverAsync);
-        routes.MapGet("/cluster/moves", http => MovesAsync(http, _ => { }));
-        routes.MapPost("/cluster/moves:pause", http => MovesAsync(http, moves => moves.IsPaused = true));
-        routes.MapPost("/cluster/moves:resume", http => MovesAsync(http, moves => moves.IsPaused = false));
-        routes.MapPost("/cluster/moves:cancel", http => DecideAsync(
-            http, ring => ring.Partitions.Any(partition => partition.Phase == MovePhase.Pending) ? RingChange.Cancelled(ring) : null));
+    private delegate void PlanUpdate(HttpRequest request, NodeParts node, Ring ring);
 
-        void Stage(string verb, Func<NodeParts, IQueryCollection, RingEdit> edit) => routes.MapPost(
-            $"/cluster/plan:{verb}",
-            http => HandleAsync(
-                http, (node, ring) => node.RingChanges.Staged.Add(ring.Document, edit(node, http.Request.Query), node.Peers.Features)));
-    }
+    public static HttpRoute[] Routes =>
+    [
+        Plan("GET /cluster/plan", RouteRule.Viewer, (_, _, _) => { }, "plan", "Show the staged changes and their effect", () => []),
+        Plan("POST /cluster/plan:clear", RouteRule.Admin,
+            (request, node, ring) => Clear(node.RingChanges.Staged, ring, request.Query["edit"].ToString()),
+            "clearPlan", "Discard staged changes",
+            () => [new("edit", "The text of one change to discard. By default, all changes are discarded.")]),
+        Stage("join", (node, request) => new JoinEdit(Card(node, Text(request, "node"))),
+            "stageJoin", "Stage the join of a waiting node", () => [Required("node", "The node's name.")]),
+        Stage("leave", (_, request) => new LeaveEdit(Text(request, "node")),
+            "stageLeave", "Stage the decommissioning of a member", () => [MemberName]),
+        Stage("remove", (_, request) => new RemoveEdit(Text(request, "node")),
+            "stageRemove", "Stage the removal of a member whose data is lost", () => [MemberName]),
+        Stage("replace", Replace, "stageReplace", "Stage the replacement of a member by a waiting node", () =>
+            [MemberName, Required("with", "The waiting node's name."), new("lost", "The member's data is lost.", ApiType.Boolean)]),
+        Stage("weight", (_, request) => new WeightEdit(Text(request, "node"), Number(request, "weight")),
+            "stageWeight", "Stage a change to a member's share of the data",
+            () => [MemberName, Required("weight", "The new weight, at least 1.", ApiType.Integer)]),
+        Stage("move", Place, "stageMove", "Stage a new rack or data center for a member",
+            () => [MemberName, new("rack", "The new rack."), new("dataCenter", "The new data center.")]),
+        Stage("partitions", (_, request) => new PartitionsEdit(Number(request, "count")),
+            "stagePartitions", "Stage a new partition count", () => [Required("count", "A power of two.", ApiType.Integer)]),
+        Stage("replicas", (_, request) => Replicas(request), "stageReplicas", "Stage a new replication factor",
+            () => [Required("count", "A count for every data center, or NAME=COUNT repeated for each data center.", ApiType.Array)]),
+        Stage("rule", (_, request) => Rule(request.HttpContext), "stageRule", "Stage a consistency rule for a key prefix", () =>
+        [
+            Required("prefix", "The key prefix. The empty prefix sets the default."),
+            Required("policy", "strong, siblings (or ordinary), last-write-wins, keep-concurrent, or none to remove the rule."),
+        ]),
+        Change("POST /cluster/commit", (http, node, _) => CommitAsync(http, node.RingChanges),
+            "commit", "Commit the changes staged on this node", () => []),
+        Change("POST /cluster/moves:cancel", (http, node, _) => node.RingChanges.ProposeAsync(CancelMoves, http.RequestAborted),
+            "cancelMoves", "Cancel all pending partition moves", () => []),
+        Change("POST /cluster/recover", (http, node, ring) => Task.FromResult(Recover(http, node, ring)),
+            "recover", "Force a new ring after losing a majority or restoring a backup", () =>
+            [
+                new("lost", "Comma-separated names of the lost members. Writes stored only on them are lost."),
+                new("restored", "The whole cluster was restored from a backup. Cannot be combined with lost.", ApiType.Boolean),
+            ]),
+        new("GET /cluster/rules", RouteRule.Viewer, (http, node) => RulesAsync(http, node.RequireActiveRing()),
+            () => ApiOperation.Returning<RulesResponse>("rules", "List the consistency rules")),
+        new("GET /cluster/moves", RouteRule.Viewer, (http, node) => MovesAsync(http, node, _ => { }),
+            () => ApiOperation.Returning<MovesResponse>("moves", "Get the progress of partition moves")),
+        new("POST /cluster/moves:pause", RouteRule.Admin, (http, node) => MovesAsync(http, node, moves => moves.IsPaused = true),
+            () => ApiOperation.Returning<MovesResponse>("pauseMoves", "Pause partition moves on this node")),
+        new("POST /cluster/moves:resume", RouteRule.Admin, (http, node) => MovesAsync(http, node, moves => moves.IsPaused = false),
+            () => ApiOperation.Returning<MovesResponse>("resumeMoves", "Resume partition moves on this node")),
+    ];
+
+    private static ApiParameter MemberName => Required("node", "The member's name.");
+
+    private static HttpRoute Stage(
+        string verb, Func<NodeParts, HttpRequest, RingEdit> edit, string id, string summary, ApiParameters query) => Plan(
+        $"POST /cluster/plan:{verb}", RouteRule.Admin,
+        (request, node, ring) => node.RingChanges.Staged.Add(ring.Document, edit(node, request), node.Peers.Features), id, summary, query);
+
+    private static HttpRoute Plan(string route, RouteRule rule, PlanUpdate update, string id, string summary, ApiParameters query) =>
+        new(route, rule, (http, node) => PlanAsync(http, node, node.RequireActiveRing(), update), () => new(
+            id, summary, [.. query(), new("ring", "Include the resulting ring.", ApiType.Boolean)],
+            ApiResult.Ok<PlanResponse>("The plan for all changes staged on this node."), ApiResult.ChangeRejected));
+
+    /// <summary>A route that changes the ring and describes the result.</summary>
+    private static HttpRoute Change(
+        string route, Func<HttpContext, NodeParts, Ring, Task<RingDocument>> change, string id, string summary, ApiParameters query) => new(
+        route, RouteRule.Admin, (http, node) => CommittedAsync(http, change(http, node, node.RequireActiveRing())),
+        () => new(id, summary, query(), ApiResult.Ok<CommitResponse>("The change is committed."), ApiResult.ChangeRejected));
 
     /// <summary>Updates the staged edits and responds with the resulting plan.</summary>
-    private static Task HandleAsync(HttpContext http, Action<NodeParts, Ring> update) => GuardAsync(http, (node, ring) =>
+    private static Task PlanAsync(HttpContext http, NodeParts node, Ring ring, PlanUpdate update)
     {
-        update(node, ring);
+        update(http.Request, node, ring);
         var edits = node.RingChanges.Staged.All;
         var plan = RingPlan.Of(ring.Document, edits);
         return HttpDoor.OkAsync(http, PlanDescription.Of(node, edits, plan, withRing: http.Request.Query["ring"] == "true"));
-    });
+    }
 
     /// <summary>Discards the staged edit with the given text, or all edits if the text is empty.</summary>
-    private static void Clear(NodeParts node, Ring ring, string text)
+    private static void Clear(StagedEdits staged, Ring ring, string text)
     {
-        var staged = node.RingChanges.Staged;
         if (text.Length == 0) staged.Remove(staged.All);
         else if (staged.All.FirstOrDefault(edit => edit.TextIn(ring) == text) is { } named) staged.TakeBack(ring.Document, named);
         else throw new RingChangeException($"'{text}' is not staged.");
     }
 
-    private static Task CommitAsync(HttpContext http) => GuardAsync(http, async (node, _) =>
+    private static async Task<RingDocument> CommitAsync(HttpContext http, RingChanges changes)
     {
-        var edits = node.RingChanges.Staged.All;
+        var edits = changes.Staged.All;
         if (edits.Count == 0) throw new RingChangeException("Nothing is staged.");
-        var decided = await node.RingChanges.ProposeAsync(before => RingChange.Apply(before, edits), http.RequestAborted)
-            .ConfigureAwait(false);
-        node.RingChanges.Staged.Remove(edits);
-        await CommittedAsync(http, decided).ConfigureAwait(false);
-    });
+        var decided = await changes.ProposeAsync(before => RingChange.Apply(before, edits), http.RequestAborted).ConfigureAwait(false);
+        changes.Staged.Remove(edits);
+        return decided;
+    }
 
-    private static Task DecideAsync(HttpContext http, RingUpdate change) => GuardAsync(http, async (node, _) =>
-    {
-        var decided = await node.RingChanges.ProposeAsync(change, http.RequestAborted).ConfigureAwait(false);
-        await CommittedAsync(http, decided).ConfigureAwait(false);
-    });
+    private static RingDocument? CancelMoves(RingDocument ring) =>
+        ring.Partitions.Any(partition => partition.Phase == MovePhase.Pending) ? RingChange.Cancelled(ring) : null;
 
-    private static Task RecoverAsync(HttpContext http) => GuardAsync(http, async (node, ring) =>
+    private static RingDocument Recover(HttpContext http, NodeParts node, Ring ring)
     {
         var lost = http.Request.Query["lost"].ToString().Split(',', StringSplitOptions.RemoveEmptyEntries);
         var isRestored = http.Request.Query["restored"] == "true";
@@ -97,17 +131,17 @@ internal static class ChangeEndpoints
 
         next = RingRecovery.WithRevisionFloor(next, node.Context.Time.GetUtcNow(), node.Context.Settings.MinimumFencingToken);
         node.RingChanges.Force(next);
-        await CommittedAsync(http, next).ConfigureAwait(false);
-    });
+        return next;
+    }
 
     /// <summary>True if a lost member was replaced by a reachable node of the same name, which a recovery must keep.</summary>
     private static bool HasRunningSuccessor(NodeParts node, Ring ring, string name) =>
         ring.Document.Members.Any(member => member.Name == name && member.State == RingMemberState.Lost)
         && ring.Members.Any(member => member.Name == name && node.Peers.IsReachable(member.ReplicaId));
 
-    private static Task MovesAsync(HttpContext http, Action<NodeMoves> update) => GuardAsync(http, async (node, ring) =>
+    private static async Task MovesAsync(HttpContext http, NodeParts node, Action<NodeMoves> update)
     {
-        var moves = node.Moves;
+        var (ring, moves) = (node.RequireActiveRing(), node.Moves);
         update(moves);
         var report = moves.Report(node.Context.Self, node.Disk.AppliedRing.Epoch);
         var progress = await MoveProgressDescription.GatherAsync(node, ring).ConfigureAwait(false);
@@ -126,7 +160,7 @@ internal static class ChangeEndpoints
             Detail = report.Detail,
             Progress = progress,
         }).ConfigureAwait(false);
-    });
+    }
 
     private static string StateOfMoves(NodeParts node, Ring ring, MoveReport report) =>
         Findings.RecoveryNeeded(ring.Document) is { } needed ? $"blocked: strong keys are waiting for '{needed.Command}'"
@@ -135,7 +169,7 @@ internal static class ChangeEndpoints
         : "nearly done: this node still has data to hand off or delete";
 
     /// <summary>Lists the conflict policy of each key prefix. The empty prefix is the default and is always listed.</summary>
-    private static Task RulesAsync(HttpContext http) => GuardAsync(http, (_, ring) =>
+    private static Task RulesAsync(HttpContext http, Ring ring)
     {
         var rules = ring.Document.ConflictRules;
         if (!rules.Any(rule => rule.Prefix.IsEmpty)) rules = rules.Add(new ConflictRule([], ring.Conflicts.Of([])));
@@ -146,7 +180,7 @@ internal static class ChangeEndpoints
             Rules = [.. sorted.Select(Describe)],
             PendingRules = PendingRules(ring.Document),
         });
-    });
+    }
 
     private static RuleInfo Describe(ConflictRule rule) => new()
     {
@@ -162,35 +196,16 @@ internal static class ChangeEndpoints
             .Select(rule => Encoding.UTF8.GetString(rule.Prefix.AsSpan())),
     ];
 
-    private static Task CommittedAsync(HttpContext http, RingDocument ring) => HttpDoor.OkAsync(http, new CommitResponse
+    private static async Task CommittedAsync(HttpContext http, Task<RingDocument> change)
     {
-        RingEpoch = ring.Epoch,
-        Moves = ring.Partitions.Sum(partition => RingMoves.ArrivalsOf(partition).Count()),
-        PendingRules = PendingRules(ring),
-    });
+        var ring = await change.ConfigureAwait(false);
+        var moves = ring.Partitions.Sum(partition => RingMoves.ArrivalsOf(partition).Count());
+        var response = new CommitResponse { RingEpoch = ring.Epoch, Moves = moves, PendingRules = PendingRules(ring) };
+        await HttpDoor.OkAsync(http, response).ConfigureAwait(false);
+    }
 
-    private static Task GuardAsync(HttpContext http, Func<NodeParts, Ring, Task> handle) => HttpDoor.GuardAsync(http, async () =>
-    {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Lifecycle.ActiveRing is not { } ring)
-        {
-            await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
-            return;
-        }
-
-        try
-        {
-            await handle(node, ring).ConfigureAwait(false);
-        }
-        catch (RingChangeException error)
-        {
-            await HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error("RingChange", error.Message)).ConfigureAwait(false);
-        }
-    });
-
-    private static string Text(IQueryCollection query, string name) => query.TryGetValue(name, out var text) && text.ToString().Length > 0
-        ? text.ToString()
-        : throw new BadHttpInput($"'{name}' is missing.");
+    private static string Text(HttpRequest request, string name) =>
+        request.Query[name].ToString() is { Length: > 0 } text ? text : throw new BadHttpInput($"'{name}' is missing.");
 
     /// <summary>
     /// Parses a rule edit. Like a key, the prefix can contain any bytes; it can also be empty. The policy <c>none</c> removes the rule.
@@ -209,17 +224,17 @@ internal static class ChangeEndpoints
             : throw new BadHttpInput($"'policy' is '{name}'; it must be {ConflictPolicies.Choice}, or none to remove the rule.");
     }
 
-    private static int Number(IQueryCollection query, string name) =>
-        int.TryParse(Text(query, name), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+    private static int Number(HttpRequest request, string name) =>
+        int.TryParse(Text(request, name), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new BadHttpInput($"'{name}' is '{query[name]}'; it must be a number.");
+            : throw new BadHttpInput($"'{name}' is '{request.Query[name]}'; it must be a number.");
 
-    private static ReplicasEdit Replicas(IQueryCollection query)
+    private static ReplicasEdit Replicas(HttpRequest request)
     {
         try
         {
-            _ = Text(query, "count");
-            return ReplicasEdit.Parse(query["count"]!);
+            _ = Text(request, "count");
+            return ReplicasEdit.Parse(request.Query["count"]!);
         }
         catch (FormatException error)
         {
@@ -231,16 +246,19 @@ internal static class ChangeEndpoints
         node.Context.Ring!.Document.Members.LastOrDefault(member => member.Name == name && member.State != RingMemberState.Removed)
         ?? throw new RingChangeException($"There is no member '{name}'.");
 
-    private static PlaceEdit Place(NodeParts node, IQueryCollection query)
+    private static ReplaceEdit Replace(NodeParts node, HttpRequest request) =>
+        new(Member(node, Text(request, "node")).ReplicaId, Card(node, Text(request, "with")), request.Query["lost"] == "true");
+
+    private static PlaceEdit Place(NodeParts node, HttpRequest request)
     {
-        var member = Member(node, Text(query, "node"));
+        var member = Member(node, Text(request, "node"));
         return new PlaceEdit(
             member.Name,
-            PlaceName(query, "dataCenter") ?? member.DataCenter,
-            PlaceName(query, "rack") ?? member.Rack);
+            PlaceName(request, "dataCenter") ?? member.DataCenter,
+            PlaceName(request, "rack") ?? member.Rack);
     }
 
-    private static string? PlaceName(IQueryCollection query, string name) => !query.TryGetValue(name, out var text) ? null
+    private static string? PlaceName(HttpRequest request, string name) => !request.Query.TryGetValue(name, out var text) ? null
         : NodeSettings.IsPlaceName(text.ToString()) ? text.ToString()
         : throw new BadHttpInput($"'{name}' must not contain control characters.");
 

@@ -3,16 +3,13 @@ namespace AkkaKv.Node;
 /// <summary><c>GET /cluster/config</c>: every setting, with its value on this node and the source of that value.</summary>
 internal static class ConfigEndpoint
 {
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/config", HandleAsync);
+    public static HttpRoute Route => new("GET /cluster/config", RouteRule.Viewer, (http, node) => HandleAsync(http, node.Context.Settings),
+        () => ApiOperation.Returning<ConfigResponse>("config", "Get the node's effective configuration"));
 
-    private static Task HandleAsync(HttpContext http)
+    private static Task HandleAsync(HttpContext http, NodeSettings settings) => HttpDoor.OkAsync(http, new ConfigResponse
     {
-        var settings = http.RequestServices.GetRequiredService<NodeSettings>();
-        return HttpDoor.OkAsync(http, new ConfigResponse
-        {
-            Node = settings.Name,
-            Settings = [.. settings.Effective().Select(SettingInfo.Of)],
-            Warnings = settings.Warnings,
-        });
-    }
+        Node = settings.Name,
+        Settings = [.. settings.Effective().Select(SettingInfo.Of)],
+        Warnings = settings.Warnings,
+    });
 }

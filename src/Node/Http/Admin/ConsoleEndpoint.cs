@@ -30,13 +30,20 @@ internal static class ConsoleEndpoint
     /// <summary>The console's file names.</summary>
     public static IEnumerable<string> Names => Files.Value.Keys;
 
-    public static void Map(IEndpointRouteBuilder routes)
-    {
-        // If the host application maps the same paths, its routes take precedence.
-        routes.MapGet("/", GreetAsync).WithOrder(1);
-        routes.MapGet(Path, http => SendAsync(http, "index.html")).WithOrder(1);
-        routes.MapGet($"{Path}/{{file}}", http => SendAsync(http, (string)http.GetRouteValue("file")!)).WithOrder(1);
-    }
+    public static HttpRoute[] Routes =>
+    [
+        Page("/", GreetAsync, () => new(
+            "root", "Identify the node", [],
+            ApiResult.Ok("The node's name.", "text/plain"), new(302, "Browsers are redirected to the console."))),
+        Page(Path, http => SendAsync(http, "index.html"), () => new(
+            "console", "Open the web console", [], ApiResult.Ok("The console page.", "text/html"))),
+        Page($"{Path}/{{file}}", http => SendAsync(http, (string)http.GetRouteValue("file")!), () => new(
+            "consoleFile", "Get a file of the web console", [new ApiParameter("file", "The file name.").InPath()],
+            ApiResult.Ok("The file.", "*/*"))),
+    ];
+
+    private static HttpRoute Page(string pattern, RequestDelegate handler, Func<ApiOperation> describe) =>
+        new($"GET {pattern}", RouteRule.Open, handler, describe) { IsOverridable = true };
 
     private static Task GreetAsync(HttpContext http)
     {

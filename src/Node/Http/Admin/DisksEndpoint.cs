@@ -3,11 +3,11 @@ namespace AkkaKv.Node;
 /// <summary><c>GET /cluster/disks</c>: the local stores, the last known state of the peers' disks, and slow replicas.</summary>
 internal static class DisksEndpoint
 {
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/disks", HandleAsync);
+    public static HttpRoute Route => new("GET /cluster/disks", RouteRule.Viewer, HandleAsync,
+        () => ApiOperation.Returning<DisksResponse>("disks", "Get the state of the node's storage"));
 
-    private static Task HandleAsync(HttpContext http)
+    private static Task HandleAsync(HttpContext http, NodeParts node)
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
         var disk = node.Disk;
         var isConfirmed = disk.Identity.IsConfirmed;
         return DiagnosticResponse.SendAsync(http, new DisksResponse

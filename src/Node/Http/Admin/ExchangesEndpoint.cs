@@ -3,11 +3,11 @@ namespace AkkaKv.Node;
 /// <summary><c>GET /cluster/exchanges</c>: the latest Merkle tree comparison of each partition that this node shares with others.</summary>
 internal static class ExchangesEndpoint
 {
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/exchanges", HandleAsync);
+    public static HttpRoute Route => new("GET /cluster/exchanges", RouteRule.Viewer, HandleAsync,
+        () => ApiOperation.Returning<ExchangesResponse>("exchanges", "Get the node's anti-entropy progress"));
 
-    private static Task HandleAsync(HttpContext http)
+    private static Task HandleAsync(HttpContext http, NodeParts node)
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
         var (settings, repairs) = (node.Context.Settings.Repair, node.Repairs);
         var totals = repairs.Totals;
         return DiagnosticResponse.SendAsync(http, new ExchangesResponse

@@ -14,26 +14,21 @@ internal static class ExplainEndpoint
 
     private static readonly TimeSpan ReplicaLimit = TimeSpan.FromSeconds(2);
 
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet(Path, HandleAsync);
+    public static HttpRoute Route => new($"GET {Path}", RouteRule.Viewer, HandleAsync, () => ApiOperation.Returning<ExplainResponse>(
+        "explain", "Show what each replica stores for a key", ApiParameter.Required("key", "The key.")));
 
-    private static Task HandleAsync(HttpContext http) => HttpDoor.GuardAsync(http, async () =>
+    private static async Task HandleAsync(HttpContext http, NodeParts node)
     {
         var raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         if (!RequestTarget.TryParse(raw, Path, out var target, out var error)) throw new BadHttpInput(error);
         if (target.BytesOf("key") is not { Length: > 0 and <= KeyLimits.MaximumBytes } key)
             throw new BadHttpInput($"The parameter 'key' is required and must be 1 to {KeyLimits.MaximumBytes} bytes long.");
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Lifecycle.ActiveRing is not { } ring)
-        {
-            await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
-            return;
-        }
-
+        var ring = node.RequireActiveRing();
         if (node.Context.Access.CheckKey(HttpLogin.CallerOf(http), key, AccessRight.Read, ReverseProxy.ClientOf(http)) is { } denial)
             throw new BadHttpInput(denial);
         var explained = await node.Explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
         await HttpDoor.OkAsync(http, Describe(node, key, explained)).ConfigureAwait(false);
-    });
+    }
 
     private static ExplainResponse Describe(NodeParts node, byte[] key, Explained explained)
     {

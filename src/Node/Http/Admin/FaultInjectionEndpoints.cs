@@ -8,17 +8,24 @@ namespace AkkaKv.Node;
 /// </summary>
 internal static class FaultInjectionEndpoints
 {
-    public static void Map(IEndpointRouteBuilder routes)
+    public static HttpRoute[] Routes =>
+    [
+        Links("cut", query => query["node"].ToString().Split(','), () => ApiOperation.Returning<CutLinksResponse>(
+            "cutLinks", "Cut the links to some nodes and restore all others",
+            ApiParameter.Required("node", "Comma-separated node names."))),
+        Links("restore", _ => [], () => ApiOperation.Returning<CutLinksResponse>("restoreLinks", "Restore all links")),
+    ];
+
+    private static HttpRoute Links(string verb, Func<IQueryCollection, string[]> names, Func<ApiOperation> describe) => new(
+        $"POST /cluster/links:{verb}", RouteRule.Admin, (http, node) => CutAsync(http, node, names(http.Request.Query)),
+        () => describe() with { Details = "Available only if akkakv.trials.cut-links is on." })
     {
-        if (routes.ServiceProvider.GetService<NodeSettings>() is not { CanCutLinks: true }) return;
-        routes.MapPost("/cluster/links:cut", http => CutAsync(http, http.Request.Query["node"].ToString().Split(',')));
-        routes.MapPost("/cluster/links:restore", http => CutAsync(http, []));
-    }
+        Condition = settings => settings is { CanCutLinks: true },
+    };
 
     /// <summary>Cuts the links to the named nodes, and restores all others.</summary>
-    private static Task CutAsync(HttpContext http, string[] names) => HttpDoor.GuardAsync(http, async () =>
+    private static async Task CutAsync(HttpContext http, NodeParts node, string[] names)
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
         var others = node.Context.Ring?.Members.Where(member => member.ReplicaId != node.Context.Self).ToList() ?? [];
         if (names.FirstOrDefault(name => others.All(member => member.Name != name)) is { } unknown)
             throw new BadHttpInput($"'{unknown}' is not a peer. The peers are {string.Join(", ", others.Select(peer => peer.Name))}.");
@@ -33,5 +40,5 @@ internal static class FaultInjectionEndpoints
         }
 
         await HttpDoor.OkAsync(http, new CutLinksResponse { Cut = names }).ConfigureAwait(false);
-    });
+    }
 }

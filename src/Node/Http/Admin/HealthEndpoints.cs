@@ -3,19 +3,27 @@ namespace AkkaKv.Node;
 /// <summary>The liveness and readiness probes.</summary>
 internal static class HealthEndpoints
 {
-    public static void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapGet("/health/live", http => Results.Text("live\n").ExecuteAsync(http));
-        routes.MapGet("/health/ready", ReadyAsync);
-    }
+    public static HttpRoute[] Routes =>
+    [
+        new("GET /health/live", RouteRule.Open, http => Results.Text("live\n").ExecuteAsync(http), () => new(
+            "live", "Check that the process is running", [], ApiResult.Ok("The process is running.", "text/plain"))),
+        new("GET /health/ready", RouteRule.Open, ReadyAsync, () => new(
+            "ready", "Check that the node is ready for requests", [], ApiResult.Ok<ReadinessResponse>("The node is ready."),
+            new(503, "The node is not ready.", ApiContent.Json<ReadinessResponse>()))),
+        // NodeTelemetry maps the Prometheus exporter's own handler, which checks no credentials.
+        new($"GET {NodeTelemetry.PrometheusPath}", RouteRule.Open, Handler: null, () => new(
+            "metrics", "Get Prometheus metrics", [], ApiResult.Ok("Metrics in the Prometheus text format.", "text/plain"))
+        {
+            Details = "Available on standalone nodes that have the Prometheus exporter enabled.",
+        }),
+    ];
 
     /// <summary>Responds to <c>/health/ready</c> before the node's stores are open.</summary>
     public static Task NotReadyAsync(HttpContext http, string reason) =>
         DiagnosticResponse.SendAsync(http, new ReadinessResponse { Missing = reason }, isAvailable: false);
 
-    private static Task ReadyAsync(HttpContext http)
+    private static Task ReadyAsync(HttpContext http, NodeParts node)
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
         var reason = WhyNotReady(node);
         var response = new ReadinessResponse
         {

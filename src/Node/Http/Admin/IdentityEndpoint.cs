@@ -5,13 +5,15 @@ namespace AkkaKv.Node;
 /// <summary><c>GET /whoami</c>: the caller's identity and what it may do.</summary>
 internal static class IdentityEndpoint
 {
-    // A host application's own route takes precedence.
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/whoami", HandleAsync).WithOrder(1);
-
-    private static Task HandleAsync(HttpContext http)
+    public static HttpRoute Route => new("GET /whoami", RouteRule.Identity, HandleAsync, () => new(
+        "whoAmI", "Get the caller's identity and rights", [], ApiResult.Ok<IdentityResponse>("The caller.")))
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Context.Access.Policy is not { Mode: var mode }) return HttpDoor.NotReadyAsync(http, node);
+        IsOverridable = true,
+    };
+
+    private static Task HandleAsync(HttpContext http, NodeParts node)
+    {
+        var mode = node.Context.Access.Policy?.Mode ?? throw node.NotReadyError();
         var caller = HttpLogin.CallerOf(http);
         AccessGrant[] grants = caller.IsAnonymousForKeys && mode != AccessMode.Enforced ? [new([], AccessRight.Write)] : [.. caller.Grants];
         return HttpDoor.OkAsync(http, new IdentityResponse

@@ -11,25 +11,32 @@ internal static class RepairEndpoints
 
     private static readonly TimeSpan JobTimeout = TimeSpan.FromSeconds(3);
 
-    public static void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapGet("/cluster/repair", http => HandleAsync(http, RepairVerb.Show));
-        routes.MapPost("/cluster/repair:start", http => HandleAsync(http, RepairVerb.Start));
-        routes.MapPost("/cluster/repair:pause", http => HandleAsync(http, RepairVerb.Pause));
-        routes.MapPost("/cluster/repair:resume", http => HandleAsync(http, RepairVerb.Resume));
-    }
+    public static HttpRoute[] Routes =>
+    [
+        Jobs("GET /cluster/repair", RouteRule.Viewer, RepairVerb.Show, "repairJobs", "List repair jobs"),
+        Jobs("POST /cluster/repair:start", RouteRule.Admin, RepairVerb.Start, "startRepair", "Start a repair round"),
+        Jobs("POST /cluster/repair:pause", RouteRule.Admin, RepairVerb.Pause, "pauseRepair", "Pause repair jobs"),
+        Jobs("POST /cluster/repair:resume", RouteRule.Admin, RepairVerb.Resume, "resumeRepair", "Resume repair jobs"),
+    ];
 
-    private static Task HandleAsync(HttpContext http, RepairVerb verb) => HttpDoor.GuardAsync(http, async () =>
+    private static HttpRoute Jobs(string route, RouteRule rule, RepairVerb verb, string id, string summary) =>
+        new(route, rule, (http, node) => HandleAsync(http, node, verb), () => new(
+            id, summary,
+            [
+                new("partition", "Select one partition.", ApiType.Integer),
+                new("from", "The first partition of a page.", ApiType.Integer),
+                new("limit", "The page size. The default is 256 for GET and all partitions for POST.", ApiType.Integer),
+            ],
+            ApiResult.Ok<RepairResponse>("The state of the jobs."),
+            ApiResult.Error(400, "Repair jobs are disabled, or a parameter is invalid."),
+            new(503, "Some jobs did not respond, or no ring exists.",
+                ApiContent.Json<RepairResponse>(), ApiContent.Json<ErrorResponse>())));
+
+    private static async Task HandleAsync(HttpContext http, NodeParts node, RepairVerb verb)
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
         if (!node.Context.Settings.RepairJobs.IsEnabled)
             throw new BadHttpInput("Repair jobs are disabled: akkakv.repair-jobs.enabled is off.");
-        if (node.Context.Ring is not { } ring || node.RepairJobs.Orders is not { } region)
-        {
-            await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
-            return;
-        }
-
+        var (ring, region) = (node.RequireRing(), node.RepairJobs.Orders ?? throw node.NotReadyError());
         var (first, count) = Range(http.Request.Query, ring.Document.Partitions.Length, defaultsToAll: verb != RepairVerb.Show);
         var responses = new RepairShown?[count];
         using var slots = new SemaphoreSlim(MaximumConcurrency);
@@ -52,7 +59,7 @@ internal static class RepairEndpoints
         })).ConfigureAwait(false);
         var status = responses.Any(response => response is null) ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status200OK;
         await HttpDoor.JsonAsync(http, status, ApiJson.Serialize(Describe(ring, first, responses))).ConfigureAwait(false);
-    });
+    }
 
     /// <summary>Selects one partition or a page of partitions. Without a limit, a command applies to all partitions.</summary>
     private static (int First, int Count) Range(IQueryCollection query, int partitions, bool defaultsToAll)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using AkkaKv.Protocol;
+using static AkkaKv.Node.ApiParameter;
 
 namespace AkkaKv.Node;
 
@@ -14,17 +15,32 @@ internal static class RestoreEndpoints
     /// <summary>Holds the largest ring in base64.</summary>
     private const int BodyLimitBytes = 16 << 20;
 
-    public static void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapGet("/cluster/restore", http => HandleAsync(http, GetAsync));
-        routes.MapPost("/cluster/restore:check", http => HandleAsync(http, CheckAsync));
-        routes.MapPost("/cluster/restore:compare", http => HandleAsync(http, CompareAsync));
-        routes.MapPost("/cluster/restore:begin", http => HandleAsync(http, BeginAsync));
-        routes.MapPost("/cluster/restore:chunk", http => HandleAsync(http, WriteAsync));
-        routes.MapPost("/cluster/restore:checkpoint", http => HandleAsync(http, CheckpointAsync));
-        routes.MapPost("/cluster/restore:finish", http => HandleAsync(http, FinishAsync));
-        routes.MapPost("/cluster/restore:abort", http => HandleAsync(http, AbortAsync));
-    }
+    private delegate Task<T> StepHandler<T>(HttpContext http, NodeParts node, RestoreCoordinator restores);
+
+    public static HttpRoute[] Routes =>
+    [
+        new("GET /cluster/restore", RouteRule.Admin, WithCoordinator(GetAsync),
+            () => ApiOperation.Returning<RestoreResponse>("restore", "Get the state of the latest restore")),
+        Step("check", CheckAsync, "Check that a restore can begin, without changing anything", ApiContent.Json<RestoreBody>()),
+        Step("compare", CompareAsync, "Compare backup entries with the cluster, without changing anything", ApiContent.Binary,
+            () => [new("prefix64", "Compares only the keys with this prefix, in base64.")]) with { IsTransfer = true },
+        Step("begin", BeginAsync, "Begin a restore, which replaces any unfinished one", ApiContent.Json<RestoreBody>()),
+        Step("chunk", WriteAsync, "Store backup entries on their owners", ApiContent.Binary, () => [Id]) with { IsTransfer = true },
+        Step("checkpoint", CheckpointAsync, "Save the progress of a restore", body: null,
+            () => [Id, Required("position", "A token in hexadecimal. All lower tokens have been restored.")]) with { IsTransfer = true },
+        Step("finish", FinishAsync, "Restore the users and complete a restore", ApiContent.Json<RestoreBody>(), () => [Id]),
+        Step("abort", AbortAsync, "End the unfinished restore, if there is one", body: null),
+    ];
+
+    private static ApiParameter Id => Required("id", "The ID that the restore received when it began.", ApiType.Integer);
+
+    private static HttpRoute Step<T>(string verb, StepHandler<T> step, string summary, ApiContent? body, ApiParameters? query = null) =>
+        new($"POST /cluster/restore:{verb}", RouteRule.Admin, WithCoordinator(step), () => new(
+            $"{verb}Restore", summary, query?.Invoke() ?? [], ApiResult.Ok<T>("Success."),
+            ApiResult.Error(409, "The restore is not possible, or another one has replaced it."))
+        {
+            Body = body,
+        });
 
     private static async Task<RestoreResponse> GetAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
@@ -130,27 +146,20 @@ internal static class RestoreEndpoints
     private static async Task<RestoreResponse> AbortAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
         Describe(node, await restores.AbortAsync().ConfigureAwait(false));
 
-    private static Task HandleAsync<T>(HttpContext http, Func<HttpContext, NodeParts, RestoreCoordinator, Task<T>> step) =>
-        HttpDoor.GuardAsync(http, async () =>
+    private static NodeHandler WithCoordinator<T>(StepHandler<T> step) => async (http, node) =>
+    {
+        if (node is not { Lifecycle.ActiveRing: not null, Backups.Restores: { } restores }) throw node.NotReadyError();
+        try
         {
-            var node = http.RequestServices.GetRequiredService<NodeParts>();
-            if (node is not { Lifecycle.ActiveRing: not null, Backups.Restores: { } restores })
-            {
-                await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
-                return;
-            }
-
-            try
-            {
-                await HttpDoor.OkAsync(http, await step(http, node, restores).ConfigureAwait(false)).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is RestoreException or RingChangeException)
-            {
-                var failure = e as RestoreException ?? RestoreException.Refused(e.Message);
-                var status = failure.IsTransient ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status409Conflict;
-                await HttpDoor.JsonAsync(http, status, ApiJson.Error(failure.Error, failure.Message)).ConfigureAwait(false);
-            }
-        });
+            await HttpDoor.OkAsync(http, await step(http, node, restores).ConfigureAwait(false)).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RestoreException or RingChangeException)
+        {
+            var failure = e as RestoreException ?? RestoreException.Refused(e.Message);
+            var status = failure.IsTransient ? StatusCodes.Status503ServiceUnavailable : StatusCodes.Status409Conflict;
+            await HttpDoor.JsonAsync(http, status, ApiJson.Error(failure.Error, failure.Message)).ConfigureAwait(false);
+        }
+    };
 
     private static uint IdOf(HttpContext http) =>
         uint.TryParse(http.Request.Query["id"], NumberStyles.None, CultureInfo.InvariantCulture, out var id)

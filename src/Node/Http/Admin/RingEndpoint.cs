@@ -6,16 +6,22 @@ namespace AkkaKv.Node;
 /// <summary><c>GET /cluster/ring</c>: the members and partition owners in this node's current ring.</summary>
 internal static class RingEndpoint
 {
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/ring", HandleAsync);
+    public static HttpRoute Route => new("GET /cluster/ring", RouteRule.Viewer, HandleAsync, () => new(
+        "ring", "Get the members and partition owners",
+        [
+            new("form", "short selects the compact form, which has an ETag."),
+            ApiParameter.Header("If-None-Match", "The ETag of a cached compact form."),
+        ],
+        new(200, "The ring.", ApiContent.Json<RingResponse>(), ApiContent.Json<ShortRingResponse>()),
+        new(304, "The ring has not changed.")));
 
-    private static Task HandleAsync(HttpContext http) => HttpDoor.GuardAsync(http, () =>
+    private static Task HandleAsync(HttpContext http, NodeParts node)
     {
         var form = http.Request.Query["form"].ToString();
         if (form is not ("" or "short")) throw new BadHttpInput($"'form' is '{form}'; it must be short or omitted.");
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Context.Ring is not { } ring) return HttpDoor.NotReadyAsync(http, node);
+        var ring = node.RequireRing();
         return form == "short" ? ShortAsync(http, ring.Document) : HttpDoor.OkAsync(http, Describe(node, ring));
-    });
+    }
 
     /// <summary>Sends the short form. It changes only with the ring epoch, so it supports conditional requests.</summary>
     private static Task ShortAsync(HttpContext http, RingDocument ring)

@@ -14,13 +14,15 @@ internal static class StatusEndpoint
     /// <summary>How long a request without figures waits for the members' reports before its findings use the previous ones.</summary>
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromMilliseconds(500);
 
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/cluster/status", HandleAsync);
+    public static HttpRoute Route => new("GET /cluster/status", RouteRule.Viewer, HandleAsync, () => new(
+        "status", "Get the cluster's health", [new("figures", "now adds each member's statistics; history also adds their recent load.")],
+        ApiResult.Ok<ClusterStatus>("The status."),
+        new(503, "No ring exists yet, or the node is starting.", ApiContent.Json<ClusterStatus>(), ApiContent.Json<ErrorResponse>())));
 
-    private static Task HandleAsync(HttpContext http) => HttpDoor.GuardAsync(http, async () =>
+    private static async Task HandleAsync(HttpContext http, NodeParts node)
     {
         var figures = http.Request.Query["figures"].ToString();
         if (figures is not ("" or "now" or "history")) throw new BadHttpInput($"'figures' is '{figures}'; it must be now or history.");
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
         var restore = node.Backups.LastRestore.RefreshAsync().WaitAsync(ReportTimeout);
         var refresh = Task.WhenAll(node.Reclaim.Space.RefreshAsync(), node.Backups.LastBackup.RefreshAsync());
         await refresh.WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -43,7 +45,7 @@ internal static class StatusEndpoint
         HotKeyFilter.Apply(status, node.Context.Access, HttpLogin.CallerOf(http));
         status.LatestEvent = node.Context.Events.Latest[0].At;
         await DiagnosticResponse.SendAsync(http, status, isAvailable: ring is not null).ConfigureAwait(false);
-    });
+    }
 
     private static ClusterStatus Describe(NodeParts node, Ring ring, ImmutableDictionary<ReplicaId, JsonElement> reports)
     {

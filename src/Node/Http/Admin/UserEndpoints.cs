@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Http.Features;
+using static AkkaKv.Node.ApiParameter;
 
 namespace AkkaKv.Node;
 
@@ -12,28 +13,42 @@ internal static class UserEndpoints
     /// <summary>Parses a request and checks it against the node's current policy.</summary>
     private delegate Task<Change> ChangeReader(HttpContext http, RequestTarget target, AccessPolicy current);
 
-    public static void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapGet("/cluster/users", http => ShowAsync(http, (_, ring) => AccessDescriptions.Of(ring)));
-        routes.MapGet("/cluster/access", http => ShowAsync(http, DescribeAccess));
-        Post("/cluster/users:add", ["name"], AddAsync);
-        Post("/cluster/users:password", ["name"], SetPasswordAsync);
-        Post("/cluster/users:remove", ["name"], (_, target, current) => Task.FromResult(Remove(target, current)));
-        Post("/cluster/users:grant", ["name", "right", "prefix"], (_, target, _) => Task.FromResult(Grant(target)));
-        Post("/cluster/users:revoke", ["name", "right", "prefix"], (_, target, current) => Task.FromResult(Revoke(target, current)));
-        Post("/cluster/access:mode", ["mode"], (_, target, _) => Task.FromResult(SetMode(target)));
+    public static HttpRoute[] Routes =>
+    [
+        new("GET /cluster/users", RouteRule.Viewer,
+            (http, node) => HttpDoor.OkAsync(http, AccessDescriptions.Of(node.RequireRing().Document)),
+            () => new("users", "List the users and their grants", [], ApiResult.Ok<UsersResponse>("The users."))),
+        Post("/cluster/users:add", AddAsync, "addUser", "Add a user without rights", () => [Name], hasPassword: true),
+        Post("/cluster/users:password", SetPasswordAsync, "setPassword", "Change a user's password", () => [Name], hasPassword: true),
+        Post("/cluster/users:remove", (_, target, current) => Task.FromResult(Remove(target, current)),
+            "removeUser", "Remove a user", () => [Name]),
+        Post("/cluster/users:grant", (_, target, _) => Task.FromResult(Grant(target)),
+            "grant", "Set a user's right to a prefix", () => [Name, Right.AsRequired(), Prefix]),
+        Post("/cluster/users:revoke", (_, target, current) => Task.FromResult(Revoke(target, current)),
+            "revoke", "Remove a user's grant for a prefix", () => [Name, Right, Prefix]),
+        new("GET /cluster/access", RouteRule.Viewer,
+            (http, node) => HttpDoor.OkAsync(http, DescribeAccess(node.Context, node.RequireRing().Document)),
+            () => new("access", "Get the access mode and the node's count of anonymous requests", [],
+                ApiResult.Ok<AccessResponse>("The mode and the count."))),
+        Post("/cluster/access:mode", (_, target, _) => Task.FromResult(SetMode(target)),
+            "setAccessMode", "Set the mode", () => [Required("mode", "off, permissive or enforced.")]),
+    ];
 
-        void Post(string path, string[] parameters, ChangeReader read) =>
-            routes.MapPost(path, http => HttpDoor.GuardAsync(http, () => ChangeAsync(http, TargetOf(http, path, parameters), read)));
-    }
+    private static ApiParameter Name => Required("name", "The user's name.");
 
-    private static Task ShowAsync<T>(HttpContext http, Func<NodeContext, RingDocument, T> describe)
-    {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        return node.Context.Ring is { } ring
-            ? HttpDoor.OkAsync(http, describe(node.Context, ring.Document))
-            : HttpDoor.NotReadyAsync(http, node);
-    }
+    private static ApiParameter Right => new("right", "read, write or admin.");
+
+    private static ApiParameter Prefix => Required("prefix", "The key prefix; empty for all keys.");
+
+    /// <summary>A route that changes the policy. It accepts only the documented parameters.</summary>
+    private static HttpRoute Post(
+        string path, ChangeReader read, string id, string summary, ApiParameters query, bool hasPassword = false) =>
+        new($"POST {path}", RouteRule.Admin, (http, node) => ChangeAsync(http, node, TargetOf(http, path, query), read), () => new(
+            id, summary, query(), ApiResult.Ok<UsersResponse>("The change is committed."),
+            ApiResult.Error(400, "A parameter or the password is invalid."), ApiResult.ChangeRejected)
+        {
+            Body = hasPassword ? ApiContent.Json<PasswordBody>() : null,
+        });
 
     private static AccessResponse DescribeAccess(NodeContext node, RingDocument ring) => new()
     {
@@ -45,30 +60,17 @@ internal static class UserEndpoints
         LastAnonymousFrom = node.Access.LastAnonymous?.Source?.ToString(),
     };
 
-    private static async Task ChangeAsync(HttpContext http, RequestTarget target, ChangeReader read)
+    private static async Task ChangeAsync(HttpContext http, NodeParts node, RequestTarget target, ChangeReader read)
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Context.Ring is not { } ring)
-        {
-            await HttpDoor.NotReadyAsync(http, node).ConfigureAwait(false);
-            return;
-        }
-
-        try
-        {
-            var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
-            var change = await read(http, target, ring.Document.Access).ConfigureAwait(false);
-            // The caller controls how long its body takes to arrive, and may have lost its rights since the request began.
-            if (AdminGate.RejectionOf(http, node.Context, ClusterAccess.Admin) is { } rejection) throw new BadHttpInput(rejection);
-            // Not canceled when the caller disconnects, so that the change is still audited.
-            var decided = await node.RingChanges.ChangeAccessAsync(change.Edit, CancellationToken.None).ConfigureAwait(false);
-            node.Context.Access.Audit.PolicyChanged(caller, source, $"{change.Text} epoch={decided.Epoch}");
-            await HttpDoor.OkAsync(http, AccessDescriptions.Of(decided)).ConfigureAwait(false);
-        }
-        catch (RingChangeException error)
-        {
-            await HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error("RingChange", error.Message)).ConfigureAwait(false);
-        }
+        var ring = node.RequireRing();
+        var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
+        var change = await read(http, target, ring.Document.Access).ConfigureAwait(false);
+        // The caller controls how long its body takes to arrive, and may have lost its rights since the request began.
+        if (AdminGate.RejectionOf(http, node.Context, ClusterAccess.Admin) is { } rejection) throw new BadHttpInput(rejection);
+        // Not canceled when the caller disconnects, so that the change is still audited.
+        var decided = await node.RingChanges.ChangeAccessAsync(change.Edit, CancellationToken.None).ConfigureAwait(false);
+        node.Context.Access.Audit.PolicyChanged(caller, source, $"{change.Text} epoch={decided.Epoch}");
+        await HttpDoor.OkAsync(http, AccessDescriptions.Of(decided)).ConfigureAwait(false);
     }
 
     private static async Task<Change> AddAsync(HttpContext http, RequestTarget target, AccessPolicy current)
@@ -119,8 +121,9 @@ internal static class UserEndpoints
         return new Change($"mode {AccessNames.Of(mode)}", policy => policy.WithMode(mode));
     }
 
-    private static RequestTarget TargetOf(HttpContext http, string path, string[] parameters)
+    private static RequestTarget TargetOf(HttpContext http, string path, ApiParameters query)
     {
+        string[] parameters = [.. query().Select(parameter => parameter.Name)];
         var raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
         if (!RequestTarget.TryParse(raw, path, out var target, out var error)) throw new BadHttpInput(error);
         return target.FirstParameterNotIn(parameters) is { } unknown

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using AkkaKv.Protocol;
+using static AkkaKv.Node.KeyDocumentation;
 
 namespace AkkaKv.Node;
 
@@ -14,8 +15,12 @@ internal static class BatchEndpoint
     /// <summary>Limits the concurrent reads of one batch by the expected size of their responses.</summary>
     private const int ReadAheadBytes = 512 * 1024;
 
-    public static void Map(IEndpointRouteBuilder routes) =>
-        routes.MapPost(BatchFormat.Path, http => HttpDoor.GuardAsync(http, () => HandleAsync(http)));
+    public static HttpRoute Route => new($"POST {BatchFormat.Path}", RouteRule.Keys, (http, _) => HandleAsync(http), () => new(
+        "batch", "Execute a batch of binary requests from the .NET client", [],
+        new(200, "The responses, in completion order.", new ApiContent(BatchFormat.ContentType)), Invalid, TooLarge, Unavailable)
+    {
+        Body = new(BatchFormat.ContentType),
+    });
 
     private static async Task HandleAsync(HttpContext http)
     {

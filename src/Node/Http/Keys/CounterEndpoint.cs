@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Protocol;
+using static AkkaKv.Node.KeyDocumentation;
 
 namespace AkkaKv.Node;
 
@@ -8,7 +9,15 @@ internal static class CounterEndpoint
 {
     private const string Path = "/kv:add";
 
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapPost(Path, http => HttpDoor.GuardAsync(http, async () =>
+    public static HttpRoute Route => new($"POST {Path}", RouteRule.Keys, (http, _) => HandleAsync(http), () => new(
+        "add", "Add to a counter",
+        [Key.AsRequired(), new("by", "The amount to add. The default is 1.", ApiType.Integer), Ttl, Deadline, .. Conditions],
+        [ApiResult.Ok<CounterResponse>("The new value.") with { Headers = VersionHeaders }, .. WriteErrors])
+    {
+        Details = "The key must be strong. A missing key counts as 0. The TTL applies only if this request creates the counter.",
+    });
+
+    private static async Task HandleAsync(HttpContext http)
     {
         var add = new KvRequest(http.Request, Path).ReadAdd();
         var reply = await HttpDoor.AskAsync(http, add, add.Timeout).ConfigureAwait(false);
@@ -26,5 +35,5 @@ internal static class CounterEndpoint
             json.WriteString("value", added.Number.ToString(CultureInfo.InvariantCulture));
             json.WriteString("version", added.Version);
         })).ConfigureAwait(false);
-    }));
+    }
 }

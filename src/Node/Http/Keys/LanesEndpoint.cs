@@ -1,16 +1,16 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>GET /lanes</c>: the addresses on which nodes accept lanes from clients. Like the key routes, it requires no admin token.
+/// <c>GET /lanes</c>: the addresses on which nodes accept lanes from clients. It is open, because clients read it before they log in.
 /// </summary>
 internal static class LanesEndpoint
 {
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet("/lanes", HandleAsync);
+    public static HttpRoute Route => new("GET /lanes", RouteRule.Open, HandleAsync,
+        () => ApiOperation.Returning<LanesResponse>("lanes", "List the binary protocol addresses of the nodes"));
 
-    private static Task HandleAsync(HttpContext http)
+    private static Task HandleAsync(HttpContext http, NodeParts node)
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        if (node.Context.Ring is not { } ring) return HttpDoor.NotReadyAsync(http, node);
+        var ring = node.RequireRing();
         var nodes = ring.Members.Select(member => new LaneAddressInfo
         {
             Name = member.Name,

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
+using static AkkaKv.Node.KeyDocumentation;
 
 namespace AkkaKv.Node;
 
@@ -9,23 +10,31 @@ internal static class LeaseEndpoints
     private const string AcquirePath = "/kv:acquire";
     private const string ReleasePath = "/kv:release";
 
-    public static void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapPost(AcquirePath, http => HttpDoor.GuardAsync(http, () => AcquireAsync(http)));
-        routes.MapPost(ReleasePath, http => HttpDoor.GuardAsync(http, () => ReleaseAsync(http)));
-    }
+    public static HttpRoute[] Routes =>
+    [
+        new($"POST {AcquirePath}", RouteRule.Keys, (http, node) => AcquireAsync(http, node.Watches, node.Context.Time), () => new(
+            "acquire", "Acquire or renew a lease on a strong key",
+            [
+                Key.AsRequired(), Ttl.AsRequired(), Holder, Deadline,
+                new("token", "The fencing token of the lease to renew. Requires holder.", ApiType.Integer),
+                new("name", "A display name for the holder."),
+                new("wait", "How many seconds to wait for the lease, up to 600.", ApiType.Number),
+            ],
+            ApiResult.Ok<LeaseResponse>("The lease."), Invalid, ApiResult.Error(423, "Another holder has the lease."), Unavailable)),
+        new($"POST {ReleasePath}", RouteRule.Keys, (http, _) => ReleaseAsync(http), () => new(
+            "release", "Release a lease", [Key.AsRequired(), Holder.AsRequired(), Deadline],
+            new(204, "The lease is released."), Invalid, Unavailable)),
+    ];
 
-    private static async Task AcquireAsync(HttpContext http)
+    private static async Task AcquireAsync(HttpContext http, WatchHandle watches, TimeProvider time)
     {
         var request = new KvRequest(http.Request, AcquirePath);
         var (acquire, wait) = (request.ReadAcquire(), request.ReadWait());
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
-        var time = node.Context.Time;
         var started = time.GetTimestamp();
         // If the caller disconnects, polling stops and the caller loses its place in the queue.
         var (reply, sentAt) = await LeaseWait.RunAsync(
-            (poll, _) => HttpDoor.AskAsync(http, poll, poll.Timeout), (watch, stop) => WatchAsync(node, watch, stop), acquire, wait, time,
-            http.RequestAborted).ConfigureAwait(false);
+            (poll, _) => HttpDoor.AskAsync(http, poll, poll.Timeout), (watch, stop) => WatchAsync(watches, watch, stop), acquire, wait,
+            time, http.RequestAborted).ConfigureAwait(false);
         if (reply is not Acquired acquired)
         {
             await HttpDoor.FailAsync(http, (RequestFailure)reply).ConfigureAwait(false);
@@ -46,9 +55,9 @@ internal static class LeaseEndpoints
 
     /// <summary>The caller needs no right to read the key, because it never sees the events. A failure ends the watch.</summary>
     private static async IAsyncEnumerable<WatchBatch> WatchAsync(
-        NodeParts node, WatchKeys request, [EnumeratorCancellation] CancellationToken stop)
+        WatchHandle watches, WatchKeys request, [EnumeratorCancellation] CancellationToken stop)
     {
-        using var subscription = node.Watches.Open(request);
+        using var subscription = watches.Open(request);
         while (await subscription.ReadAsync(stop).ConfigureAwait(false) is WatchBatch batch) yield return batch;
     }
 

@@ -43,7 +43,7 @@ internal static class MissingKeyContext
     private static ReadOnlyMemory<byte> Of(HttpContext http, ReadOnlyMemory<byte> key)
     {
         var node = http.RequestServices.GetRequiredService<NodeParts>();
-        var ring = node.Context.Ring ?? throw new BadHttpInput(HttpDoor.WaitingForRing(node));
+        var ring = node.RequireRing();
         return ring.ContextCodec.Seal(CausalContext.OfMissingKey(Token.Of(key.Span)));
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Text.Json;
 using AkkaKv.Protocol;
+using static AkkaKv.Node.KeyDocumentation;
 
 namespace AkkaKv.Node;
 
@@ -10,17 +11,31 @@ internal static class MultiEndpoints
     private const string GetPath = "/kv:get";
     private const string PutPath = "/kv:put";
 
-    public static void Map(IEndpointRouteBuilder routes)
-    {
-        routes.MapPost(GetPath, http => HandleAsync(
-            http, async () => await new MultiRequestReader(http.Request, GetPath).ReadGetAsync().ConfigureAwait(false)));
-        routes.MapPost(PutPath, http => HandleAsync(
-            http, async () => await new MultiRequestReader(http.Request, PutPath).ReadPutAsync().ConfigureAwait(false)));
-    }
+    public static HttpRoute[] Routes =>
+    [
+        new($"POST {GetPath}", RouteRule.Keys, (http, _) => GetAsync(http), () => new(
+            "getMany", "Read up to 1,000 keys", [R, Strict, Deadline],
+            ApiResult.Ok<MultiResponse>("One result per key."), Invalid, TooLarge, Unavailable)
+        {
+            Body = ApiContent.Json<MultiGetBody>(),
+        }),
+        new($"POST {PutPath}", RouteRule.Keys, (http, _) => PutAsync(http), () => new(
+            "putMany", "Write or delete up to 1,000 keys", [W, Ttl, Deadline],
+            ApiResult.Ok<MultiResponse>("One result per key."), Invalid, TooLarge, Unavailable)
+        {
+            Details = "This is not a transaction. Each write succeeds or fails independently.",
+            Body = ApiContent.Json<MultiPutBody>(),
+        }),
+    ];
 
-    private static Task HandleAsync(HttpContext http, Func<Task<MultiRequest>> read) => HttpDoor.GuardAsync(http, async () =>
+    private static Task GetAsync(HttpContext http) => HandleAsync(http, new MultiRequestReader(http.Request, GetPath).ReadGetAsync());
+
+    private static Task PutAsync(HttpContext http) => HandleAsync(http, new MultiRequestReader(http.Request, PutPath).ReadPutAsync());
+
+    private static async Task HandleAsync<T>(HttpContext http, Task<T> reading)
+        where T : MultiRequest
     {
-        var request = await read().ConfigureAwait(false);
+        var request = await reading.ConfigureAwait(false);
         switch (await HttpDoor.AskAsync(http, request, request.Timeout).ConfigureAwait(false))
         {
             case MultiReply multi:
@@ -32,7 +47,7 @@ internal static class MultiEndpoints
                 await HttpDoor.FailAsync(http, failure).ConfigureAwait(false);
                 break;
         }
-    });
+    }
 
     private static void Write(HttpContext http, Utf8JsonWriter json, MultiRequest request, MultiReply multi)
     {

@@ -1,4 +1,6 @@
 using AkkaKv.Protocol;
+using static AkkaKv.Node.ApiParameter;
+using static AkkaKv.Node.KeyDocumentation;
 
 namespace AkkaKv.Node;
 
@@ -19,11 +21,30 @@ internal sealed class WatchEndpoint : WatchResponse
 
     protected override string ContentType => ServerSentEvents.ContentType;
 
-    public static void Map(IEndpointRouteBuilder routes) => routes.MapGet(
-        Path, http => HttpDoor.GuardAsync(http, () => new WatchEndpoint(http, new KvRequest(http.Request, Path).ReadWatch()).SendAsync()));
+    public static HttpRoute Route => new($"GET {Path}", RouteRule.Keys, (http, _) => HandleAsync(http), () => new(
+        "watch", "Stream the changes to a key or prefix",
+        [
+            Key,
+            new("prefix", "Watch all keys that start with these bytes. Specify either key or prefix."),
+            new("existing", "Send the existing keys first. Ignored when resuming.", ApiType.Boolean),
+            new("values", "Set to false to omit the values.", ApiType.Boolean),
+            new("resume", "The ID of the last event that was processed, from any node."),
+            Header("Last-Event-ID", "Like resume, which it overrides."),
+        ],
+        new(200, "Server-sent events.", new ApiContent(ServerSentEvents.ContentType, typeof(WatchEventResponse)))
+        {
+            Headers = [new(BatchFormat.KeepAliveHeader, "The interval between keep-alive comments, in milliseconds.")],
+        },
+        Invalid, Unavailable)
+    {
+        Details = "Delivers the current state of each changed key, at least once. Rapid changes may be coalesced. "
+            + "If the request accepts text/event-stream, a transient rejection is a failure event instead of status 503.",
+    });
 
     /// <summary>An EventSource reconnects after a stream that has ended, but never after an error status.</summary>
     protected override bool IsSentInStream(RequestFailure rejection) => _isEventSource && rejection.IsTransient;
 
     protected override ReadOnlyMemory<byte> Encode(ClientReply reply) => ServerSentEvents.Encode(reply, _withValues, isFirst: !HasStarted);
+
+    private static Task HandleAsync(HttpContext http) => new WatchEndpoint(http, new KvRequest(http.Request, Path).ReadWatch()).SendAsync();
 }

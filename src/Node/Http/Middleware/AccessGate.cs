@@ -6,26 +6,21 @@ namespace AkkaKv.Node;
 /// <summary>Identifies the caller and applies the route's <see cref="RouteRule"/> before a handler runs or a body is read.</summary>
 internal static class AccessGate
 {
-    private static readonly Forbidden NoRule = new("This route has no access rule, so it is denied. Add it to RouteRules.");
+    private static readonly Forbidden Prefixed = new("This route is mapped under a path prefix. Call MapAkkaKv without a prefix.");
 
-    /// <summary>Returns a route group that guards every route that is added to it.</summary>
-    public static IEndpointRouteBuilder Before(IEndpointRouteBuilder routes)
+    /// <summary>Applies a route's rule to its endpoint. The rule covers only the declared path, so any other path is denied.</summary>
+    public static void Guard(RouteEndpointBuilder endpoint, HttpRoute route)
     {
-        var group = routes.MapGroup("");
-        ((IEndpointConventionBuilder)group).Finally(endpoint =>
-        {
-            if (endpoint is not RouteEndpointBuilder { RequestDelegate: { } inner } route) return;
-            var pattern = route.RoutePattern.RawText ?? "";
-            var (ofReads, ofChanges) = (RouteRules.Of(isRead: true, pattern), RouteRules.Of(isRead: false, pattern));
-            route.RequestDelegate = http => HandleAsync(http, RouteRules.IsRead(http.Request.Method) ? ofReads : ofChanges, inner);
-        });
-        return group;
+        var handler = endpoint.RequestDelegate!;
+        endpoint.Metadata.Add(route);
+        endpoint.RequestDelegate = endpoint.RoutePattern.RawText == route.Pattern
+            ? http => HandleAsync(http, route.Rule, handler)
+            : http => HttpDoor.FailAsync(http, Prefixed);
     }
 
     /// <summary>Runs a handler if the rule admits the caller. It does not block for key routes, which may run on an HTTP loop.</summary>
-    public static Task HandleAsync(HttpContext http, RouteRule? routeRule, RequestDelegate handler)
+    public static Task HandleAsync(HttpContext http, RouteRule rule, RequestDelegate handler)
     {
-        if (routeRule is not { } rule) return HttpDoor.FailAsync(http, NoRule);
         if (rule == RouteRule.Open) return handler(http);
         var node = http.RequestServices.GetRequiredService<NodeParts>().Context;
         if (rule == RouteRule.Keys && node.Access.IsOff) return handler(http);
@@ -88,7 +83,8 @@ internal static class AccessGate
         }
         finally
         {
-            if (RouteRules.IsTransfer(http.Request.Path.Value)) audit.Transfer(caller, source, $"{action} status={status}");
+            var route = http.GetEndpoint()?.Metadata.GetMetadata<HttpRoute>();
+            if (route is { IsTransfer: true }) audit.Transfer(caller, source, $"{action} status={status}");
             else audit.AdminAction(caller, source, $"{action} status={status}");
         }
     }

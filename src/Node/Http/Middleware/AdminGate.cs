@@ -46,7 +46,7 @@ internal static class AdminGate
                 : mode != AccessMode.Off ? "Log in as an administrator instead."
                 : "This node has no admin token, so it accepts changes only from its own machine, without a token. "
                     + "For remote access, set akkakv.http.admin-token on the nodes.";
-            return new Forbidden(RouteRules.IsRead(http.Request.Method)
+            return new Forbidden(HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method)
                 ? $"This request requires more access than the viewer token gives. {nextStep}"
                 : $"This request makes a change, but the viewer token is read-only. {nextStep}");
         }

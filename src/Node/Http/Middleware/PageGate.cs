@@ -18,15 +18,7 @@ internal static class PageGate
     /// <summary>Health checks accept any host name, because they reveal only the node's state.</summary>
     private const string Open = "/health";
 
-    /// <summary>Returns a route group that guards every route that is added to it.</summary>
-    public static IEndpointRouteBuilder Before(IEndpointRouteBuilder routes)
-    {
-        var group = routes.MapGroup("");
-        group.Guard();
-        return group;
-    }
-
-    /// <summary>Guards a route outside that group, such as <c>/metrics</c>.</summary>
+    /// <summary>Guards a route, or every route in a group.</summary>
     public static void Guard(this IEndpointConventionBuilder routes) => routes.Finally(endpoint =>
     {
         if (endpoint is not RouteEndpointBuilder { RequestDelegate: { } inner } route) return;

@@ -7,30 +7,16 @@ using Microsoft.OpenApi;
 
 namespace AkkaKv.Node;
 
-/// <summary>Generates the OpenAPI document from <see cref="KeyOperations"/>, <see cref="AdminOperations"/> and the contracts.</summary>
+/// <summary>Generates the OpenAPI document from <see cref="RouteTable"/> and the contracts.</summary>
 /// <remarks>
-/// The handlers parse raw requests, so ASP.NET Core cannot infer their parameters. A test checks the operation lists against the mapped
-/// routes. The generator uses a private service provider: it adds nothing to node startup, and neither reads nor changes the OpenAPI and
-/// JSON options of a host application.
+/// The handlers parse raw requests, so ASP.NET Core cannot infer their parameters. The generator uses a private service provider: it adds
+/// nothing to node startup, and neither reads nor changes the OpenAPI and JSON options of a host application.
 /// </remarks>
 internal static class OpenApiGenerator
 {
     private const string DocumentName = "akkakv";
     private const string TokenScheme = "token";
     private const string UserScheme = "user";
-
-    private static (string Tag, IEnumerable<ApiOperation> Operations)[] Groups =>
-    [
-        ("Keys", KeyOperations.All),
-        ("Monitoring", AdminOperations.Monitoring),
-        ("Diagnostics", AdminOperations.Diagnostics),
-        ("Repair", AdminOperations.Repairs),
-        ("Backup", AdminOperations.Backups),
-        ("Ring changes", AdminOperations.RingChanges),
-        ("Access control", AccessOperations.All),
-        ("Restore", AdminOperations.Restore),
-        ("Akka cluster", AdminOperations.AkkaCluster),
-    ];
 
     public static async Task<byte[]> GenerateAsync()
     {
@@ -62,7 +48,7 @@ internal static class OpenApiGenerator
         };
         // Relative to the document's URL, because a proxy may serve the node under a path prefix.
         document.Servers = [new OpenApiServer { Url = "." }];
-        document.Tags = Groups.Select(group => new OpenApiTag { Name = group.Tag }).ToHashSet();
+        document.Tags = RouteTable.Groups.Select(group => new OpenApiTag { Name = group.Tag }).ToHashSet();
         document.AddComponent<IOpenApiSecurityScheme>(TokenScheme, new OpenApiSecurityScheme
         {
             Type = SecuritySchemeType.Http,
@@ -82,19 +68,21 @@ internal static class OpenApiGenerator
     private static void AddPaths(OpenApiDocument document)
     {
         document.Paths = [];
-        foreach (var (tag, operations) in Groups)
+        foreach (var (tag, routes) in RouteTable.Groups)
         {
-            foreach (var operation in operations)
+            foreach (var route in routes)
             {
-                document.Paths.TryAdd(operation.Path, new OpenApiPathItem());
-                var path = (OpenApiPathItem)document.Paths[operation.Path];
-                path.AddOperation(HttpMethod.Parse(operation.Method), Describe(document, tag, operation));
+                var template = route.Pattern.Replace("**", "", StringComparison.Ordinal);
+                document.Paths.TryAdd(template, new OpenApiPathItem());
+                var path = (OpenApiPathItem)document.Paths[template];
+                path.AddOperation(HttpMethod.Parse(route.Method), Describe(document, tag, route));
             }
         }
     }
 
-    private static OpenApiOperation Describe(OpenApiDocument document, string tag, ApiOperation operation)
+    private static OpenApiOperation Describe(OpenApiDocument document, string tag, HttpRoute route)
     {
+        var operation = route.Describe();
         var described = new OpenApiOperation
         {
             OperationId = operation.Id,
@@ -103,26 +91,25 @@ internal static class OpenApiGenerator
             Tags = new HashSet<OpenApiTagReference> { new(tag, document) },
             Parameters = [.. operation.Parameters.Select(Describe)],
             RequestBody = operation.Body is { } body
-                ? new OpenApiRequestBody { Required = operation.Method == HttpMethods.Post, Content = Describe(document, [body]) }
+                ? new OpenApiRequestBody { Required = route.Method == HttpMethods.Post, Content = Describe(document, [body]) }
                 : null,
             Responses = [],
         };
         foreach (var result in operation.Results) Add(result.Status.ToString(CultureInfo.InvariantCulture), result);
-        var rule = RouteRules.Of(RouteRules.IsRead(operation.Method), operation.Path);
-        if (rule != RouteRule.Open)
+        if (route.Rule != RouteRule.Open)
         {
             described.Security = [Requirement(TokenScheme), Requirement(UserScheme)];
             Add("401", ApiResult.Error(401, "The login or token is missing or invalid."));
             Add("403", ApiResult.Error(403, "The caller is not allowed to make this request."));
             Add("429", ApiResult.Error(429, "Too many logins have failed from this address."));
             // An empty requirement makes the credentials optional.
-            if (rule is not (RouteRule.Viewer or RouteRule.Admin)) described.Security.Add([]);
+            if (route.Rule is not (RouteRule.Viewer or RouteRule.Admin)) described.Security.Add([]);
         }
 
-        if (rule is RouteRule.Viewer or RouteRule.Admin)
+        if (route.Rule is RouteRule.Viewer or RouteRule.Admin)
         {
-            described.Parameters.Add(Describe(new ApiParameter(
-                NodeAffinity.NodeHeader, "The node that must handle the request, or * for the first member by name.").InHeader()));
+            described.Parameters.Add(Describe(ApiParameter.Header(
+                NodeAffinity.NodeHeader, "The node that must handle the request, or * for the first member by name.")));
             Add("421", ApiResult.Error(421, "The request is addressed to another node or an unknown host name."));
         }
 
@@ -144,7 +131,7 @@ internal static class OpenApiGenerator
     private static OpenApiParameter Describe(ApiParameter parameter) => new()
     {
         Name = parameter.Name,
-        In = parameter.In,
+        In = (ParameterLocation)parameter.In,
         Required = parameter.IsRequired,
         Description = parameter.Description,
         Schema = SchemaOf(parameter.Type),
@@ -157,8 +144,8 @@ internal static class OpenApiGenerator
             return new OpenApiMediaType { Schema = schemas.Count > 1 ? new OpenApiSchema { OneOf = schemas } : schemas.FirstOrDefault() };
         });
 
-    private static OpenApiSchema SchemaOf(JsonSchemaType type) =>
-        new() { Type = type, Items = type == JsonSchemaType.Array ? SchemaOf(JsonSchemaType.String) : null };
+    private static OpenApiSchema SchemaOf(ApiType type) =>
+        new() { Type = (JsonSchemaType)type, Items = type == ApiType.Array ? SchemaOf(ApiType.String) : null };
 
     /// <summary>
     /// Presents each contract type to ASP.NET Core as the response of a placeholder route, so that it generates a component schema for the
@@ -168,7 +155,7 @@ internal static class OpenApiGenerator
     {
         public ApiDescriptionGroupCollection ApiDescriptionGroups { get; } = new([new(null, [.. All().Select(Placeholder)])], version: 1);
 
-        private static IEnumerable<Type> All() => Groups.SelectMany(group => group.Operations)
+        private static IEnumerable<Type> All() => RouteTable.All.Select(route => route.Describe())
             .SelectMany(operation => operation.Results.SelectMany(result => result.Contents).Append(operation.Body))
             .Select(content => content?.Contract).OfType<Type>().Distinct();
 

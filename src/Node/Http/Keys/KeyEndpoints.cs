@@ -1,0 +1,107 @@
+using System.Globalization;
+using AkkaKv.Protocol;
+using static AkkaKv.Node.ApiParameter;
+using static AkkaKv.Node.KeyDocumentation;
+
+namespace AkkaKv.Node;
+
+/// <summary>GET, PUT and DELETE for one key, which is given in the path or in the query.</summary>
+internal static class KeyEndpoints
+{
+    /// <summary><see cref="KeyShortcut"/> applies the same rule to the requests that bypass routing.</summary>
+    public const RouteRule Rule = RouteRule.Keys;
+
+    public static HttpRoute[] Routes =>
+    [
+        new("GET /kv/{**key}", Rule, HandleAsync, () => new(
+            "get", "Read a key", [Key.InPath(), .. ReadParameters],
+            [new(200, "The value.", Value) { Headers = ReadHeaders }, .. OtherReadResults])
+        {
+            Details = "Returns the raw value if the Accept header prefers application/octet-stream or the value's own content type.",
+        }),
+        new("PUT /kv/{**key}", Rule, HandleAsync, () => DescribePut("put", Key.InPath())),
+        new("DELETE /kv/{**key}", Rule, HandleAsync, () => DescribeDelete("delete", Key.InPath())),
+        new("GET /kv", Rule, HandleAsync, () => new(
+            "listOrGet", "List keys, or read the key given in the query", [Key, .. ListParameters, .. ReadParameters],
+            [
+                new(200, "The value, or a page with one key per line.", [.. Value, ApiContent.JsonLines<KeyResponse>()])
+                {
+                    Headers = [.. ReadHeaders, new("X-AkkaKv-Cursor", "The cursor of the next page. Absent on the last page.")],
+                },
+                .. OtherReadResults,
+            ])
+        {
+            Details = "With key, this behaves like GET /kv/{key}. Without it, this lists keys and accepts only prefix, order, from, until, "
+                + "values, limit, cursor, r and timeout. A short or empty page is not necessarily the last.",
+        }),
+        new("PUT /kv", Rule, HandleAsync, () => DescribePut("putByQuery", Key.AsRequired())),
+        new("DELETE /kv", Rule, HandleAsync, () => DescribeDelete("deleteByQuery", Key.AsRequired())),
+    ];
+
+    /// <summary>Handles all of these routes. It must not block, because it may run on an HTTP loop.</summary>
+    public static async Task HandleAsync(HttpContext http)
+    {
+        CacheHeaders.Add(http);
+        try
+        {
+            var (request, method) = (new KvRequest(http.Request), http.Request.Method);
+            ClientRequest? message = HttpMethods.IsPut(method) ? await request.ReadPutAsync().ConfigureAwait(false)
+                : HttpMethods.IsDelete(method) ? request.ReadDelete()
+                : request.Key is null ? null
+                : request.ReadGet();
+            if (message is null)
+            {
+                await ListingEndpoint.HandleAsync(http, request).ConfigureAwait(false);
+                return;
+            }
+
+            if (message is WriteRequest write && request.HasEmptyContext)
+                message = await MissingKeyContext.ResolveAsync(http, write).ConfigureAwait(false);
+            var reply = await HttpDoor.AskAsync(http, message, message.Timeout).ConfigureAwait(false);
+            await RespondAsync(http, request, message, reply).ConfigureAwait(false);
+        }
+        catch (BadHttpInput input)
+        {
+            await HttpDoor.FailAsync(http, input.Failure).ConfigureAwait(false);
+        }
+    }
+
+    private static Task RespondAsync(HttpContext http, KvRequest request, ClientRequest message, ClientReply reply)
+    {
+        switch (reply)
+        {
+            case Found found:
+                return FoundResponse.SendAsync(http, (Get)message, found);
+            case NotFound notFound:
+                HttpDoor.Describe(http, MissingKeyContext.ForRead(http, message.Key, notFound), "", "", notFound.Replicas);
+                var text = $"The key has no value. {request.PlusNote}".TrimEnd();
+                return HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", text));
+            case WriteDone done:
+                HttpDoor.Describe(http, done.Context, done.ETag, done.Version, done.Replicas);
+                if (done.Warning.Length + request.PlusNote.Length > 0)
+                    http.Response.Headers["X-AkkaKv-Warning"] = $"{done.Warning} {request.PlusNote}".Trim();
+                if (done.UnseenReplaced > 0)
+                    http.Response.Headers["X-AkkaKv-Unseen-Replaced"] = done.UnseenReplaced.ToString(CultureInfo.InvariantCulture);
+                if (done.Siblings > 0) http.Response.Headers["X-AkkaKv-Siblings"] = done.Siblings.ToString(CultureInfo.InvariantCulture);
+                http.Response.StatusCode = StatusCodes.Status204NoContent;
+                return Task.CompletedTask;
+            default:
+                return HttpDoor.FailAsync(http, (RequestFailure)reply);
+        }
+    }
+
+    private static ApiOperation DescribePut(string id, ApiParameter key) => new(
+        id, "Write a value",
+        [
+            key, new("value", "The value, if the request has no body."), W, Strict, Replicas, Ttl, Deadline, .. Conditions,
+            Header(KvRequest.ExpiryHeader, "The exact expiration time in Unix milliseconds. It requires and overrides ttl."),
+        ],
+        [WriteSuccess, .. WriteErrors, ApiResult.Error(415, "Content-Encoding is not supported.")])
+    {
+        Details = "The body is the value. Its Content-Type is stored with it.",
+        Body = new("*/*"),
+    };
+
+    private static ApiOperation DescribeDelete(string id, ApiParameter key) =>
+        new(id, "Delete a key", [key, W, Strict, Replicas, Deadline, .. Conditions], [WriteSuccess, .. WriteErrors]);
+}

@@ -1,0 +1,46 @@
+namespace AkkaKv.Node;
+
+/// <summary>Collects the routes of the HTTP API, and maps them behind <see cref="PageGate"/> and <see cref="AccessGate"/>.</summary>
+internal static class RouteTable
+{
+    /// <summary>All routes by OpenAPI tag, in the order of the document.</summary>
+    public static (string Tag, HttpRoute[] Routes)[] Groups =>
+    [
+        ("Keys",
+        [
+            .. KeyEndpoints.Routes, .. MultiEndpoints.Routes, CounterEndpoint.Route, .. LeaseEndpoints.Routes, WatchEndpoint.Route,
+            BatchEndpoint.Route,
+        ]),
+        ("Monitoring", [.. HealthEndpoints.Routes, LanesEndpoint.Route, .. ConsoleEndpoint.Routes, OpenApiEndpoint.Route]),
+        ("Diagnostics",
+        [
+            StatusEndpoint.Route, RingEndpoint.Route, ExplainEndpoint.Route, HintsEndpoint.Route, EventsEndpoint.Route, DisksEndpoint.Route,
+            ConfigEndpoint.Route, .. FaultInjectionEndpoints.Routes,
+        ]),
+        ("Repair", [ExchangesEndpoint.Route, .. RepairEndpoints.Routes, .. CompactionEndpoints.Routes]),
+        ("Backup", BackupEndpoints.CreateRoutes()),
+        ("Ring changes", ChangeEndpoints.Routes),
+        ("Access control", [IdentityEndpoint.Route, .. UserEndpoints.Routes]),
+        ("Restore", RestoreEndpoints.Routes),
+        ("Akka cluster", AkkaEndpoints.Routes),
+    ];
+
+    public static IEnumerable<HttpRoute> All => Groups.SelectMany(group => group.Routes);
+
+    public static void Map(IEndpointRouteBuilder host)
+    {
+        var settings = host.ServiceProvider.GetService<NodeSettings>();
+        var group = host.MapGroup("");
+        // A group's conventions wrap those of its routes, so PageGate runs first.
+        group.Guard();
+        foreach (var route in All)
+        {
+            if (route.Handler is null || route.Condition?.Invoke(settings) == false) continue;
+            // Every GET route also accepts HEAD (RFC 9110, 9.1), which uptime checkers use.
+            string[] methods = HttpMethods.IsGet(route.Method) ? [HttpMethods.Get, HttpMethods.Head] : [route.Method];
+            var mapped = group.MapMethods(route.Pattern, methods, route.Handler);
+            if (route.IsOverridable) mapped.WithOrder(1);
+            mapped.Finally(endpoint => AccessGate.Guard((RouteEndpointBuilder)endpoint, route));
+        }
+    }
+}
