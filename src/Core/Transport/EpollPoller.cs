@@ -17,8 +17,8 @@ internal sealed partial class EpollPoller : ISocketPoller
 
     private readonly SafeFileHandle _epoll;
     private readonly SafeFileHandle _wake;
-    private readonly Dictionary<long, ILoopSocket> _sockets = [];
-    private readonly Dictionary<ILoopSocket, long> _keys = [];
+    private readonly Dictionary<long, SocketPump> _sockets = [];
+    private readonly Dictionary<SocketPump, long> _keys = [];
     private readonly byte[] _events = new byte[EventLimit * EventBytes];
     private long _lastKey;
 
@@ -32,7 +32,7 @@ internal sealed partial class EpollPoller : ISocketPoller
     }
 
     /// <inheritdoc/>
-    public void Add(ILoopSocket socket)
+    public void Add(SocketPump socket)
     {
         // Keys are not file descriptors, because descriptors are reused: a closed socket's pending event must not reach a new socket.
         var key = ++_lastKey;
@@ -42,7 +42,7 @@ internal sealed partial class EpollPoller : ISocketPoller
     }
 
     /// <inheritdoc/>
-    public void Remove(ILoopSocket socket)
+    public void Remove(SocketPump socket)
     {
         if (!_keys.Remove(socket, out var key)) return;
         _sockets.Remove(key);
@@ -51,7 +51,7 @@ internal sealed partial class EpollPoller : ISocketPoller
     }
 
     /// <inheritdoc/>
-    public void Watch(ILoopSocket socket, bool wantsRead, bool wantsWrite)
+    public void Watch(SocketPump socket, bool wantsRead, bool wantsWrite)
     {
         if (_keys.TryGetValue(socket, out var key))
             TryControl(ChangeSocket, socket, (wantsRead ? CanRead : 0) | (wantsWrite ? CanSend : 0), key);
@@ -107,7 +107,7 @@ internal sealed partial class EpollPoller : ISocketPoller
     }
 
     /// <summary>Ignores failures: another thread may have closed the socket.</summary>
-    private void TryControl(int what, ILoopSocket socket, uint events, long key) =>
+    private void TryControl(int what, SocketPump socket, uint events, long key) =>
         TryControl(what, (int)socket.Socket.Handle, events, key);
 
     private bool TryControl(int what, int descriptor, uint events, long key)

@@ -40,7 +40,7 @@ internal sealed class EventLoop : IDisposable
 
     /// <summary>Delayed work, by <see cref="Environment.TickCount64"/>.</summary>
     private readonly PriorityQueue<Item, long> _later = new();
-    private readonly List<ILoopSocket> _toFlush = [];
+    private readonly List<SocketPump> _toFlush = [];
     private readonly ISocketPoller _poller;
     private int _isAsleep;
     private volatile bool _isEnding;
@@ -100,28 +100,28 @@ internal sealed class EventLoop : IDisposable
     }
 
     /// <summary>Watches a socket for incoming data.</summary>
-    public void Add(ILoopSocket socket)
+    public void Add(SocketPump socket)
     {
         Debug.Assert(IsHere);
         _poller.Add(socket);
     }
 
     /// <summary>Stops watching a socket. Not needed for a closed socket.</summary>
-    public void Remove(ILoopSocket socket)
+    public void Remove(SocketPump socket)
     {
         Debug.Assert(IsHere);
         _poller.Remove(socket);
     }
 
     /// <summary>Sets whether an added socket is watched for incoming data, and for free space in its send buffer.</summary>
-    public void Watch(ILoopSocket socket, bool wantsRead, bool wantsWrite)
+    public void Watch(SocketPump socket, bool wantsRead, bool wantsWrite)
     {
         Debug.Assert(IsHere);
         _poller.Watch(socket, wantsRead, wantsWrite);
     }
 
-    /// <summary>Schedules <see cref="ILoopSocket.EndIteration"/> for the end of the current iteration.</summary>
-    public void FlushAtIterationEnd(ILoopSocket socket)
+    /// <summary>Schedules <see cref="SocketPump.EndIteration"/> for the end of the current iteration.</summary>
+    public void FlushAtIterationEnd(SocketPump socket)
     {
         Debug.Assert(IsHere);
         _toFlush.Add(socket);

@@ -13,36 +13,39 @@ namespace AkkaKv.Protocol;
 /// up for every packet. Connecting and the TLS handshake are therefore blocking calls on a short-lived thread. Afterward, all state belongs
 /// to the loop's thread.
 /// </remarks>
-internal sealed class LoopConnection : LaneConnection, ILoopSocket
+internal sealed class LoopConnection : LaneConnection, ISocketHandler
 {
+    private const string ClosedReason = "the connection was closed";
+
     private static readonly Action<object> _watch = connection => ((LoopConnection)connection).Watch();
 
-    /// <summary>The loop that accepted the connection, until <see cref="Listen"/> is called on another one.</summary>
-    private EventLoop _loop;
+    /// <summary>Runs on the loop that accepted the connection, until <see cref="Listen"/> is called on another one.</summary>
+    private readonly SocketPump _pump;
     private readonly LaneReceiver _received = new();
-    private readonly LoopTls? _tls;
+    private readonly TlsSession? _tls;
     private ArrayBufferWriter<byte> _waiting = new(FirstBufferBytes);
+
+    /// <summary>The encrypted output; null for plaintext.</summary>
+    private ArrayBufferWriter<byte>? _records;
 
     /// <summary>How much of <see cref="Output"/> has been sent.</summary>
     private int _sent;
     private bool _needsPreface = true;
-    private bool _isWatched;
-    private bool _isBlocked;
-    private bool _isFlushScheduled;
-    private bool _hasEnded;
     private TaskCompletionSource<LaneHello>? _hello;
     private Action<IProtocolMessage>? _take;
     private Action<string>? _onEnded;
     private volatile bool _isClosed;
 
-    private LoopConnection(Socket socket, LoopTls? tls, EventLoop loop) =>
-        (Socket, _tls, _loop, RemoteAddress) = (socket, tls, loop, (socket.RemoteEndPoint as IPEndPoint)?.Address);
+    private LoopConnection(Socket socket, TlsSession? tls, EventLoop loop)
+    {
+        (_pump, _tls, RemoteAddress) = (new SocketPump(socket, loop, this), tls, (socket.RemoteEndPoint as IPEndPoint)?.Address);
+        if (tls is not null) tls.Records.Output = _records = new ArrayBufferWriter<byte>();
+    }
 
-    /// <inheritdoc/>
-    public Socket Socket { get; }
+    public Socket Socket => _pump.Socket;
 
     /// <summary>The bytes for the socket.</summary>
-    private ArrayBufferWriter<byte> Output => _tls?.Records.Output ?? _waiting;
+    private ArrayBufferWriter<byte> Output => _records ?? _waiting;
 
     /// <inheritdoc cref="LaneConnection.ConnectAsync"/>
     public static Task<LoopConnection> DialAsync(
@@ -60,9 +63,10 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
                 return new LoopConnection(socket, null, loop);
             }
 
-            var session = new LoopTls(socket);
+            var session = new TlsSession { Records = { Network = new NetworkStream(socket) } };
             session.Stream.AuthenticateAsClient(tls);
             session.Stream.Write(Greeting(hello).Span);
+            session.Records.Network = null;
             return new LoopConnection(socket, session, loop);
         }
     }
@@ -75,7 +79,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
 
         (LaneConnection, LaneHello) Accept()
         {
-            var session = new LoopTls(socket);
+            var session = new TlsSession { Records = { Network = new NetworkStream(socket) } };
             session.Stream.AuthenticateAsServer(tls);
             var connection = new LoopConnection(socket, session, loop)
             {
@@ -83,7 +87,9 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
                 LacksCertificate = session.Stream.RemoteCertificate is null,
             };
             connection._waiting.Write(Preface);
-            return (connection, ReadHello(session.Stream, connection._received));
+            var hello = ReadHello(session.Stream, connection._received);
+            session.Records.Network = null;
+            return (connection, hello);
         }
     }
 
@@ -104,9 +110,9 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     public override void Listen(Action<IProtocolMessage> received, Action<string> ended)
     {
         (_take, _onEnded) = (received, ended);
-        if (EventLoop.Current is { } here) _loop = here;
-        if (_loop.IsHere) Watch();
-        else _loop.Post(_watch, this);
+        if (EventLoop.Current is { } here) _pump.Loop = here;
+        if (_pump.Loop.IsHere) Watch();
+        else _pump.Loop.Post(_watch, this);
     }
 
     /// <inheritdoc/>
@@ -116,8 +122,9 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         {
             // The loop does not watch the socket between the hello and Listen.
             Socket.Blocking = true;
-            if (_tls is null) return new NetworkStream(Socket, ownsSocket: true);
-            _tls.Records.Detach();
+            var network = new NetworkStream(Socket, ownsSocket: true);
+            if (_tls is null) return network;
+            _tls.Records.Network = network;
             return _tls.Stream;
         }
         catch (Exception e) when (IsConnectionError(e))
@@ -131,8 +138,8 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     public override bool Send(IProtocolMessage message)
     {
         if (_isClosed) return false;
-        if (_loop.IsHere) return SendHere(message);
-        _loop.Post(static state =>
+        if (_pump.Loop.IsHere) return SendHere(message);
+        _pump.Loop.Post(static state =>
         {
             var (connection, message) = ((LoopConnection, IProtocolMessage))state;
             if (!connection._isClosed) connection.SendHere(message);
@@ -141,7 +148,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     }
 
     /// <inheritdoc/>
-    public override void EndWith(IProtocolMessage last) => _loop.Post(
+    public override void EndWith(IProtocolMessage last) => _pump.Loop.Post(
         static state =>
         {
             var (connection, last) = ((LoopConnection, IProtocolMessage))state;
@@ -157,28 +164,20 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     {
         if (_isClosed) return;
         _isClosed = true;
-        _loop.Post(static connection => ((LoopConnection)connection).End("the connection was closed"), this);
+        _pump.Loop.Post(static connection => ((LoopConnection)connection)._pump.Close(null), this);
         Socket.Dispose();
     }
 
-    /// <inheritdoc/>
-    public void Ready(bool canRead, bool canSend)
-    {
-        if (canSend)
-        {
-            _isBlocked = false;
-            _loop.Watch(this, wantsRead: true, wantsWrite: false);
-            Do(static connection => connection.Flush());
-        }
+    void ISocketHandler.OnReadable() => Do(static connection => connection.Read());
 
-        if (canRead && !_hasEnded) Do(static connection => connection.Read());
-    }
+    void ISocketHandler.OnWritable() => Do(static connection => connection.Flush());
 
-    /// <inheritdoc/>
-    public void EndIteration()
+    void ISocketHandler.OnClosed(Exception? reason)
     {
-        _isFlushScheduled = false;
-        Do(static connection => connection.Flush());
+        _isClosed = true;
+        _tls?.Dispose();
+        _hello?.TrySetException(new IOException(reason?.Message ?? ClosedReason));
+        _onEnded?.Invoke(reason?.Message ?? ClosedReason);
     }
 
     /// <summary>
@@ -230,18 +229,13 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     private bool SendHere(IProtocolMessage message)
     {
         Write(_waiting, message);
-        if (_waiting.WrittenCount + (_tls?.Records.Output.WrittenCount ?? 0) - _sent > WaitingLimit)
+        if (_waiting.WrittenCount + (_records?.WrittenCount ?? 0) - _sent > WaitingLimit)
         {
             Dispose();
             return false;
         }
 
-        if (!_isFlushScheduled)
-        {
-            _isFlushScheduled = true;
-            _loop.FlushAtIterationEnd(this);
-        }
-
+        _pump.ScheduleFlush();
         return true;
     }
 
@@ -249,19 +243,14 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     {
         // The buffer may hold messages that arrived with the hello, and no further packet may come to trigger a read.
         Do(static connection => connection.Deliver());
-        if (_hasEnded || _isClosed || _isWatched) return;
-        _isWatched = true;
-        Do(static connection => connection._loop.Add(connection));
-        if (_isBlocked) _loop.Watch(this, wantsRead: true, wantsWrite: true);
+        if (!_isClosed) Do(static connection => connection._pump.Start());
     }
 
     private void Read()
     {
-        var buffer = _tls is null ? _received.GetMemory() : _tls.Records.GetMemory();
-        var count = Socket.Receive(buffer.Span, SocketFlags.None, out var error);
-        if (error == SocketError.WouldBlock) return;
-        if (error != SocketError.Success) throw new SocketException((int)error);
-        if (count == 0) throw new IOException("the connection was closed");
+        var count = _pump.Receive(_tls is null ? _received.GetMemory().Span : _tls.Records.GetSpan(FirstBufferBytes));
+        if (count == 0) _pump.Close(null);
+        if (count <= 0) return;
         if (_tls is null) _received.Advance(count);
         else _tls.Records.Advance(count);
         Deliver();
@@ -270,7 +259,12 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
     private void Deliver()
     {
         TakeAll();
-        while (_tls is not null && _tls.TryDecrypt(_received)) TakeAll();
+        while (_tls?.Decrypt(_received.GetMemory()) is >= 0 and var count)
+        {
+            if (count == 0) throw new IOException(ClosedReason);
+            _received.Advance(count);
+            TakeAll();
+        }
     }
 
     private void TakeAll()
@@ -287,8 +281,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
 
             if (message is not LaneHello greeting) throw new IOException("the first message is not a hello");
             // Stop reading until Listen is called.
-            if (_isWatched) _loop.Remove(this);
-            _isWatched = false;
+            _pump.Stop();
             _hello = null;
             hello.SetResult(greeting);
             return;
@@ -297,32 +290,21 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
 
     private void Flush()
     {
-        if (_isBlocked || _isClosed || !TrySendOutput() || _tls is null || _waiting.WrittenCount == 0) return;
+        if (_isClosed || !TrySendOutput() || _tls is null || _waiting.WrittenCount == 0) return;
         _tls.Encrypt(_waiting.WrittenMemory);
         _waiting = Emptied(_waiting);
         TrySendOutput();
     }
 
-    /// <summary>Sends <see cref="Output"/>. Returns false if the socket's buffer filled up first.</summary>
+    /// <summary>Sends <see cref="Output"/>. Returns false if the socket's buffer filled up first, or the socket failed.</summary>
     private bool TrySendOutput()
     {
         var output = Output;
-        while (_sent < output.WrittenCount)
-        {
-            _sent += Socket.Send(output.WrittenSpan[_sent..], SocketFlags.None, out var error);
-            if (error == SocketError.WouldBlock)
-            {
-                _isBlocked = true;
-                _loop.Watch(this, wantsRead: true, wantsWrite: true);
-                return false;
-            }
-
-            if (error != SocketError.Success) throw new SocketException((int)error);
-        }
-
+        while (_sent < output.WrittenCount && _pump.CanSend) _sent += _pump.Send(output.WrittenSpan[_sent..]);
+        if (!_pump.CanSend) return false;
         _sent = 0;
         if (_tls is null) _waiting = Emptied(output);
-        else _tls.Records.Output = Emptied(output);
+        else _tls.Records.Output = _records = Emptied(output);
         return true;
     }
 
@@ -334,19 +316,7 @@ internal sealed class LoopConnection : LaneConnection, ILoopSocket
         }
         catch (Exception e) when (IsConnectionError(e))
         {
-            End(e.Message);
+            _pump.Close(e);
         }
-    }
-
-    private void End(string reason)
-    {
-        if (_hasEnded) return;
-        _hasEnded = true;
-        _isClosed = true;
-        if (_isWatched) _loop.Remove(this);
-        Socket.Dispose();
-        _tls?.Dispose();
-        _hello?.TrySetException(new IOException(reason));
-        _onEnded?.Invoke(reason);
     }
 }

@@ -10,7 +10,7 @@ namespace AkkaKv.Protocol;
 internal sealed class SelectPoller : ISocketPoller
 {
     private readonly Socket _wake = new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-    private readonly Dictionary<Socket, (ILoopSocket Socket, bool WantsRead, bool WantsWrite)> _sockets = [];
+    private readonly Dictionary<Socket, (SocketPump Socket, bool WantsRead, bool WantsWrite)> _sockets = [];
     private readonly List<Socket> _toRead = [];
     private readonly List<Socket> _toSend = [];
 
@@ -23,13 +23,13 @@ internal sealed class SelectPoller : ISocketPoller
     }
 
     /// <inheritdoc/>
-    public void Add(ILoopSocket socket) => _sockets.Add(socket.Socket, (socket, true, false));
+    public void Add(SocketPump socket) => _sockets.Add(socket.Socket, (socket, true, false));
 
     /// <inheritdoc/>
-    public void Remove(ILoopSocket socket) => _sockets.Remove(socket.Socket);
+    public void Remove(SocketPump socket) => _sockets.Remove(socket.Socket);
 
     /// <inheritdoc/>
-    public void Watch(ILoopSocket socket, bool wantsRead, bool wantsWrite)
+    public void Watch(SocketPump socket, bool wantsRead, bool wantsWrite)
     {
         if (_sockets.ContainsKey(socket.Socket)) _sockets[socket.Socket] = (socket, wantsRead, wantsWrite);
     }

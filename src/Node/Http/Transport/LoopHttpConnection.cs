@@ -12,26 +12,24 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>Buffer limits and closing behavior match Kestrel's socket transport: the loop stops reading while the input pipe is full, and
 /// Kestrel's writes wait while the output pipe is full.</para>
-/// <para>The public members are thread-safe, except those that the loop calls. All other state belongs to the loop's thread.</para>
+/// <para>The public members are thread-safe. All other state belongs to the loop's thread.</para>
 /// </remarks>
-internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket, IMemoryPoolFeature
+internal sealed class LoopHttpConnection : DefaultConnectionContext, ISocketHandler, IMemoryPoolFeature
 {
     private const int InputLimitBytes = 1024 * 1024;
     private const int OutputLimitBytes = 64 * 1024;
     private const int SmallReadBytes = 2 * 1024;
     private const int LargeReadBytes = 64 * 1024;
 
-    private readonly EventLoop _loop;
+    private readonly SocketPump _pump;
     private readonly Pipe _input;
     private readonly Pipe _output;
     private readonly CancellationTokenSource _closed = new();
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _resumesOnLoop;
     private int _readBytes = SmallReadBytes;
-    private bool _isReading = true;
-    private bool _isSocketClosed;
 
-    /// <summary>Not null while the socket's send buffer is full.</summary>
+    /// <summary>Incomplete while the socket's send buffer is full.</summary>
     private TaskCompletionSource? _writable;
 
     /// <summary>The callbacks of <see cref="BaseConnectionContext.ConnectionClosed"/>. Not null once the input has ended.</summary>
@@ -42,7 +40,7 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
     public LoopHttpConnection(Socket socket, EventLoop loop, MemoryPool<byte> pool)
     {
         (socket.NoDelay, socket.Blocking) = (true, false);
-        (Socket, _loop, LocalEndPoint, RemoteEndPoint) = (socket, loop, socket.LocalEndPoint, socket.RemoteEndPoint);
+        (_pump, LocalEndPoint, RemoteEndPoint) = (new SocketPump(socket, loop, this), socket.LocalEndPoint, socket.RemoteEndPoint);
         var (ours, kestrels) = (new Scheduler(this, isForKestrel: false), new Scheduler(this, isForKestrel: true));
         _input = new Pipe(new PipeOptions(null, kestrels, ours, InputLimitBytes, InputLimitBytes / 2, useSynchronizationContext: false));
         _output = new Pipe(new PipeOptions(null, ours, kestrels, OutputLimitBytes, OutputLimitBytes / 2, useSynchronizationContext: false));
@@ -53,9 +51,6 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
         Features.Set(this);
         loop.Post(static connection => _ = ((LoopHttpConnection)connection).RunAsync(), this);
     }
-
-    /// <inheritdoc/>
-    public Socket Socket { get; }
 
     /// <summary>Kestrel's own pool. If Kestrel falls back to the shared pool, a response's <c>BodyWriter</c> gets empty buffers.</summary>
     public MemoryPool<byte> MemoryPool { get; }
@@ -71,7 +66,7 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
     }
 
     /// <summary>Resets the connection. Kestrel passes null to close it normally.</summary>
-    public override void Abort(ConnectionAbortedException? abortReason) => _loop.Post(_ => Close(abortReason), this);
+    public override void Abort(ConnectionAbortedException? abortReason) => _pump.Loop.Post(_ => Close(abortReason), this);
 
     /// <summary>Sends the remaining output and closes the connection.</summary>
     public override async ValueTask DisposeAsync()
@@ -84,47 +79,33 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
         await base.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <inheritdoc/>
-    public void Ready(bool canRead, bool canSend)
+    void ISocketHandler.OnReadable()
     {
-        if (canSend) ResumeSending();
-        if (!canRead || _isSocketClosed) return;
-        if (_isReading) Receive();
-        // Only a failure is reported while the socket is not watched for data.
-        else Fail(SocketError.ConnectionReset);
+        var buffer = _input.Writer.GetSpan(_readBytes);
+        var count = _pump.Receive(buffer);
+        if (count == 0) EndInput(null);
+        if (count <= 0) return;
+        _readBytes = count == buffer.Length ? LargeReadBytes : SmallReadBytes;
+        _input.Writer.Advance(count);
+        _ = FlushInputAsync();
     }
 
-    /// <inheritdoc/>
-    public void EndIteration()
-    {
-    }
+    void ISocketHandler.OnWritable() => _writable?.TrySetResult();
 
-    private void Receive()
+    void ISocketHandler.OnClosed(Exception? reason)
     {
-        var buffer = _input.Writer.GetMemory(_readBytes);
-        var count = Socket.Receive(buffer.Span, SocketFlags.None, out var error);
-        if (count > 0)
-        {
-            _readBytes = count == buffer.Length ? LargeReadBytes : SmallReadBytes;
-            _input.Writer.Advance(count);
-            _ = FlushInputAsync();
-        }
-        else if (error == SocketError.Success)
-        {
-            EndInput(null);
-        }
-        else if (error != SocketError.WouldBlock)
-        {
-            Fail(error);
-        }
+        if (reason is SocketException) reason = new ConnectionResetException(reason.Message, reason);
+        EndInput(reason ?? new ConnectionAbortedException("The connection was closed."));
+        _output.Reader.CancelPendingRead();
+        _writable?.TrySetResult();
     }
 
     private async Task FlushInputAsync()
     {
         var flush = _input.Writer.FlushAsync();
-        if (!flush.IsCompleted) SetReading(false);
+        if (!flush.IsCompleted) _pump.SetReading(false);
         if ((await flush.ConfigureAwait(false)).IsCompleted) EndInput(null);
-        else if (_closedCallbacks is null) SetReading(true);
+        else if (_closedCallbacks is null) _pump.SetReading(true);
     }
 
     /// <summary>Sends Kestrel's output until the connection ends. Every await resumes on the loop.</summary>
@@ -132,17 +113,17 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
     {
         try
         {
-            _loop.Add(this);
-            while (!_isSocketClosed)
+            _pump.Start();
+            while (!_pump.IsClosed)
             {
                 var read = await _output.Reader.ReadAsync().ConfigureAwait(false);
-                var unsent = read.Buffer.IsEmpty || _isSocketClosed ? read.Buffer : read.Buffer.Slice(Send(read.Buffer));
+                var unsent = read.Buffer.IsEmpty || _pump.IsClosed ? read.Buffer : read.Buffer.Slice(Send(read.Buffer));
                 var isSent = unsent.IsEmpty;
                 _output.Reader.AdvanceTo(unsent.Start);
-                if (_isSocketClosed || (isSent && read.IsCompleted)) break;
+                if (_pump.IsClosed || (isSent && read.IsCompleted)) break;
                 if (isSent) continue;
                 _writable = new TaskCompletionSource();
-                _loop.Watch(this, _isReading, wantsWrite: true);
+                _pump.PauseSending();
                 await _writable.Task.ConfigureAwait(false);
             }
         }
@@ -159,14 +140,7 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
     }
 
     /// <summary>Returns the number of bytes that the socket accepted.</summary>
-    private int Send(ReadOnlySequence<byte> bytes)
-    {
-        var sent = bytes.IsSingleSegment
-            ? Socket.Send(bytes.FirstSpan, SocketFlags.None, out var error)
-            : Socket.Send(SegmentsOf(bytes), SocketFlags.None, out error);
-        if (error is not (SocketError.Success or SocketError.WouldBlock)) Fail(error);
-        return sent;
-    }
+    private int Send(ReadOnlySequence<byte> bytes) => bytes.IsSingleSegment ? _pump.Send(bytes.FirstSpan) : _pump.Send(SegmentsOf(bytes));
 
     private static List<ArraySegment<byte>> SegmentsOf(ReadOnlySequence<byte> bytes)
     {
@@ -175,60 +149,19 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
         return segments;
     }
 
-    private void ResumeSending()
-    {
-        if (_writable is not { } writable) return;
-        _writable = null;
-        _loop.Watch(this, _isReading, wantsWrite: false);
-        writable.SetResult();
-    }
-
-    private void SetReading(bool isReading)
-    {
-        if (_isReading == isReading) return;
-        _isReading = isReading;
-        _loop.Watch(this, isReading, wantsWrite: _writable is not null);
-    }
-
     private void EndInput(Exception? reason)
     {
         if (_closedCallbacks is not null) return;
-        SetReading(false);
+        _pump.SetReading(false);
         _input.Writer.Complete(reason);
         _closedCallbacks = _closed.CancelAsync();
-    }
-
-    private void Fail(SocketError error)
-    {
-        var cause = new SocketException((int)error);
-        Close(new ConnectionResetException(cause.Message, cause));
     }
 
     /// <param name="reason">Why the connection is reset; null to close it normally.</param>
     private void Close(Exception? reason)
     {
-        if (_isSocketClosed) return;
-        _isSocketClosed = true;
-        _loop.Remove(this);
-        if (reason is null) ShutDown();
-        else Socket.Close(timeout: 0);
-        EndInput(reason ?? new ConnectionAbortedException("The connection was closed."));
-        _output.Reader.CancelPendingRead();
-        ResumeSending();
-    }
-
-    private void ShutDown()
-    {
-        try
-        {
-            Socket.Shutdown(SocketShutdown.Both);
-        }
-        catch (SocketException)
-        {
-            // The client has already reset the connection.
-        }
-
-        Socket.Dispose();
+        if (reason is null) _pump.Shutdown(SocketShutdown.Both);
+        _pump.Close(reason, reset: reason is not null);
     }
 
     /// <summary>Resumes a pipe's reader or writer. It never runs one inline, so neither side is reentered.</summary>
@@ -236,7 +169,7 @@ internal sealed class LoopHttpConnection : DefaultConnectionContext, ILoopSocket
     {
         public override void Schedule(Action<object?> action, object? state)
         {
-            if (!isForKestrel || connection.ResumesOnLoop) connection._loop.Post(action, state!);
+            if (!isForKestrel || connection.ResumesOnLoop) connection._pump.Loop.Post(action, state!);
             else System.Threading.ThreadPool.UnsafeQueueUserWorkItem(action, state, preferLocal: false);
         }
     }

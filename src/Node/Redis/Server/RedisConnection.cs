@@ -52,8 +52,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     public RedisConnection(RedisServer server, Socket socket, long id)
     {
         _server = server;
-        var tls = server.Certificate is { } certificate ? new RedisTls(certificate, new OutputBuffer(server.Output)) : null;
-        _socket = new RedisSocket(socket, server.Loop, server.Output, tls, this);
+        _socket = new RedisSocket(socket, server.Loop, server.Output, server.Certificate, this);
         _parser = new RespParser(server.Settings.CommandBytes, server.Input);
         _replies = new ReplyQueue(this, server);
         Session = new RedisSession(server.Services, this)
@@ -63,8 +62,6 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     }
 
     public RedisSession Session { get; }
-
-    public ILoopSocket Socket => _socket;
 
     /// <summary>The memory of the commands that have not started.</summary>
     public int InputBytes => _parser.HeldBytes + _transactionBytes;
@@ -81,6 +78,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     private bool IsOutputFull =>
         UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _server.OutputBytesPerClient || _server.Output.IsScarce || Session.NeedsLogin);
+
+    public void Start() => _socket.Start();
 
     public RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right) => Access.CheckKey(Session.Caller, key, right, Source);
 

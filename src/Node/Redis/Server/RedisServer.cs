@@ -141,7 +141,7 @@ internal sealed class RedisServer
         {
             ObjectDisposedException.ThrowIf(_isDraining, this);
             var connection = new RedisConnection(this, socket, ++AcceptedCount);
-            Loop.Add(connection.Socket);
+            connection.Start();
             _connections.Add(AcceptedCount, connection);
             if (!_isSweeping) Sweep();
         }

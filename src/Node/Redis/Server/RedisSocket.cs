@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Net.Security;
 using System.Net.Sockets;
 using AkkaKv.Protocol;
 
@@ -21,7 +23,8 @@ internal interface IRedisSocketHandler
 /// The socket is read at most once per iteration, into a buffer that all connections share, and is not read while the handler has input
 /// left. Output is sent at the end of the iteration.
 /// </remarks>
-internal sealed class RedisSocket : ILoopSocket
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Close releases them.")]
+internal sealed class RedisSocket : ISocketHandler
 {
     /// <summary>The largest TLS record's plaintext. It also bounds the input that waits for a paused handler.</summary>
     private const int ReadBytes = 16 * 1024;
@@ -32,29 +35,37 @@ internal sealed class RedisSocket : ILoopSocket
     [ThreadStatic]
     private static byte[]? _shared;
 
-    private readonly EventLoop _loop;
+    private readonly SocketPump _pump;
     private readonly IRedisSocketHandler _handler;
     private readonly OutputBuffer _output;
-    private readonly RedisTls? _tls;
+
+    /// <summary>The bytes for the socket: TLS records, or <see cref="_output"/> itself for plaintext.</summary>
+    private readonly OutputBuffer _wire;
+    private readonly ServerCertificate? _certificate;
+    private readonly TlsSession? _tls;
+    private Task? _handshake;
+
+    /// <summary>True while a step of the handshake runs. The thread pool then owns the TLS session.</summary>
+    private bool _isTlsBusy;
 
     /// <summary>Received bytes that the handler has not consumed, in a pooled array.</summary>
     private ArraySegment<byte> _unread;
-    private (bool Read, bool Write) _watched = (true, false);
-    private bool _isFlushScheduled;
     private bool _isEnding;
     private bool _isShutDown;
 
     /// <param name="socket">An accepted socket in non-blocking mode.</param>
     /// <param name="loop">The calling thread's loop.</param>
     /// <param name="budget">Is charged for unsent bytes.</param>
-    /// <param name="tls">The TLS session, which is disposed of when the socket closes; null for plaintext.</param>
+    /// <param name="certificate">The server's certificate; null for plaintext.</param>
     /// <param name="handler">Receives the input.</param>
-    public RedisSocket(Socket socket, EventLoop loop, ByteBudget budget, RedisTls? tls, IRedisSocketHandler handler) =>
-        (Socket, _loop, _tls, _handler, _output) = (socket, loop, tls, handler, new OutputBuffer(budget));
+    public RedisSocket(Socket socket, EventLoop loop, ByteBudget budget, ServerCertificate? certificate, IRedisSocketHandler handler)
+    {
+        (_pump, _certificate, _handler) = (new SocketPump(socket, loop, this), certificate, handler);
+        _wire = _output = new OutputBuffer(budget);
+        if (certificate is not null) (_tls, _wire, IsHandshaking) = (new TlsSession(), new OutputBuffer(budget), true);
+    }
 
-    public Socket Socket { get; }
-
-    public long UnsentBytes => _output.Length + (_tls?.Records.Length ?? 0);
+    public long UnsentBytes => _output.Length + (_tls is null ? 0 : _wire.Length);
 
     /// <summary>The total that the socket has accepted.</summary>
     public long SentBytes { get; private set; }
@@ -64,14 +75,16 @@ internal sealed class RedisSocket : ILoopSocket
     /// <summary>True once the client has closed its side. It may still be reading.</summary>
     public bool IsInputEnded { get; private set; }
 
-    public bool IsHandshaking => _tls is { IsEstablished: false };
+    public bool IsHandshaking { get; private set; }
 
-    public bool IsClosed { get; private set; }
+    public bool IsClosed => _pump.IsClosed;
+
+    public void Start() => _pump.Start();
 
     /// <summary>Returns the buffer for output, which is sent at the end of the iteration.</summary>
     public OutputBuffer BeginWrite()
     {
-        ScheduleFlush();
+        _pump.ScheduleFlush();
         return _output;
     }
 
@@ -85,7 +98,7 @@ internal sealed class RedisSocket : ILoopSocket
         if (HasUnread) return;
         DropUnread();
         Decrypt();
-        Watch(!IsInputEnded, _watched.Write);
+        _pump.SetReading(!IsInputEnded);
     }
 
     /// <summary>
@@ -97,65 +110,56 @@ internal sealed class RedisSocket : ILoopSocket
         if (_isEnding || IsClosed) return;
         _isEnding = true;
         DropUnread();
-        Watch(!IsInputEnded, _watched.Write);
-        ScheduleFlush();
+        _pump.SetReading(!IsInputEnded);
+        _pump.ScheduleFlush();
     }
 
     /// <summary>Closes the socket at once, and discards all buffers.</summary>
-    public void Close()
-    {
-        if (IsClosed) return;
-        IsClosed = true;
-        _loop.Remove(this);
-        // A reset also frees the kernel's buffer, and tells the client that replies were lost.
-        if (UnsentBytes > 0) Socket.Close(timeout: 0);
-        else Socket.Dispose();
-        _output.Clear();
-        _tls?.Dispose();
-        _handler.OnClosed();
-    }
+    public void Close() => _pump.Close(null, reset: UnsentBytes > 0);
 
-    /// <inheritdoc/>
-    public void Ready(bool canRead, bool canSend)
+    void ISocketHandler.OnReadable()
     {
-        if (canSend)
-        {
-            Watch(_watched.Read, write: false);
-            ScheduleFlush();
-        }
-
-        if (!canRead || IsClosed) return;
-        // Only a failure is reported while the socket is not watched for data.
-        if (!_watched.Read) Close();
         // Pausing only when more input arrives saves two system calls in the common case.
-        else if (HasUnread || _tls is { IsBusy: true }) Watch(read: false, _watched.Write);
+        if (HasUnread || _isTlsBusy) _pump.SetReading(false);
         else Receive();
     }
 
-    /// <inheritdoc/>
-    public void EndIteration()
+    void ISocketHandler.OnWritable()
     {
         var before = SentBytes;
-        if (!IsClosed && !_watched.Write) Send();
-        _isFlushScheduled = false;
-        if (IsClosed) return;
-        if (_isEnding && UnsentBytes == 0) ShutDown();
-        else if (SentBytes > before) _handler.OnProgress();
+        try
+        {
+            Send();
+            if (_isEnding && UnsentBytes == 0 && !IsClosed) ShutDown();
+        }
+        catch (Exception e) when (TlsSession.IsFailure(e))
+        {
+            Close();
+        }
+
+        if (SentBytes > before && !IsClosed && !_isShutDown) _handler.OnProgress();
+    }
+
+    void ISocketHandler.OnClosed(Exception? reason)
+    {
+        if (!_isTlsBusy) _tls?.Dispose();
+        _output.Clear();
+        _wire.Clear();
+        _handler.OnClosed();
     }
 
     private void Receive()
     {
-        var buffer = _shared ??= new byte[ReadBytes];
         for (var total = 0; total < IterationBytes; total += ReadBytes)
         {
-            var count = Socket.Receive(buffer, SocketFlags.None, out var error);
-            if (error == SocketError.WouldBlock) return;
-            if (error != SocketError.Success) Close();
-            else if (count == 0) EndInput();
+            var buffer = _tls is null || _isEnding ? (_shared ??= new byte[ReadBytes]).AsSpan() : _tls.Records.GetSpan(ReadBytes);
+            var count = _pump.Receive(buffer);
+            if (count < 0) return;
+            if (count == 0) EndInput();
             else if (_isEnding) continue;
-            else if (_tls is null) Deliver(buffer.AsSpan(0, count));
-            else if (_tls.IsEstablished) Decrypt(buffer.AsSpan(0, count));
-            else _ = HandshakeAsync(buffer.AsSpan(0, count).ToArray());
+            else if (_tls is null) Deliver(buffer[..count]);
+            else if (IsHandshaking) _ = ContinueHandshakeAsync(_tls, count);
+            else Decrypt(count);
             if (count < ReadBytes || HasUnread || IsClosed || IsInputEnded || IsHandshaking) return;
         }
     }
@@ -169,61 +173,86 @@ internal sealed class RedisSocket : ILoopSocket
     }
 
     /// <summary>Delivers the plaintext of the complete TLS records, until the handler pauses.</summary>
-    private void Decrypt(ReadOnlySpan<byte> received = default)
+    private void Decrypt(int receivedBytes = 0)
     {
-        if (_tls is not { IsEstablished: true }) return;
-        _tls.Append(received);
+        if (_tls is null || IsHandshaking) return;
+        if (receivedBytes > 0) _tls.Records.Advance(receivedBytes);
         var buffer = _shared ??= new byte[ReadBytes];
         while (!HasUnread && !IsClosed && !_isEnding && !IsInputEnded)
         {
-            if (!_tls.TryDecrypt(buffer, out var count)) Close();
-            else if (count < 0) break;
-            else if (count == 0) EndInput();
+            var count = -1;
+            try
+            {
+                count = _tls.DecryptShared(buffer);
+            }
+            catch (Exception e) when (TlsSession.IsFailure(e))
+            {
+                Close();
+            }
+
+            if (count < 0) break;
+            if (count == 0) EndInput();
             else Deliver(buffer.AsSpan(0, count));
         }
 
-        if (UnsentBytes > 0) ScheduleFlush();
+        if (UnsentBytes > 0) _pump.ScheduleFlush();
     }
 
-    private async Task HandshakeAsync(byte[] received)
+    /// <summary>
+    /// Runs one step on the thread pool, because a signature takes as long as hundreds of commands. A client that stalls holds no thread.
+    /// </summary>
+    private async Task ContinueHandshakeAsync(TlsSession tls, int receivedBytes)
     {
-        var succeeded = await _tls!.ContinueHandshakeAsync(received, _loop).ConfigureAwait(false);
-        await _loop.Resume();
-        if (IsClosed) return;
-        ScheduleFlush();
-        Watch(!IsInputEnded, _watched.Write);
-        if (succeeded) Decrypt();
-        else End();
+        var output = new ArrayBufferWriter<byte>();
+        (_isTlsBusy, tls.Records.Output) = (true, output);
+        await Task.Run(() =>
+        {
+            tls.Records.Advance(receivedBytes);
+            _handshake ??= AuthenticateAsync(tls);
+        }).ConfigureAwait(false);
+        await _pump.Loop.Resume();
+        (_isTlsBusy, tls.Records.Output) = (false, _wire);
+        if (IsClosed)
+        {
+            tls.Dispose();
+            return;
+        }
+
+        _wire.Write(output.WrittenSpan);
+        IsHandshaking = !_handshake!.IsCompletedSuccessfully;
+        _pump.ScheduleFlush();
+        _pump.SetReading(!IsInputEnded);
+        if (!IsHandshaking) Decrypt();
+        else if (_handshake.Exception is not null || !tls.Records.HasPendingRead) End();
     }
+
+    private async Task AuthenticateAsync(TlsSession tls) => await tls.Stream.AuthenticateAsServerAsync(
+        new SslServerAuthenticationOptions { ServerCertificateContext = _certificate!.Context, AllowRenegotiation = false })
+        .ConfigureAwait(false);
 
     private void EndInput()
     {
         IsInputEnded = true;
-        Watch(read: false, _watched.Write);
+        _pump.SetReading(false);
         if (_isShutDown) Close();
         else _handler.OnProgress();
     }
 
     private void Send()
     {
-        var wire = _tls?.Records ?? _output;
-        for (var total = 0; UnsentBytes > 0;)
+        for (var limit = SentBytes + IterationBytes; UnsentBytes > 0 && _pump.CanSend;)
         {
-            if (wire.Length == 0 && !_tls!.TryEncrypt(_output))
+            if (_wire.Length == 0)
             {
-                Close();
-                return;
+                if (IsHandshaking) throw new IOException("the TLS handshake is not complete");
+                _tls!.Encrypt(_output.First);
+                _output.Consume(_output.First.Length);
             }
 
-            var error = SocketError.WouldBlock;
-            var sent = total < IterationBytes ? Socket.Send(wire.First.Span, SocketFlags.None, out error) : 0;
-            if (sent > 0) wire.Consume(sent);
-            total += sent;
+            var sent = _pump.Send(_wire.First.Span);
+            if (sent > 0 && !IsClosed) _wire.Consume(sent);
             SentBytes += sent;
-            if (error == SocketError.Success) continue;
-            if (error == SocketError.WouldBlock) Watch(_watched.Read, write: true);
-            else Close();
-            return;
+            if (SentBytes >= limit && UnsentBytes > 0) _pump.PauseSending();
         }
     }
 
@@ -231,31 +260,11 @@ internal sealed class RedisSocket : ILoopSocket
     {
         if (_isShutDown) return;
         _isShutDown = true;
-        try
-        {
-            if (_tls is { IsEstablished: true } && _tls.TryEnd()) Socket.Send(_tls.Records.First.Span, SocketFlags.None, out _);
-            _tls?.Records.Clear();
-            if (IsInputEnded) Close();
-            else Socket.Shutdown(SocketShutdown.Send);
-        }
-        catch (SocketException)
-        {
-            Close();
-        }
-    }
-
-    private void ScheduleFlush()
-    {
-        if (_isFlushScheduled) return;
-        _isFlushScheduled = true;
-        _loop.FlushAtIterationEnd(this);
-    }
-
-    private void Watch(bool read, bool write)
-    {
-        if (IsClosed || _watched == (read, write)) return;
-        _watched = (read, write);
-        _loop.Watch(this, read, write);
+        // The closing TLS alert is sent only if the socket accepts it at once.
+        if (!IsHandshaking && _tls?.Stream.ShutdownAsync() is { IsCompleted: true, Exception: null }) _pump.Send(_wire.First.Span);
+        _wire.Clear();
+        if (IsInputEnded) Close();
+        else _pump.Shutdown(SocketShutdown.Send);
     }
 
     private void DropUnread()
