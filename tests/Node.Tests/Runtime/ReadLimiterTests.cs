@@ -49,6 +49,14 @@ public sealed class ReadLimiterTests
         Assert.True(await next);
     }
 
+    [Theory]
+    [InlineData(1_050, 8, 10)]
+    [InlineData(50, 8, 8)]
+    [InlineData(50, 1, 1)]
+    [InlineData(long.MaxValue, 8, int.MaxValue)]
+    public void Read_limit_should_follow_the_budget_down_to_the_minimum(long budgetBytes, int minimum, int expected) =>
+        Assert.Equal(expected, _limiter.ReadsWithin(budgetBytes, minimum));
+
     private Task<bool> EnterAsync() => _limiter.TryEnterAsync(Eventually.Limit).AsTask();
 
     private static Found Answer(int bytes) => new([new VersionedValue(new byte[bytes], "", false, "")], ReadOnlyMemory<byte>.Empty, "", "", false);

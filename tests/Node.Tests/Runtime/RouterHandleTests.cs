@@ -50,14 +50,14 @@ public sealed class RouterHandleTests : TestKit
         _handle.Use(router);
         Task<ClientReply>[] replies = [];
         loop.Post(_ => replies = [_handle.AskAsync(new Get("a"), Eventually.Limit, loop), _handle.AskAsync(new Put("b", "v"), Eventually.Limit, loop)], this);
-        var calls = await router.ExpectMsgAsync<HttpCalls>(Eventually.Limit);
-        Assert.Equal([typeof(Get), typeof(Put)], calls.Items.Select(item => item.Request.GetType()));
+        var calls = (await router.ExpectMsgAsync<Batch<RouterRequest>>(Eventually.Limit)).Span.ToArray();
+        Assert.Equal([typeof(Get), typeof(Put)], calls.Select(item => item.Request.GetType()));
 
         loop.Post(
             _ =>
             {
-                calls.Items[1].Call.Tell(new Written(default, "", "[n1,1]"), router);
-                calls.Items[0].Call.Tell(new NotFound(default), router);
+                calls[1].ReplyTo!.Tell(new Written(default, "", "[n1,1]"), router);
+                calls[0].ReplyTo!.Tell(new NotFound(default), router);
             },
             this);
         Assert.IsType<NotFound>(await Eventually.CompletesAsync(replies[0], "the reply to the read"));

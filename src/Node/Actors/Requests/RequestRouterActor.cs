@@ -5,27 +5,16 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// A client request from the component that received it: the HTTP API, a client lane, or <see cref="MultiRequestActor"/>. The response is
-/// a <see cref="WorkResponse"/>.
-/// </summary>
-/// <param name="Number">The number that the sender gave this request.</param>
-/// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
-/// <param name="Remaining">The time left until the client's deadline; null for the node's default timeout.</param>
-internal readonly record struct RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining)
-    : INoSerializationVerificationNeeded;
-
-/// <summary>
 /// <c>/user/kv</c>: routes this node's client requests. The <see cref="RequestRouter{TClient}"/> picks the owner that coordinates a
 /// request; this actor sends the request to that owner's coordinator, locally or over a lane, and returns the response to the client.
 /// </summary>
 /// <remarks>
 /// <code>
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
-/// HttpCalls                from an HTTP loop     -> ClientReply to each call
 /// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
 /// IWatchCommand            from any actor        -> SubscriptionsActor, which sends WatchUpdate to its sender
-/// RouterRequest            from HTTP or a lane   -> WorkResponse(ClientReply) to its sender
+/// RouterRequest            from a listener       -> WorkResponse(ClientReply) to its sender, or ClientReply to its ReplyTo
 /// WorkResponse             from a coordinator    -> the client, or a retry at the next owner
 /// Batch                    of RouterRequest or WorkResponse
 /// PeerLost                 retries that peer's requests at the next owner
@@ -81,10 +70,6 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<RouterRequest>(OnRouterRequest);
         Receive<ClientRequest>(request => _router.Accept(request, new Client(Sender, null), request.Timeout));
-        Receive<HttpCalls>(calls =>
-        {
-            foreach (var (request, call) in calls.Items) _router.Accept(request, new Client(call, null), request.Timeout);
-        });
         Receive<ListKeys>(list => _router.Accept(list, new Client(Sender, null), list.Timeout));
         Receive<Scan>(scan => _router.Accept(scan, new Client(Sender, null), scan.Timeout));
         Receive<WorkResponse>(OnResponse);
@@ -177,7 +162,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
 
     private void OnRouterRequest(RouterRequest request)
     {
-        var client = new Client(Sender, request.Number);
+        var client = request.ReplyTo is { } replyTo ? new Client(replyTo, null) : new Client(Sender, request.Number);
         if (request.Request is MultiRequest) Split(request, client);
         else _router.Accept(request.Request, client, request.Remaining);
     }

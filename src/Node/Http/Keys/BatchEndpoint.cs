@@ -38,7 +38,7 @@ internal static class BatchEndpoint
         }
 
         using var response = new BatchResponse(http, node.Traffic.Unread);
-        using var reads = new SemaphoreSlim((int)Math.Max(1, ReadAheadBytes / (1 + node.Traffic.Router.ExpectedReadBytes)));
+        using var reads = new SemaphoreSlim(node.Traffic.Router.Reads.ReadsWithin(ReadAheadBytes, minimum: 1));
         await Task.WhenAll(items.Select(async item =>
         {
             var isRead = item.Kind is MessageKind.Get or MessageKind.ListKeys or MessageKind.Scan or MessageKind.ClientRingQuery;

@@ -10,8 +10,8 @@ namespace AkkaKv.Node;
 /// <summary>A Kestrel transport that spreads its connections over dedicated event loops, the <i>HTTP loops</i>.</summary>
 /// <remarks>
 /// Kestrel's socket transport passes each request between several threads, and makes up to three system calls to read it. An HTTP loop
-/// reads, handles and responds on one thread, and exchanges requests with the router in batches (<see cref="HttpCalls"/>). The loops are
-/// separate from those of the stores, so HTTP clients cannot delay replication.
+/// reads, handles and responds on one thread, and exchanges requests with the router in batches (<see cref="RouterHandle"/>). The loops
+/// are separate from those of the stores, so HTTP clients cannot delay replication.
 /// </remarks>
 internal sealed class LoopTransport(IMemoryPoolFactory<byte> pools) : IConnectionListenerFactory, IDisposable
 {

@@ -17,9 +17,6 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesLimit) : IRedisCluster
 {
-    /// <summary>The number of concurrent reads that is always allowed, regardless of the size of recent values.</summary>
-    private const int MinimumReads = 8;
-
     private const int KeptCalls = 1024;
 
     /// <summary>A batch of this size is sent without another poll.</summary>
@@ -94,7 +91,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
 
         // The last quarter of the limit is left for the other listeners, and they cannot take the first eighth from this one.
         var room = Math.Max((admission.Limit * 3 / 4) - Math.Max(admission.Count, _inFlight), (admission.Limit / 8) + 1 - _inFlight);
-        var readLimit = Math.Max(MinimumReads, readBytesLimit / Math.Max(1, _router.ExpectedReadBytes));
+        var readLimit = _router.Reads.ReadsWithin(readBytesLimit);
         while (_waiting.TryPeek(out var call))
         {
             if (call.Deadline <= now)
@@ -217,7 +214,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
         private void Answer(WorkResponse response)
         {
             if (response.Message is not ClientReply reply || Take((int)response.Number) is not { } call) return;
-            if (!call.IsWrite) link._router.RecordRead(reply);
+            if (!call.IsWrite) link._router.Reads.RecordResponse(reply);
             link.Finish(call, reply);
         }
 
@@ -226,9 +223,8 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
             for (var index = 0; index < calls.Length; index++)
             {
                 if (Take(index) is not { } call) continue;
-                if (call.IsWrite) link.Finish(call, new RequestTimeout(0, 0));
-                else if (_registration.IsWithdrawn) _ = link.SendLaterAsync(call);
-                else link.Finish(call, new NotReady("its router did not respond"));
+                if (_registration.FailureOf(call.Request!) is { } failure) link.Finish(call, failure);
+                else _ = link.SendLaterAsync(call);
             }
 
             link.ScheduleFlush();

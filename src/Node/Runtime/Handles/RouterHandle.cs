@@ -9,17 +9,19 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed class RouterHandle
 {
+    /// <summary>The requests that this thread's HTTP loop has read in its current iteration.</summary>
+    [ThreadStatic]
+    private static (Outgoing<RouterRequest>? Requests, bool IsFlushScheduled) _batch;
+
     private readonly TimeSpan _grace;
-    private readonly ReadLimiter _reads;
     private volatile Tenure _tenure = new();
     private volatile bool _isClosed;
 
     /// <param name="grace">Added to a request's timeout before it is abandoned. A running router always replies sooner.</param>
     /// <param name="reads">Limits concurrent reads from HTTP clients.</param>
-    public RouterHandle(TimeSpan grace, ReadLimiter reads) => (_grace, _reads) = (grace, reads);
+    public RouterHandle(TimeSpan grace, ReadLimiter reads) => (_grace, Reads) = (grace, reads);
 
-    /// <summary>The expected size of the response to a read.</summary>
-    public long ExpectedReadBytes => _reads.Estimate;
+    public ReadLimiter Reads { get; }
 
     /// <summary>The period during which one router receives the requests.</summary>
     private sealed class Tenure
@@ -29,12 +31,13 @@ internal sealed class RouterHandle
         public PendingCalls Calls { get; } = new();
     }
 
-    /// <summary>A call whose owner sends its requests to the router itself.</summary>
+    /// <summary>A pending call, and the router to send its requests to.</summary>
     internal readonly record struct Registration(
         IActorRef Router, PendingCalls Calls, LinkedListNode<(IPendingCall Call, long Deadline)> Entry)
     {
-        /// <summary>True if the router will no longer reply.</summary>
-        public bool IsWithdrawn => Calls.IsClosed;
+        /// <summary>The reply to an abandoned request; null if it is a read that must be sent to the next router.</summary>
+        public ClientReply? FailureOf(IProtocolMessage request) =>
+            IsWrite(request) ? new RequestTimeout(0, 0) : Calls.IsClosed ? null : new NotReady("its router did not respond");
 
         /// <summary>Call once, when all requests have been answered or abandoned.</summary>
         public void Remove() => Calls.Remove(Entry);
@@ -76,7 +79,7 @@ internal sealed class RouterHandle
     /// <param name="resumeOn">The calling HTTP loop, if the caller may continue on it; null to continue on the thread pool.</param>
     public async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, EventLoop? resumeOn = null)
     {
-        var reads = IsWrite(request) ? null : _reads;
+        var reads = IsWrite(request) ? null : Reads;
         if (reads is not null && !await reads.TryEnterAsync(timeout).ConfigureAwait(false)) return new Overloaded(TimeSpan.FromSeconds(1));
         try
         {
@@ -94,13 +97,12 @@ internal sealed class RouterHandle
                 var router = await tenure.Router.Task.ConfigureAwait(false);
                 var call = new HttpCall(router.Path, reads, resumeOn);
                 if (tenure.Calls.TryAdd(call, deadline) is not { } entry) continue;
-                if (resumeOn is { IsHere: true } && request is ClientRequest single) HttpCalls.Add(resumeOn, router, single, call);
+                if (resumeOn is { IsHere: true } && request is ClientRequest single) AddToBatch(resumeOn, router, single, call);
                 else router.Tell(request, call);
                 var reply = await call.Reply.ConfigureAwait(false);
                 tenure.Calls.Remove(entry);
+                reply ??= new Registration(router, tenure.Calls, entry).FailureOf(request);
                 if (reply is not null) return reply;
-                if (IsWrite(request)) return new RequestTimeout(0, 0);
-                if (!tenure.Calls.IsClosed) return new NotReady("its router did not respond");
             }
         }
         finally
@@ -126,14 +128,24 @@ internal sealed class RouterHandle
         return entry is not null;
     }
 
-    /// <summary>Updates <see cref="ExpectedReadBytes"/> with the reply to a registered call's read.</summary>
-    public void RecordRead(ClientReply reply) => _reads.RecordResponse(reply);
-
     /// <summary>
     /// True for requests whose outcome is unknown if the router does not reply. They must not be retried or reported as not applied, so the
     /// client gets a timeout.
     /// </summary>
     public static bool IsWrite(IProtocolMessage request) => request is WriteRequest or MultiPut;
+
+    /// <summary>Sends a request at the end of the iteration, so that requests share a wake-up, frames and log batches.</summary>
+    private static void AddToBatch(EventLoop loop, IActorRef router, ClientRequest request, HttpCall call)
+    {
+        (_batch.Requests ??= new()).Add(router, new RouterRequest(0, request, request.Timeout, call));
+        if (_batch.IsFlushScheduled) return;
+        _batch.IsFlushScheduled = true;
+        loop.Post(LoopStage.Send, static requests =>
+        {
+            _batch.IsFlushScheduled = false;
+            ((Outgoing<RouterRequest>)requests).Flush(ActorRefs.Nobody);
+        }, _batch.Requests);
+    }
 
     /// <summary>Waits until a tenure has its router or is withdrawn. Returns false at the deadline.</summary>
     private static async Task<bool> WaitAsync(Tenure tenure, long deadline)

@@ -26,10 +26,11 @@ internal sealed class ReadLimiter
     /// <param name="limit">The budget, in bytes, for the estimated total size of all responses.</param>
     public ReadLimiter(long limit) => (_limit, _estimate) = (limit, limit / InitialReads);
 
-    /// <summary>The expected size of the next response, in bytes.</summary>
-    public long Estimate => Volatile.Read(ref _estimate);
+    private bool HasCapacity => _reading < ReadsWithin(_limit);
 
-    private bool HasCapacity => _reading < MinimumReads || _reading * _estimate < _limit;
+    /// <summary>The number of concurrent reads whose responses are expected to fit in a budget. All listeners use this rule.</summary>
+    public int ReadsWithin(long budgetBytes, int minimum = MinimumReads) =>
+        (int)Math.Clamp(budgetBytes / Math.Max(1, Volatile.Read(ref _estimate)), minimum, int.MaxValue);
 
     /// <summary>Waits for capacity for one read; false on timeout. The queue is bounded by the number of HTTP clients.</summary>
     public ValueTask<bool> TryEnterAsync(TimeSpan timeout)
