@@ -24,6 +24,10 @@ internal sealed class ClientDispatcher
 {
     /// <summary>How long other links are preferred after one has failed or is not ready.</summary>
     private const int AvoidMilliseconds = 500;
+    private const double RetriesPerSuccess = 0.1;
+
+    /// <summary>Keeps retries from multiplying the load on an overloaded cluster. Successful requests also refill it.</summary>
+    public static readonly TokenBucket RetryBudget = new(Burst: 1_000, IntervalMilliseconds: 100);
 
     private readonly ClientSettings _settings;
     private readonly IClientPort _port;
@@ -39,11 +43,11 @@ internal sealed class ClientDispatcher
     /// <summary>The requests that have a <see cref="PendingRequest.Hedged"/> attempt, by that attempt's number.</summary>
     private readonly Dictionary<ulong, PendingRequest> _hedged = [];
     private readonly SilenceDetector<LaneLink> _silence;
-    private readonly RetryBudget _retries = new();
     private readonly long _responseLimit;
 
     /// <summary>No request reaches its deadline or its response limit before this time.</summary>
     private long _nextCheckAt = long.MaxValue;
+    private double _retryBudgetFullAt;
     private long _endedCount;
     private int _inFlight;
     private ulong _lastNumber;
@@ -228,7 +232,7 @@ internal sealed class ClientDispatcher
 
         if (reply is not RequestFailure failure)
         {
-            _retries.Earn();
+            RetryBudget.Refund(ref _retryBudgetFullAt, RetriesPerSuccess);
             End(request, reply);
             return;
         }
@@ -246,7 +250,7 @@ internal sealed class ClientDispatcher
         var wait = BackOffOf(request);
         if (failure is Overloaded) _silence.Overloaded(now);
         if (!failure.IsTransient || failure is RequestTimeout || now + wait >= request.Deadline
-            || (failure is Overloaded && !_retries.TrySpend(now)))
+            || (failure is Overloaded && !RetryBudget.TryTake(ref _retryBudgetFullAt, now)))
         {
             if (!request.IsUncertain || failure.CoversAllAttempts) End(request, failure);
             else if (request.Hedged is not null && failure is not RequestTimeout) WithdrawHedge(request);

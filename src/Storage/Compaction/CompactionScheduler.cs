@@ -33,7 +33,7 @@ internal sealed class CompactionScheduler(
         options.Sharding is { } sharding ? new ShardedPicker(options, sharding) : new LeveledPicker(options);
 
     /// <summary>Owned by the compaction thread.</summary>
-    private readonly RateLimit _rate = new(options.CompactionBytesPerSecond, time);
+    private readonly TokenBucket _rate = new(options.CompactionBytesPerSecond, time);
 
     /// <summary>Callers waiting for a manual compaction. This field and the following ones are guarded by the gate.</summary>
     private readonly List<(ManualCompaction Scope, TaskCompletionSource Completion)> _requests = [];

@@ -6,7 +6,7 @@ namespace AkkaKv.Storage;
 /// </summary>
 /// <param name="bytesPerSecond">The rate, or 0 for no limit.</param>
 /// <param name="time">The clock.</param>
-internal sealed class RateLimit(long bytesPerSecond, TimeProvider time)
+internal sealed class TokenBucket(long bytesPerSecond, TimeProvider time)
 {
     private const double BurstSeconds = 0.1;
 

@@ -145,7 +145,7 @@ public class ClientDispatcherTests
     public void Overload_should_be_reported_immediately_when_the_retry_budget_is_spent()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
-        for (var count = 0; count < RetryBudget.Limit; count++)
+        for (var count = 0; count < ClientDispatcher.RetryBudget.Burst; count++)
         {
             var tried = nodes.Put(0, 2);
             nodes.Respond(nodes.Next<Put>(), new Overloaded(TimeSpan.Zero));

@@ -1,42 +1,26 @@
 namespace AkkaKv.Protocol.Tests;
 
-public sealed class RetryBudgetTests
+public sealed class TokenBucketTests
 {
-    private readonly RetryBudget _budget = new();
+    private readonly TokenBucket _bucket = new(Burst: 50, IntervalMilliseconds: 100);
+    private double _fullAt;
 
-    [Fact]
-    public void Retries_should_be_bounded_from_the_start()
+    [Theory]
+    [InlineData(0, 0, 0)]
+    [InlineData(200, 0, 20)]
+    [InlineData(0, 3_000, 30)]
+    [InlineData(1_000, 0, 50)]
+    [InlineData(0, 3_600_000, 50)]
+    public void Refunds_and_time_should_refill_the_bucket_up_to_its_capacity(int refunds, long now, int expected)
     {
-        Assert.Equal(RetryBudget.Limit, SpendAll(now: 0));
+        Assert.Equal(50, TakeAll(now: 0));
+        for (var count = 0; count < refunds; count++) _bucket.Refund(ref _fullAt, 0.1);
+        Assert.Equal(expected, TakeAll(now));
     }
 
     [Fact]
-    public void Requests_that_succeed_should_pay_for_a_tenth_as_many_retries()
-    {
-        SpendAll(now: 0);
-        for (var done = 0; done < 200; done++) _budget.Earn();
-        Assert.InRange(SpendAll(now: 0), 19, 20);
-    }
+    public void Reservations_should_wait_for_the_tokens_beyond_the_burst() =>
+        Assert.Equal([0, 5, 10], Enumerable.Range(0, 3).Select(_ => _bucket.Reserve(ref _fullAt, now: 7, 50).TotalSeconds));
 
-    [Fact]
-    public void Budget_should_refill_over_time_without_successes()
-    {
-        SpendAll(now: 0);
-        Assert.Equal(30, SpendAll(now: 3_000));
-    }
-
-    [Fact]
-    public void Unused_retries_should_accumulate_up_to_the_limit()
-    {
-        Assert.True(_budget.TrySpend(0));
-        for (var done = 0; done < 100 * RetryBudget.Limit; done++) _budget.Earn();
-        Assert.Equal(RetryBudget.Limit, SpendAll(now: 3_600_000));
-    }
-
-    private int SpendAll(long now)
-    {
-        var spent = 0;
-        while (_budget.TrySpend(now)) spent++;
-        return spent;
-    }
+    private int TakeAll(long now) => Enumerable.Range(0, 100).Count(_ => _bucket.TryTake(ref _fullAt, now));
 }

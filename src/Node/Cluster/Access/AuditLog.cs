@@ -13,13 +13,13 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
 {
     public const string Category = "AkkaKv.Audit";
 
-    private readonly Channel _actions = new("admin", LogLevel.Information, new RateLimit(200, 100));
-    private readonly Channel _transfers = new("transfer", LogLevel.Information, new RateLimit(1, 60_000));
-    private readonly Channel _denials = new("denied", LogLevel.Warning, new RateLimit(50, 1_000));
-    private readonly Channel _failedLogins = new("login-failed", LogLevel.Warning, new RateLimit(50, 1_000));
+    private readonly Channel _actions = new("admin", LogLevel.Information, new TokenBucket(200, 100));
+    private readonly Channel _transfers = new("transfer", LogLevel.Information, new TokenBucket(1, 60_000));
+    private readonly Channel _denials = new("denied", LogLevel.Warning, new TokenBucket(50, 1_000));
+    private readonly Channel _failedLogins = new("login-failed", LogLevel.Warning, new TokenBucket(50, 1_000));
     private readonly Channel _policyChanges = new("policy", LogLevel.Information, limit: null);
-    private readonly Channel _logins = new("login", LogLevel.Information, new RateLimit(200, 100));
-    private readonly Channel _deletions = new("delete", LogLevel.Information, new RateLimit(200, 100));
+    private readonly Channel _logins = new("login", LogLevel.Information, new TokenBucket(200, 100));
+    private readonly Channel _deletions = new("delete", LogLevel.Information, new TokenBucket(200, 100));
     private readonly ClientSampler _loginSampler = new(TimeSpan.FromHours(1));
     private readonly ClientSampler _deletionSampler = new(TimeSpan.FromMinutes(1));
 
@@ -81,10 +81,10 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
             channel.Name, caller.ToString(), address?.ToString() ?? "unknown", suppressed + skipped, detail);
     }
 
-    private sealed class Channel(string name, LogLevel level, RateLimit? limit)
+    private sealed class Channel(string name, LogLevel level, TokenBucket? limit)
     {
         private readonly Lock _gate = new();
-        private long _fullAt;
+        private double _fullAt;
         private long _suppressed;
 
         public string Name => name;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -22,10 +23,10 @@ internal sealed class LoginThrottle
     private readonly Dictionary<IPAddress, Source> _sources = [];
     private readonly Queue<IPAddress> _order = new();
 
-    public static RateLimit PerName { get; } = new(Burst: 10, IntervalMilliseconds: 2_000);
+    public static TokenBucket PerName { get; } = new(Burst: 10, IntervalMilliseconds: 2_000);
 
     /// <summary>Bounds the CPU time that one address can spend on hashing by trying many names.</summary>
-    public static RateLimit PerAddress { get; } = new(Burst: 30, IntervalMilliseconds: 1_000);
+    public static TokenBucket PerAddress { get; } = new(Burst: 30, IntervalMilliseconds: 1_000);
 
     public int Count => _sources.Count;
 
@@ -52,7 +53,7 @@ internal sealed class LoginThrottle
     /// <summary>The recent attempts from one address for one bucket of names.</summary>
     internal sealed class Attempts(Source source)
     {
-        private long _fullAt;
+        private double _fullAt;
 
         /// <summary>
         /// The credentials that were rejected for this address. Repeating them is not a new guess, so clients with outdated passwords do
@@ -72,9 +73,9 @@ internal sealed class LoginThrottle
 
     internal sealed class Source
     {
-        private long _fullAt;
+        private double _fullAt;
 
-        public ref long FullAt => ref _fullAt;
+        public ref double FullAt => ref _fullAt;
 
         public RecentDigests Rejected { get; } = new(RejectedLimit);
 

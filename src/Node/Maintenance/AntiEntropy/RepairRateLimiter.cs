@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>
@@ -10,23 +12,15 @@ internal sealed class RepairRateLimiter(long bytesPerSecond, TimeProvider time) 
 {
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();
-
-    /// <summary>The time at which all bytes spent so far are within the rate.</summary>
-    private TimeSpan _paid;
+    private readonly TokenBucket _bucket = new(Burst: 0, 1000.0 / bytesPerSecond);
+    private double _fullAt;
 
     /// <inheritdoc/>
     public ValueTask SpendAsync(long bytes, CancellationToken cancellation)
     {
         if (bytesPerSecond == long.MaxValue) return ValueTask.CompletedTask;
         TimeSpan wait;
-        lock (_gate)
-        {
-            var now = time.GetElapsedTime(_start);
-            if (_paid < now) _paid = now;
-            _paid += TimeSpan.FromSeconds((double)bytes / bytesPerSecond);
-            wait = _paid - now;
-        }
-
+        lock (_gate) wait = _bucket.Reserve(ref _fullAt, time.GetElapsedTime(_start).TotalMilliseconds, bytes);
         // Waits shorter than the timer resolution accumulate until they are long enough.
         return wait < TimeSpan.FromMilliseconds(10) ? ValueTask.CompletedTask : new ValueTask(Task.Delay(wait, time, cancellation));
     }

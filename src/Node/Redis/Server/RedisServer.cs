@@ -18,8 +18,8 @@ internal sealed class RedisServer
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ILogger _log;
     private readonly int _sweepMilliseconds;
-    private readonly RateLimit _logLimit = new(10, 10_000);
-    private long _logFullAt;
+    private readonly TokenBucket _logLimit = new(10, 10_000);
+    private double _logFullAt;
     private int _count;
 
     /// <summary>The time of the latest sweep, as a value of <see cref="Environment.TickCount64"/>.</summary>

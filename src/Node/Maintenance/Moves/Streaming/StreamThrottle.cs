@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>Limits a node's incoming and outgoing streams to the rate that a <see cref="RateController"/> chooses. Thread-safe.</summary>
@@ -25,9 +27,7 @@ internal sealed class StreamThrottle(RecentLoad load, TimeProvider time) : IRate
     private readonly Lock _gate = new();
     private readonly RateController _controller = new();
     private readonly long _start = time.GetTimestamp();
-
-    /// <summary>The time at which all bytes spent so far are within the rate.</summary>
-    private TimeSpan _paid;
+    private double _fullAt;
     private long _bytes;
     private long _sampledSecond;
     private int _quietSeconds = QuietSeconds;
@@ -49,13 +49,11 @@ internal sealed class StreamThrottle(RecentLoad load, TimeProvider time) : IRate
         {
             _bytes += bytes;
             if (double.IsInfinity(_controller.BytesPerSecond)) return ValueTask.CompletedTask;
-            var now = time.GetElapsedTime(_start);
             var pause = PauseTime - TimeIntoMinute(time.GetUtcNow());
             // Outside of a pause, credit the time that a late timer has lost.
-            var earliest = pause > TimeSpan.Zero ? now + pause : now - ShortestWait;
-            if (_paid < earliest) _paid = earliest;
-            _paid += TimeSpan.FromSeconds(bytes / _controller.BytesPerSecond);
-            wait = _paid - now;
+            var offset = pause > TimeSpan.Zero ? pause : -ShortestWait;
+            var bucket = new TokenBucket(Burst: 0, 1000 / _controller.BytesPerSecond);
+            wait = offset + bucket.Reserve(ref _fullAt, (time.GetElapsedTime(_start) + offset).TotalMilliseconds, bytes);
         }
 
         return wait < ShortestWait ? ValueTask.CompletedTask : new ValueTask(Task.Delay(wait, time, cancellation));
