@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Cli;
 
 /// <summary>
@@ -5,15 +7,9 @@ namespace AkkaKv.Cli;
 /// doubles with each attempt up to a limit, and half of it is random so that clients do not retry in lockstep. A server's Retry-After is
 /// honored up to a cap.
 /// </summary>
-internal sealed record RetryPolicy
+internal sealed record RetryPolicy(long FirstMilliseconds, long LimitMilliseconds, long RetryAfterCapMilliseconds)
 {
-    public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(50);
-
-    public TimeSpan PauseLimit { get; init; } = TimeSpan.FromSeconds(1);
-
-    public TimeSpan RetryAfterCap { get; init; } = TimeSpan.FromSeconds(2);
-
-    public static RetryPolicy Default { get; } = new();
+    public static RetryPolicy Default { get; } = new(50, 1000, 2000);
 
     /// <param name="failures">The number of failed attempts, at least 1.</param>
     /// <param name="servers">The number of servers.</param>
@@ -24,14 +20,10 @@ internal sealed record RetryPolicy
     {
         if (wasRefused && failures < servers)
             return TimeSpan.Zero;
-        var doublings = Math.Min(failures - 1, 20);
-        var pause = Min(FirstPause * (1L << doublings), PauseLimit);
-        if (retryAfter is { } asked)
-            pause = Max(pause, Min(asked, RetryAfterCap));
-        return pause * (0.5 + (random / 2));
+        var requested = Math.Min((long)retryAfter.GetValueOrDefault().TotalMilliseconds, RetryAfterCapMilliseconds);
+        var backoff = new Backoff(FirstMilliseconds, LimitMilliseconds);
+        if (requested > backoff.Milliseconds(failures - 1))
+            backoff = new Backoff(requested, requested);
+        return TimeSpan.FromMilliseconds(backoff.Milliseconds(failures - 1, random));
     }
-
-    private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
-
-    private static TimeSpan Max(TimeSpan left, TimeSpan right) => left > right ? left : right;
 }

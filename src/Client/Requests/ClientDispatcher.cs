@@ -28,6 +28,7 @@ internal sealed class ClientDispatcher
 
     /// <summary>Keeps retries from multiplying the load on an overloaded cluster. Successful requests also refill it.</summary>
     public static readonly TokenBucket RetryBudget = new(Burst: 1_000, IntervalMilliseconds: 100);
+    private static readonly Backoff RetryBackoff = new(30, 750, Jitter: 2.0 / 3);
 
     private readonly ClientSettings _settings;
     private readonly IClientPort _port;
@@ -265,11 +266,11 @@ internal sealed class ClientDispatcher
         RetryAt(request, now + wait);
     }
 
-    private long BackOffOf(PendingRequest request) => (long)(request.BackOffMilliseconds * (0.5 + _random.NextDouble()));
+    private long BackOffOf(PendingRequest request) => RetryBackoff.Milliseconds(request.BackoffCount, _random.NextDouble());
 
     private void RetryAt(PendingRequest request, long time)
     {
-        request.BackOff();
+        request.BackoffCount++;
         BeginNextAttempt(request);
         _delayed.Enqueue(request, time);
     }

@@ -15,8 +15,8 @@ internal sealed class HttpLink(string address) : NodeLink(address)
     private const int SmallestWindow = 128;
     private const int LargestWindow = 1024;
     private const int FailureThreshold = 3;
-    private const int ShortestProbeIntervalMilliseconds = 50;
-    private const int LongestProbeIntervalMilliseconds = 2000;
+
+    private static readonly Backoff ProbeBackoff = new(50, 2000);
 
     private readonly List<LaneItem> _batch = [];
     private readonly Queue<LaneItem[]> _sealed = new();
@@ -79,8 +79,7 @@ internal sealed class HttpLink(string address) : NodeLink(address)
     /// <summary>Starts a probe if one is due. Probes back off, unless requests are waiting for a connection.</summary>
     public bool TryBeginProbe(long now, bool isUrgent)
     {
-        var interval = ShortestProbeIntervalMilliseconds << (isUrgent ? 0 : Math.Min(_failures, 6));
-        if (_isOpen || _isProbing || now - _probedAt < Math.Min(interval, LongestProbeIntervalMilliseconds)) return false;
+        if (_isOpen || _isProbing || now - _probedAt < ProbeBackoff.Milliseconds(isUrgent ? 0 : _failures)) return false;
         (_isProbing, _probedAt) = (true, now);
         return true;
     }

@@ -4,13 +4,13 @@ namespace AkkaKv.Protocol;
 internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink(address)
 {
     private const int HeartbeatMilliseconds = 500;
-    private const int FirstReconnectMilliseconds = 500;
-    private const int LongestReconnectMilliseconds = 4000;
+
+    private static readonly Backoff ReconnectBackoff = new(500, 4000);
 
     /// <summary>For an address that has never worked, which usually means that a firewall or NAT is in the way.</summary>
-    private const int BlockedReconnectMilliseconds = 32_000;
+    private static readonly Backoff BlockedBackoff = new(500, 32_000);
 
-    private int _reconnectMilliseconds = FirstReconnectMilliseconds;
+    private int _reconnects;
     private long _attemptedAt = long.MinValue / 2;
     private bool _hasOpened;
     private bool _isProbeDue;
@@ -34,24 +34,23 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
 
     /// <param name="now">Monotonic milliseconds.</param>
     /// <param name="isOptional">True if requests can go over HTTP meanwhile.</param>
-    public bool IsReconnectDue(long now, bool isOptional) => !IsOpen && now - _attemptedAt
-        >= Math.Min(_reconnectMilliseconds, isOptional && !_hasOpened ? BlockedReconnectMilliseconds : LongestReconnectMilliseconds);
+    public bool IsReconnectDue(long now, bool isOptional) =>
+        !IsOpen && now - _attemptedAt >= (isOptional && !_hasOpened ? BlockedBackoff : ReconnectBackoff).Milliseconds(_reconnects);
 
     /// <summary>True if the first connection attempt began after the given time, and has no result yet.</summary>
-    public bool IsConnectingSince(long time) =>
-        !_hasOpened && _reconnectMilliseconds == FirstReconnectMilliseconds && Error is null && _attemptedAt > time;
+    public bool IsConnectingSince(long time) => !_hasOpened && _reconnects == 0 && Error is null && _attemptedAt > time;
 
     /// <summary>Starts a connection attempt. Each further attempt doubles the delay before the next.</summary>
     public void BeginConnect(ulong session, long now)
     {
-        if (Session != 0) _reconnectMilliseconds = Math.Min(2 * _reconnectMilliseconds, BlockedReconnectMilliseconds);
+        if (Session != 0) _reconnects++;
         (Session, _attemptedAt) = (session, now);
     }
 
     public void Open(long now, LaneConnection? connection)
     {
         (Connection, Error, _hasOpened) = (connection, null, true);
-        (LastReceivedAt, LastSent, AvoidUntil, _reconnectMilliseconds) = (now, now, 0, FirstReconnectMilliseconds);
+        (LastReceivedAt, LastSent, AvoidUntil, _reconnects) = (now, now, 0, 0);
         (_isProbeDue, _probeSequence) = (false, 0);
         Outbox.Open(Session);
         Inbox.Open(Session);

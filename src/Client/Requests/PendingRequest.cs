@@ -9,11 +9,6 @@ namespace AkkaKv.Protocol;
 /// </remarks>
 internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline)
 {
-    /// <summary>The initial backoff, which doubles with each retry.</summary>
-    public const int FirstBackOffMilliseconds = 20;
-
-    private const int LongestBackOffMilliseconds = 500;
-
     private CancellationTokenRegistration _cancellation;
     private Action<PendingRequest>? _cancelled;
     private CancellationToken _cancellationToken;
@@ -68,7 +63,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// </summary>
     public bool CanBeHedged => !IsWrite || ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false };
 
-    public int BackOffMilliseconds { get; private set; } = FirstBackOffMilliseconds;
+    public int BackoffCount { get; set; }
 
     /// <summary>True if the caller is no longer waiting.</summary>
     public bool IsCanceled => _cancellationToken.IsCancellationRequested;
@@ -116,9 +111,6 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
         Body = ProtocolCodec.Encode((WriteRequest)ProtocolCodec.Decode(Kind, Body) with { WriteId = id });
         return true;
     }
-
-    /// <summary>Doubles the next wait.</summary>
-    public void BackOff() => BackOffMilliseconds = Math.Min(2 * BackOffMilliseconds, LongestBackOffMilliseconds);
 
     /// <summary>Completes the caller's task, and runs its continuations. Never call it on the client's loop.</summary>
     public void Complete(ClientReply reply)

@@ -12,8 +12,8 @@ namespace AkkaKv.Protocol;
 internal sealed class UpdateQueue(IAkkaKvClient client)
 {
     private const int MaximumBatchSize = 1024;
-    private const int MaximumBackoffMilliseconds = 100;
 
+    private static readonly Backoff ConflictBackoff = new(1, 100, Jitter: 1);
     private static readonly ConditionalWeakTable<IAkkaKvClient, UpdateQueue> ByClient = [];
 
     // Also the lock for the queues, their updates and _count.
@@ -102,7 +102,7 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
 
     private async Task DrainAsync(string key, LinkedList<PendingUpdate> queue)
     {
-        var (batchSize, backoffMilliseconds) = (MaximumBatchSize, 0);
+        var (batchSize, conflicts) = (MaximumBatchSize, 0);
         var batch = BeginAttempt(key, queue, batchSize);
         while (batch.Count > 0)
         {
@@ -111,15 +111,14 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
             EndAttempt(queue, conflict);
             if (conflict is null)
             {
-                backoffMilliseconds = 0;
+                conflicts = 0;
                 batchSize = failure is null ? Math.Min(2 * batchSize, MaximumBatchSize) : batch.Count / 2;
             }
             else
             {
                 // Jitter keeps conflicting writers from retrying at the same moment.
-                backoffMilliseconds = Math.Clamp(2 * backoffMilliseconds, 1, MaximumBackoffMilliseconds);
-                await Task.Delay(TimeSpan.FromMilliseconds(Random.Shared.Next(backoffMilliseconds)), client.Options.TimeProvider)
-                    .ConfigureAwait(false);
+                var pause = ConflictBackoff.Milliseconds(conflicts++, Random.Shared.NextDouble());
+                await Task.Delay(TimeSpan.FromMilliseconds(pause), client.Options.TimeProvider).ConfigureAwait(false);
             }
 
             batch = BeginAttempt(key, queue, batchSize);
@@ -170,5 +169,5 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
     }
 
     private static AkkaKvUnavailableException Overload(string key, string detail) =>
-        new(new Overloaded(TimeSpan.FromMilliseconds(MaximumBackoffMilliseconds)), key) { Detail = detail };
+        new(new Overloaded(TimeSpan.FromMilliseconds(ConflictBackoff.LimitMilliseconds)), key) { Detail = detail };
 }

@@ -12,9 +12,9 @@ internal delegate IAsyncEnumerable<ClientReply> WatchAttempt(WatchKeys request, 
 /// </remarks>
 internal static class ResumingWatch
 {
-    private const int FirstBackOffMilliseconds = 25;
-    private const int LongestBackOffMilliseconds = 2000;
     private const int LongestRetryAfterMilliseconds = 60_000;
+
+    private static readonly Backoff ResumeBackoff = new(25, 2000);
 
     public static async IAsyncEnumerable<WatchBatch> ReadAsync(
         WatchAttempt attempt, WatchKeys request, AkkaKvOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -24,7 +24,7 @@ internal static class ResumingWatch
         request = request with { Key = request.Key.ToArray(), Id = "" };
         using var stop = new CancellationTokenSource(options.Timeout, options.TimeProvider);
         using var link = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), stop);
-        var (backOff, isEstablished, isCaughtUp) = (FirstBackOffMilliseconds, false, false);
+        var (retries, isEstablished, isCaughtUp) = (0, false, false);
         RequestFailure failure = NotReady.Unreachable("no node started the watch in time");
         while (true)
         {
@@ -40,16 +40,15 @@ internal static class ResumingWatch
                     }
 
                     if (!isEstablished) stop.CancelAfter(Timeout.InfiniteTimeSpan);
-                    (request, backOff, isEstablished) = (request with { ResumeToken = batch.ResumeToken }, FirstBackOffMilliseconds, true);
+                    (request, retries, isEstablished) = (request with { ResumeToken = batch.ResumeToken }, 0, true);
                     yield return WithoutRepeatedCaughtUp(batch, ref isCaughtUp);
                 }
             }
 
             if (failure.IsTransient)
             {
-                var pause = PauseAfter(failure, backOff);
+                var pause = PauseAfter(failure, ResumeBackoff.Milliseconds(retries++));
                 await Task.Delay(pause, options.TimeProvider, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                backOff = Math.Min(2 * backOff, LongestBackOffMilliseconds);
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -61,7 +60,7 @@ internal static class ResumingWatch
         RequestBuilder.ExceptionOf(failure, request.Key.IsEmpty ? null : new Get(request.Key));
 
     /// <summary>The jitter only lengthens the pause that a node has asked for.</summary>
-    private static TimeSpan PauseAfter(RequestFailure failure, int backOffMilliseconds)
+    private static TimeSpan PauseAfter(RequestFailure failure, long backOffMilliseconds)
     {
         var retryAfter = (failure as Overloaded)?.RetryAfter ?? (failure as TooManyLogins)?.RetryAfter ?? TimeSpan.Zero;
         var shortest = Math.Clamp(retryAfter.TotalMilliseconds, backOffMilliseconds / 2.0, LongestRetryAfterMilliseconds);

@@ -12,8 +12,7 @@ namespace AkkaKv.Protocol;
 internal sealed class PersistenceRequests(
     IKeyValueStore store, PersistenceSettings settings, WriteIdSource writeIds, TimeProvider time, Func<double> chance)
 {
-    private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(640);
+    private static readonly Backoff RetryBackoff = new(20, 640);
 
     private readonly WriterPool _writers = new(writeIds);
 
@@ -107,11 +106,8 @@ internal sealed class PersistenceRequests(
     public Task WaitAsync(TimeSpan delay, CancellationToken cancellationToken) => Task.Delay(delay, time, cancellationToken);
 
     /// <summary>Waits with exponential backoff and jitter.</summary>
-    public Task PauseAsync(int attempt, PersistenceOperation operation)
-    {
-        var longest = Math.Min(LongestWait.TotalMilliseconds, FirstWait.TotalMilliseconds * (1 << Math.Min(attempt, 10)));
-        return Task.Delay(TimeSpan.FromMilliseconds(longest * (0.5 + chance() / 2)), time, operation.Cancelled);
-    }
+    public Task PauseAsync(int attempt, PersistenceOperation operation) =>
+        Task.Delay(TimeSpan.FromMilliseconds(RetryBackoff.Milliseconds(attempt, chance())), time, operation.Cancelled);
 
     private async Task<ClientReply> WriteAsync(WriteRequest write, PersistenceOperation operation)
     {
@@ -141,7 +137,8 @@ internal sealed class PersistenceRequests(
         for (var attempt = 0; ; attempt++)
         {
             var reply = await send(attempt, Least(settings.RequestTimeout, Left(operation))).ConfigureAwait(false);
-            if (reply is not RequestFailure { IsTransient: true } || Left(operation) < 2 * LongestWait) return reply;
+            if (reply is not RequestFailure { IsTransient: true } || Left(operation).TotalMilliseconds < 2 * RetryBackoff.LimitMilliseconds)
+                return reply;
             await PauseAsync(attempt, operation).ConfigureAwait(false);
         }
     }

@@ -6,12 +6,7 @@ namespace AkkaKv.Cli.Tests;
 
 public sealed class KvClientTests
 {
-    private static readonly RetryPolicy NoPauses = new()
-    {
-        FirstPause = TimeSpan.Zero,
-        PauseLimit = TimeSpan.Zero,
-        RetryAfterCap = TimeSpan.Zero,
-    };
+    private static readonly RetryPolicy NoPauses = new(0, 0, 0);
 
     [Fact]
     public async Task Client_should_carry_every_byte_of_a_key()

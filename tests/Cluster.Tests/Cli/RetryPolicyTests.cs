@@ -4,12 +4,7 @@ namespace AkkaKv.Cli.Tests;
 
 public sealed class RetryPolicyTests
 {
-    private static readonly RetryPolicy Policy = new()
-    {
-        FirstPause = TimeSpan.FromMilliseconds(100),
-        PauseLimit = TimeSpan.FromSeconds(1),
-        RetryAfterCap = TimeSpan.FromSeconds(2),
-    };
+    private static readonly RetryPolicy Policy = new(100, 1000, RetryAfterCapMilliseconds: 2000);
 
     [Fact]
     public void RetryPolicy_should_try_every_server_without_delay_when_connections_are_rejected() =>

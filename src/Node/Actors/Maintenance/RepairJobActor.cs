@@ -296,8 +296,8 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     {
         (_inFlight, _purging) = (null, null);
         _number++;
-        var steps = Math.Min(1 << Math.Min(_failures++, 6), MaximumBackoffSteps);
-        _notBefore = MonotonicNow + ((long)Settings.StepInterval.TotalMilliseconds * steps);
+        var step = (long)Settings.StepInterval.TotalMilliseconds;
+        _notBefore = MonotonicNow + new Backoff(step, MaximumBackoffSteps * step).Milliseconds(_failures++);
         _waitingFor = reason;
         ReleaseSlot();
     }

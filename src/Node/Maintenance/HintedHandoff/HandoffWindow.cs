@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>The size of the next push to one target, and the backoff after a failure. Not thread-safe.</summary>
@@ -8,7 +10,6 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
     private const int LeastRows = 8;
     private const int MostRows = 512;
     private const int LeastBytes = 4096;
-    private const int MostDoublings = 6;
 
     private int _failures;
 
@@ -36,7 +37,6 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
     {
         Rows = Math.Max(LeastRows, Rows / 2);
         Bytes = Math.Max(Math.Min(LeastBytes, maximumBytes), Bytes / 2);
-        NextAt = now + (long)((backOff << Math.Min(_failures, MostDoublings)) * (0.5 + chance / 2));
-        _failures++;
+        NextAt = now + new Backoff(backOff, 64 * backOff).Milliseconds(_failures++, chance);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
 
     private const int OverloadRetries = 8;
 
-    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(25);
+    private static readonly Backoff OverloadBackoff = new(25, 3200);
 
     private readonly PurgeCandidates _candidates = new(NewId);
     private readonly SemaphoreSlim _gate = new(1);
@@ -149,7 +149,8 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
                 ? local.AskAsync((RepairRequest)request, cancellation)
                 : send(member, request, cancellation)).ConfigureAwait(false);
             if (reply is not ReplicaRefusal { Reason: RefusalReason.Overloaded } || retries == OverloadRetries) return reply;
-            await Task.Delay(FirstRetryDelay * (1 << retries), node.Time, cancellation).ConfigureAwait(false);
+            var pause = TimeSpan.FromMilliseconds(OverloadBackoff.Milliseconds(retries));
+            await Task.Delay(pause, node.Time, cancellation).ConfigureAwait(false);
         }
     }
 

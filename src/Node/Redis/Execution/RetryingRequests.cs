@@ -42,5 +42,6 @@ internal static class RetryingRequests
     }
 
     /// <summary>Waits for 4 to 128 ms, depending on the number of consecutive failures.</summary>
-    public static ValueTask BackOffAsync(this IRedisCluster cluster, int failures) => cluster.DelayAsync(2 << Math.Clamp(failures, 1, 6));
+    public static ValueTask BackOffAsync(this IRedisCluster cluster, int failures) =>
+        cluster.DelayAsync((int)new Backoff(4, 128).Milliseconds(failures - 1));
 }

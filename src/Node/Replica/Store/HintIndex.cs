@@ -62,10 +62,7 @@ internal sealed class HintIndex
     /// <summary>The approximate size of a hint row, including its key.</summary>
     private const int RowBytes = 96;
 
-    /// <summary>The initial backoff of a withheld hint. It doubles with each failure.</summary>
-    private const long WithheldMilliseconds = 60_000;
-
-    private const int MaximumDoublings = 6;
+    private static readonly Backoff WithheldBackoff = new(60_000, 64 * 60_000);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<ReplicaId, TargetHints> _targets = [];
@@ -146,8 +143,7 @@ internal sealed class HintIndex
         {
             if (!_targets.TryGetValue(target, out var hints) || !hints.Tokens.ContainsKey(token.Value)) return;
             var times = hints.Withheld.TryGetValue(token.Value, out var before) ? before.Times + 1 : 0;
-            var backoff = WithheldMilliseconds << Math.Min(times, MaximumDoublings);
-            hints.Withheld[token.Value] = new WithheldHint(now + backoff, times, because);
+            hints.Withheld[token.Value] = new WithheldHint(now + WithheldBackoff.Milliseconds(times), times, because);
             Version++;
             NoteTargets();
         }

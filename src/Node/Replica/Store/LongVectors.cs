@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -11,8 +12,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class LongVectors
 {
-    private const long FirstPauseMilliseconds = 10_000;
-    private const int MaximumDoublings = 10;
+    private static readonly Backoff PurgeBackoff = new(10_000, 1024 * 10_000);
 
     private readonly ConcurrentDictionary<TokenRange, (long NotBefore, int Failures)> _partitions = new();
     private readonly ConcurrentDictionary<TokenRange, long> _pausedUntil = new();
@@ -43,7 +43,5 @@ internal sealed class LongVectors
 
     /// <summary>Schedules a retry with exponential backoff after a failed purge, for example because a member is down.</summary>
     public void Failed(TokenRange partition, long now) => _partitions.AddOrUpdate(
-        partition,
-        _ => default,
-        (_, state) => (now + (FirstPauseMilliseconds << Math.Min(state.Failures, MaximumDoublings)), state.Failures + 1));
+        partition, _ => default, (_, state) => (now + PurgeBackoff.Milliseconds(state.Failures), state.Failures + 1));
 }

@@ -23,8 +23,7 @@ namespace AkkaKv.Node;
 /// <param name="coordinator">Sends requests to the replicas.</param>
 internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroadcastListener
 {
-    /// <summary>The backoff stops growing after this many consecutive failures.</summary>
-    private const int MaximumDoublings = 5;
+    private const int MaximumBackoffFactor = 32;
 
     private readonly List<RegisterCall> _waiting = [];
 
@@ -61,8 +60,6 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     public byte[] RowKey { get; private set; } = [];
 
     private ReadOnlyMemory<byte> Key => Node.RowKey.KeyOf(RowKey);
-
-    private int BackoffFactor => 1 << Math.Min(_failures, MaximumDoublings);
 
     /// <summary>Starts the first round for a key. The proposer must be new or have ended.</summary>
     public void Begin(byte[] rowKey, RegisterCall call)
@@ -259,10 +256,12 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     /// </summary>
     private void BackOff()
     {
-        var longest = _roundTripMilliseconds * BackoffFactor;
+        var longest = BackoffFrom(_roundTripMilliseconds);
         _failures++;
         coordinator.After(coordinator.Environment.Random.NextInt64(longest) + 1, Start);
     }
+
+    private long BackoffFrom(long milliseconds) => new Backoff(milliseconds, MaximumBackoffFactor * milliseconds).Milliseconds(_failures);
 
     /// <summary>Rejects the waiting requests that cannot have taken effect.</summary>
     private void Reject(RequestFailure failure, bool onlyExpired = false)
@@ -276,7 +275,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     private void Broadcast(ReplicaRequest request, List<RegisterCall> calls)
     {
         _sentAt = coordinator.Now;
-        _deadline = _sentAt + (coordinator.Environment.ResendMilliseconds * BackoffFactor);
+        _deadline = _sentAt + BackoffFrom(coordinator.Environment.ResendMilliseconds);
         foreach (var call in calls) _deadline = Math.Max(_deadline, call.Deadline!.Value);
         coordinator.Broadcaster.SendToAll(_ring!, _partition, request, _deadline, this);
     }
