@@ -44,10 +44,6 @@ internal static class RequestBuilder
         };
     }
 
-    /// <summary>The write to send after this reply. If it may have taken effect, it is marked as a retry so that it applies once.</summary>
-    public static WriteRequest Again(WriteRequest write, ClientReply reply) =>
-        reply is RequestTimeout && write.WriteId is { } id ? write with { WriteId = id.AsRetry() } : write;
-
     /// <summary>Sends a request for one key.</summary>
     /// <exception cref="AkkaKvException">The request has failed.</exception>
     public static async Task<ClientReply> SendAsync(IAkkaKvClient client, ClientRequest request, CancellationToken cancellationToken)
@@ -67,7 +63,8 @@ internal static class RequestBuilder
         {
             // The application resends this write itself, and then sees the whole response.
             RequestTimeout => new AkkaKvTimeoutException(
-                failure, key, request is WriteRequest write ? Again(write, failure) with { OmitsMetadata = false } : null),
+                failure, key,
+                request is WriteRequest write ? WriteRetries.NextAttempt(write, failure) with { OmitsMetadata = false } : null),
             PreconditionFailed or VersionMismatch => new AkkaKvPreconditionException(failure, key),
             Unauthorized or Forbidden => new AkkaKvAccessException(failure, key),
             { IsTransient: true } => new AkkaKvUnavailableException(failure, key),

@@ -17,6 +17,7 @@ internal static class RetryingRequest
     public static async Task WriteAsync(IAkkaKvClient client, WriteRequest write, CancellationToken cancellationToken)
     {
         var (reply, retry) = await RetryAsync(client, write, cancellationToken).ConfigureAwait(false);
+        reply = WriteRetries.Report(reply, isUncertain: retry is WriteRequest { WriteId.IsRetry: true });
         if (reply is RequestFailure failure) throw RequestBuilder.ExceptionOf(failure, (WriteRequest)retry);
     }
 

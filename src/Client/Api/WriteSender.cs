@@ -18,7 +18,7 @@ internal static class WriteSender
         if (write.WriteId is not null)
         {
             var result = await client.SendAsync(write, cancellationToken).ConfigureAwait(false);
-            return (result, RequestBuilder.Again(write, result));
+            return (result, WriteRetries.NextAttempt(write, result));
         }
 
         var (pool, time) = (PoolOf(client), client.Options.TimeProvider);

@@ -241,7 +241,7 @@ internal sealed class ClientDispatcher
         var now = Now;
         if (failure.IsOverdue && now < request.Deadline)
         {
-            if (request.Attempts > RequestFailure.OverdueResendLimit) request.MarkAsRetry();
+            if (WriteRetries.IsResentAsRetry(++request.OverdueCount)) request.MarkAsRetry();
             SendAgain(request, isCertain: failure is not RequestTimeout);
             // The same node is the best choice, because it orders the key's writes.
             request.Link = null;
@@ -253,9 +253,8 @@ internal sealed class ClientDispatcher
         if (!failure.IsTransient || failure is RequestTimeout || now + wait >= request.Deadline
             || (failure is Overloaded && !RetryBudget.TryTake(ref _retryBudgetFullAt, now)))
         {
-            if (!request.IsUncertain || failure.CoversAllAttempts) End(request, failure);
-            else if (request.Hedged is not null && failure is not RequestTimeout) WithdrawHedge(request);
-            else End(request, new RequestTimeout(0, 0));
+            if (request is { IsUncertain: true, Hedged: not null } && failure.Outcome == AttemptOutcome.NotApplied) WithdrawHedge(request);
+            else End(request, WriteRetries.Report(failure, request.IsUncertain));
             return;
         }
 

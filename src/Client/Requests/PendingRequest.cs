@@ -65,6 +65,8 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     public int BackoffCount { get; set; }
 
+    public byte OverdueCount { get; set; }
+
     /// <summary>True if the caller is no longer waiting.</summary>
     public bool IsCanceled => _cancellationToken.IsCancellationRequested;
 

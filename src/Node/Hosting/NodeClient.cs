@@ -21,7 +21,7 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
         if (request is WriteRequest { WriteId: null } unnamed)
             return (await WriteSender.SendAsync(this, unnamed, cancellationToken).ConfigureAwait(false)).Reply;
         var (watch, timeout) = (Stopwatch.StartNew(), request.Timeout ?? Options.Timeout);
-        RequestTimeout? unknown = null;
+        var isUncertain = false;
         while (true)
         {
             var left = timeout - watch.Elapsed;
@@ -29,10 +29,10 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
             // The router assigns the ids of a batch and retries its writes itself.
             if (reply is RequestTimeout && request is MultiPut) return reply;
             if (reply is not RequestFailure { IsTransient: true } || timeout - watch.Elapsed < 2 * Pause)
-                return reply is RequestFailure { CoversAllAttempts: false } ? unknown ?? reply : reply;
+                return WriteRetries.Report(reply, isUncertain);
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
-            if (reply is RequestTimeout late && request is WriteRequest write)
-                (unknown, request) = (late, RequestBuilder.Again(write, reply));
+            if (reply is RequestTimeout && request is WriteRequest write)
+                (isUncertain, request) = (true, WriteRetries.NextAttempt(write, reply));
         }
     }
 

@@ -138,7 +138,9 @@ internal sealed class RouterStore : IKeyValueStore
         }
         catch (AskTimeoutException)
         {
-            return new NotReady($"its router {_path} did not respond");
+            return request is WriteRequest
+                ? new RequestTimeout(0, 0) { Cause = $"The router {_path} did not respond." }
+                : new NotReady($"its router {_path} did not respond");
         }
     }
 }

@@ -77,8 +77,8 @@ internal sealed class PersistenceRequests(
     public IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request) => store.WatchAsync(request, CancellationToken.None);
 
     /// <summary>
-    /// Puts a value that supersedes exactly the versions of a context. Returns false, and writes nothing, if the context is empty and the
-    /// key has a value. Throws <see cref="AkkaKvException"/> if the put fails.
+    /// Puts a value that supersedes exactly the versions of a context. Returns false if the context is empty and the key has a value,
+    /// which an earlier attempt of this put may have written. Throws <see cref="AkkaKvException"/> if the put fails.
     /// </summary>
     public async Task<bool> PutAsync(byte[] key, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> context, PersistenceOperation operation)
     {
@@ -112,10 +112,11 @@ internal sealed class PersistenceRequests(
     private async Task<ClientReply> WriteAsync(WriteRequest write, PersistenceOperation operation)
     {
         var key = Token.Of(write.Key.Span);
-        var id = _writers.Take(key);
+        var (id, isUncertain) = (_writers.Take(key), false);
         var reply = await RetryAsync(SendAsync, operation).ConfigureAwait(false);
-        _writers.Complete(key, id, reply);
-        return reply is RequestFailure failure and not PreconditionFailed ? throw new AkkaKvException(failure) : reply;
+        var reported = WriteRetries.Report(reply, isUncertain);
+        _writers.Complete(key, id, reported);
+        return reply is not PreconditionFailed && reported is RequestFailure failure ? throw new AkkaKvException(failure) : reply;
 
         async Task<ClientReply> SendAsync(int attempt, TimeSpan timeout)
         {
@@ -123,6 +124,7 @@ internal sealed class PersistenceRequests(
             {
                 var request = write with { Timeout = timeout, WriteId = attempt == 0 ? id : id.AsRetry() };
                 var result = await store.SendAsync(request, operation.Cancelled).ConfigureAwait(false);
+                isUncertain |= result is RequestTimeout;
                 if (result is not StaleWrite stale || attempt > 0 || IsOver(operation)) return result;
                 id = _writers.Restamp(id, stale);
             }

@@ -77,11 +77,11 @@ public class ClientHedgingTests
         var put = _nodes.Put(0, 2);
         RequestFailure failure = mayHaveWritten ? new RequestTimeout(0, 2) : new NotReady("delayed");
         var attempt = _nodes.Next<Put>();
-        for (var resends = 1; resends <= RequestFailure.OverdueResendLimit + 1; resends++)
+        for (var resends = 1; resends <= WriteRetries.OverdueResendLimit + 1; resends++)
         {
             _nodes.Respond(attempt, failure with { IsOverdue = true });
             attempt = _nodes.Next<Put>();
-            Assert.Equal((A, mayHaveWritten || resends > RequestFailure.OverdueResendLimit), (attempt.Node, FakeNodes.IdOf(attempt).IsRetry));
+            Assert.Equal((A, mayHaveWritten || resends > WriteRetries.OverdueResendLimit), (attempt.Node, FakeNodes.IdOf(attempt).IsRetry));
         }
 
         _nodes.Respond(attempt, Done);

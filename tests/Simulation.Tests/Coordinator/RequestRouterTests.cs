@@ -60,7 +60,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     public void Overdue_write_should_be_resent_to_its_coordinator_and_then_become_a_retry()
     {
         Put();
-        for (var count = 0; count < RequestFailure.OverdueResendLimit; count++) Answer(A, OverdueWrites.Rejection);
+        for (var count = 0; count < WriteRetries.OverdueResendLimit; count++) Answer(A, OverdueWrites.Rejection);
         Assert.False(_sent.Peek().Id!.Value.IsRetry);
         Answer(A, OverdueWrites.Rejection);
         Assert.True(_sent.Peek().Id!.Value.IsRetry);
@@ -77,7 +77,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Answer(A, new RequestTimeout(0, 2) { IsOverdue = true });
         Assert.True(_sent.Peek().Id!.Value.IsRetry);
         Answer(A, new TooManySiblings(100));
-        Assert.Contains("rejected it (TooManySiblings)", Assert.IsType<RequestTimeout>(_replies[1]).Message, StringComparison.Ordinal);
+        Assert.Contains("rejected (TooManySiblings)", Assert.IsType<RequestTimeout>(_replies[1]).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -5,12 +5,6 @@ namespace AkkaKv.Protocol;
 /// <summary>A request failed, or its outcome is unknown. <see cref="Message"/> says what to do next.</summary>
 public abstract record RequestFailure : ClientReply
 {
-    /// <summary>
-    /// How often a sender resends an overdue write before it marks it as a retry. A node allows a retry more time, so a write that is
-    /// always slow still completes, but the key's record must then remember it.
-    /// </summary>
-    internal const int OverdueResendLimit = 3;
-
     /// <summary>The machine-readable error code, which is the same over Akka and HTTP.</summary>
     public string Error => GetType().Name;
 
@@ -26,8 +20,10 @@ public abstract record RequestFailure : ClientReply
     /// <summary>True if a write took so long that its sender may have moved on. A sender that is still waiting resends it.</summary>
     internal bool IsOverdue { get; init; }
 
-    /// <summary>True if this response to a retry also proves that no earlier attempt took effect, or ever will.</summary>
-    internal bool CoversAllAttempts => IsRecorded || this is LeaseHeld or UnfitValue;
+    /// <summary>What this response to a write proves.</summary>
+    internal AttemptOutcome Outcome => this is RequestTimeout ? AttemptOutcome.Unknown
+        : IsRecorded || this is LeaseHeld or UnfitValue ? AttemptOutcome.Final
+        : AttemptOutcome.NotApplied;
 
     /// <summary>Formats with the invariant culture, so that numbers look the same on every machine.</summary>
     protected static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

@@ -147,7 +147,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         // A register records a rejected retry, and then ignores the earlier writes of the same writer.
         var fence = new Delete(key) { Condition = WriteCondition.Never, WriteId = queues.NextWriteId().AsRetry() };
         var failure = (RequestFailure)await Cluster.SendAsync(fence).ConfigureAwait(false);
-        if (!failure.CoversAllAttempts) return failure;
+        if (failure.Outcome != AttemptOutcome.Final) return failure;
         queues.MarkSettled(key);
         return null;
     }

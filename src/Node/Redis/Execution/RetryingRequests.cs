@@ -35,7 +35,7 @@ internal static class RetryingRequests
             var retry = write with { WriteId = write.WriteId!.Value.AsRetry(), Timeout = remaining };
             var reply = await cluster.SendAsync(retry).ConfigureAwait(false);
             // Any other failure says nothing about the earlier attempts.
-            if (reply is WriteDone or RequestFailure { CoversAllAttempts: true }) return reply;
+            if (reply is WriteDone or RequestFailure { Outcome: AttemptOutcome.Final }) return reply;
         }
 
         return new RequestTimeout(0, 0);

@@ -261,13 +261,12 @@ internal sealed class RequestRouter<TClient>
                 TryNext(routed);
                 break;
             // This owner wrote nothing, but an earlier one may have.
-            case RequestFailure { CoversAllAttempts: false } and not RequestTimeout when routed is { IsUncertain: true, Hedged: not null }:
+            case RequestFailure { Outcome: AttemptOutcome.NotApplied } when routed is { IsUncertain: true, Hedged: not null }:
                 WithdrawHedge(routed);
                 break;
-            case RequestFailure { CoversAllAttempts: false } failure when routed.IsUncertain:
-                var cause = failure is RequestTimeout timeout ? timeout.Cause
-                    : $"An earlier coordinator did not report the outcome of the write, and the next one rejected it ({failure.Error}).";
-                Finish(routed, UnknownOutcome(routed) with { Cause = cause });
+            case RequestFailure { Outcome: not AttemptOutcome.Final } failure when routed.IsUncertain:
+                var timeout = (RequestTimeout)WriteRetries.Report(failure, isUncertain: true);
+                Finish(routed, UnknownOutcome(routed) with { Cause = timeout.Cause });
                 break;
             case ClientReply reply:
                 Finish(routed, reply);
@@ -387,16 +386,9 @@ internal sealed class RequestRouter<TClient>
     /// <summary>Confirms that a write is still wanted (<see cref="OverdueWrites"/>).</summary>
     private void ResendOverdue(RoutedRequest<TClient> routed, RequestFailure failure)
     {
-        if (failure is RequestTimeout)
-        {
-            MarkUncertain(routed);
-        }
-        else
-        {
-            if (++routed.OverdueCount > RequestFailure.OverdueResendLimit) MarkAsRetry(routed);
-            routed.Failure = failure;
-        }
-
+        if (WriteRetries.IsResentAsRetry(++routed.OverdueCount)) MarkAsRetry(routed);
+        if (failure is RequestTimeout) MarkUncertain(routed);
+        else routed.Failure = failure;
         if (Now >= routed.Deadline) Finish(routed, DeadlineExceeded(routed));
         else Route(routed);
     }
