@@ -22,6 +22,13 @@ internal sealed class CliException : Exception
         exception.IsTransient ? KvClient.NextStepAfter(exception) : null,
         exception.Failure.Error);
 
+    /// <summary>One attempt of a write was rejected with the given error, but another may have taken effect.</summary>
+    public static CliException UncertainWrite(string rejection) => new(
+        ExitCode.Unavailable,
+        $"The write may have been applied: one attempt was not confirmed, and another was rejected ({rejection}).",
+        "Read the key before you retry.",
+        "Timeout");
+
     /// <summary>A server sent a malformed response.</summary>
     public static CliException BadResponse(Uri server, FormatException exception) => new(
         ExitCode.Failed,

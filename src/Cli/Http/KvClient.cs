@@ -106,14 +106,14 @@ internal sealed class KvClient : IDisposable
                     continue;
             }
 
-            isUncertain |= !attempt.WasRefused && attempt.Response is not { IsCertainRefusal: true };
+            isUncertain |= request.WriteId is not null && attempt.Outcome == AttemptOutcome.Unknown;
             _servers.Failed(server);
             tried.Failed(server, attempt.Reason, hasResponded: attempt.Response is not null);
             lastError = attempt.Response ?? lastError;
             var pause = _policy.PauseAfter(
                 attempts, _servers.Count, attempt.WasRefused, attempt.Response?.RetryAfter, Random.Shared.NextDouble());
             if (_time.GetElapsedTime(started) + pause >= timeout)
-                throw Unavailable(tried, lastError);
+                throw Unavailable(tried, lastError, isUncertain);
             if (pause > TimeSpan.Zero)
                 await tried.AwaitAsync(Task.Delay(pause, _time, cancellationToken));
         }
@@ -206,7 +206,7 @@ internal sealed class KvClient : IDisposable
         catch (OperationCanceledException error) when (IsConnectTimeout(error) && !either.IsCancellationRequested)
         {
             _slowServers[server] = true;
-            return new Attempt(null, NoConnection) { IsSlowToConnect = true };
+            return new Attempt(null, NoConnection) { IsSlowToConnect = true, IsUnsent = true };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -215,7 +215,11 @@ internal sealed class KvClient : IDisposable
         catch (Exception error) when (error is HttpRequestException or IOException && !cancellationToken.IsCancellationRequested)
         {
             var refused = error.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
-            return new Attempt(null, refused ? "connection refused" : error.GetBaseException().Message, WasRefused: refused);
+            return new Attempt(null, refused ? "connection refused" : error.GetBaseException().Message, WasRefused: refused)
+            {
+                IsUnsent = (error as HttpRequestException)?.HttpRequestError
+                    is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError,
+            };
         }
     }
 
@@ -224,9 +228,10 @@ internal sealed class KvClient : IDisposable
         var milliseconds = Math.Max(1, (long)limit.TotalMilliseconds);
         var timeout = request.TakesTimeout ? string.Create(CultureInfo.InvariantCulture, $"&timeout={milliseconds}") : "";
         var message = new HttpRequestMessage(request.Method, new Uri(server, $".{request.Target}{timeout}"));
-        if (request.Body is { } body)
+        // If the connection closes, HttpClient silently resends a request without content, which would hide an attempt of a write.
+        if (request.Body is not null || request.WriteId is not null)
         {
-            message.Content = new ReadOnlyMemoryContent(body);
+            message.Content = new ReadOnlyMemoryContent(request.Body.GetValueOrDefault());
             if (request.ContentType is not null)
                 message.Content.Headers.TryAddWithoutValidation("Content-Type", request.ContentType);
         }
@@ -265,8 +270,10 @@ internal sealed class KvClient : IDisposable
         int.TryParse(header, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
 
     /// <summary>Reports the last error response, which is the most informative. If no server responded, lists the attempts.</summary>
-    private static CliException Unavailable(TriedServers tried, KvResponse? lastError)
+    private static CliException Unavailable(TriedServers tried, KvResponse? lastError, bool isUncertain = false)
     {
+        if (isUncertain && lastError is { Outcome: AttemptOutcome.NotApplied })
+            return CliException.UncertainWrite(lastError.Error.Error);
         if (lastError is not null)
         {
             var (error, message) = lastError.Error;
@@ -298,6 +305,10 @@ internal sealed class KvClient : IDisposable
         public bool IsSlowToConnect { get; init; }
 
         public bool HasTimedOut { get; init; }
+
+        public bool IsUnsent { get; init; }
+
+        public AttemptOutcome Outcome => Response?.Outcome ?? (IsUnsent ? AttemptOutcome.NotApplied : AttemptOutcome.Unknown);
 
         public string Reason => Failure ?? Response!.Error.Error;
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using AkkaKv.Node;
+using AttemptOutcome = AkkaKv.Protocol.AttemptOutcome;
 
 namespace AkkaKv.Cli;
 
@@ -34,7 +35,7 @@ internal sealed class KvResponse
     /// <summary>How long the server wants the client to wait before the next attempt.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <summary>True if an earlier attempt of this request has an unknown outcome.</summary>
+    /// <summary>True if an earlier attempt of this write has an unknown outcome.</summary>
     public bool IsRetried { get; init; }
 
     /// <summary>True if the body is an error from a node, rather than from a proxy or another server.</summary>
@@ -57,10 +58,17 @@ internal sealed class KvResponse
             _ => $"{Server.Authority} returned {(int)Status} {Status}, which is not an AkkaKv response.",
         });
 
-    /// <summary>True if a node rejected the request without writing anything. A proxy error gives no such guarantee.</summary>
-    public bool IsCertainRefusal =>
-        ReadError()?.Error
-            is "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite" or "TooManyLogins";
+    /// <summary>
+    /// What this response to a write proves. A proxy's 5xx error proves nothing. A failed condition is never final, because the response
+    /// does not say whether a strong key has recorded it.
+    /// </summary>
+    public AttemptOutcome Outcome => IsSuccess ? AttemptOutcome.Final : ReadError()?.Error switch
+    {
+        "LeaseHeld" or "UnfitValue" => AttemptOutcome.Final,
+        "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite" or "TooManyLogins" =>
+            AttemptOutcome.NotApplied,
+        _ => IsWorthRetrying ? AttemptOutcome.Unknown : AttemptOutcome.NotApplied,
+    };
 
     /// <summary>For <c>StaleWrite</c>, the stamp that the next write ID must exceed, or 0 from an older node; otherwise null.</summary>
     public ulong? StampToExceed() => ReadError() is not { Error: "StaleWrite" } error ? null
@@ -93,6 +101,8 @@ internal sealed class KvResponse
     public CliException ToException(string? message = null)
     {
         var error = Error;
+        if (IsRetried && Outcome == AttemptOutcome.NotApplied)
+            return CliException.UncertainWrite(error.Error);
         var exitCode = (Status, error.Error) switch
         {
             _ when IsWorthRetrying => ExitCode.Unavailable,
@@ -105,10 +115,7 @@ internal sealed class KvResponse
         };
         if (error.Error == "UnknownPath")
             return new CliException(exitCode, error.Message, "Check the path in --server, and the version of the node.", error.Error);
-        var nextStep = exitCode == ExitCode.ConditionFailed && IsRetried
-            ? "An earlier attempt got no response and may have written the value. Read the key before you retry."
-            : null;
-        return new CliException(exitCode, message ?? error.Message, nextStep, error.Error)
+        return new CliException(exitCode, message ?? error.Message, error: error.Error)
         {
             Context = exitCode == ExitCode.NotFound ? Context : null,
         };

@@ -167,7 +167,7 @@ internal sealed class Importer : IDisposable
             var response = await _writer.WriteAsync(entry.Row, loss => Remarks.Add(entry.Line, loss), cancellationToken);
             if (response is { IsSuccess: false })
             {
-                Fail(entry.Number, entry.Line, response.Error.Message, entry.OnFailure);
+                Fail(entry.Number, entry.Line, response.ToException().Message, entry.OnFailure);
                 return;
             }
 

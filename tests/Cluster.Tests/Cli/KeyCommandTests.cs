@@ -312,18 +312,6 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Failed_condition_should_warn_if_the_first_attempt_may_have_been_applied()
-    {
-        await using var door = await FakeServer.OpenAsync();
-        door.FailFirst(FakeServer.Drop, FakeServer.Answer(412, "PreconditionFailed"));
-
-        var run = await RunAsync(door, "put", "k", "v", "--if-absent");
-
-        Assert.Equal(ExitCode.ConditionFailed, run.ExitCode);
-        Assert.Contains("Read the key before you retry", run.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Commands_should_list_the_servers_tried_when_none_responds()
     {
         var nobody = await FakeServer.ClosedAsync();

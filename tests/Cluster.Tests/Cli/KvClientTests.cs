@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 
@@ -98,7 +99,7 @@ public sealed class KvClientTests
         var response = await SendAsync(
             PutOfK(), TimeProvider.System, await FakeServer.ClosedAsync(), await FakeServer.ClosedAsync(), server.Address);
 
-        Assert.Equal(server.Address, response.Server);
+        Assert.Equal((server.Address, false), (response.Server, response.IsRetried));
     }
 
     [Fact]
@@ -127,7 +128,7 @@ public sealed class KvClientTests
         await using var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
         {
-            time.Advance(TimeSpan.FromSeconds(4));
+            time.Advance(TimeSpan.FromSeconds(server.Seen.Count < 3 ? 4 : 2));
             await FakeServer.Answer(503, "NotEnoughReplicas")(context);
             return true;
         };
@@ -137,6 +138,46 @@ public sealed class KvClientTests
         Assert.Equal((ExitCode.Unavailable, "NotEnoughReplicas"), (fault.ExitCode, fault.Error));
         Assert.Equal(3, server.Seen.Count);
         Assert.Equal(["5000", "5000", "2000"], server.Seen.Select(seen => seen.Parameter("timeout")));
+    }
+
+    [Theory]
+    [InlineData("Timeout", 412, "PreconditionFailed", 5, "Timeout")]
+    [InlineData("Timeout", 403, "Forbidden", 5, "Timeout")]
+    [InlineData("Timeout", 503, "NotEnoughReplicas", 5, "Timeout")]
+    [InlineData("Timeout", 409, "UnfitValue", 1, "UnfitValue")]
+    [InlineData("NotReady", 412, "PreconditionFailed", 4, "PreconditionFailed")]
+    public async Task Write_should_be_reported_as_rejected_only_if_no_attempt_can_take_effect(
+        string first, int status, string second, int exitCode, string expected)
+    {
+        var time = new FakeTimeProvider();
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
+        {
+            time.Advance(TimeSpan.FromSeconds(5));
+            await (server.Seen.Count == 1 ? FakeServer.Answer(503, first) : FakeServer.Answer(status, second))(context);
+            return true;
+        };
+
+        var error = await Assert.ThrowsAsync<CliException>(
+            async () => throw (await SendAsync(PutOfK(), time, server.Address)).ToException());
+
+        Assert.Equal((exitCode, expected), ((int)error.ExitCode, error.Error));
+    }
+
+    [Fact]
+    public async Task Delete_should_be_resent_as_a_retry_if_its_server_exits_without_responding()
+    {
+        await using var other = await FakeServer.OpenAsync();
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var address = new Uri($"http://{listener.LocalEndpoint}");
+        var sending = SendAsync(KvRequest.Delete([1], null, null), new FakeTimeProvider(), address, other.Address);
+        using var connection = await listener.AcceptSocketAsync();
+        await connection.ReceiveAsync(new byte[4096]);
+        listener.Stop();
+        connection.Shutdown(SocketShutdown.Send);
+
+        Assert.True((await sending).IsRetried);
     }
 
     [Fact]
