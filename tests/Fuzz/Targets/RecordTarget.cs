@@ -22,9 +22,8 @@ internal sealed class RecordTarget : FuzzTarget
 
     public override bool Run(byte[] input)
     {
-        // These two never throw, but only their results for the writer's own encoding are specified.
+        // This never throws, but only its results for the writer's own encoding are specified.
         RecordOutline.Of(input);
-        RecordExpiry.EarliestOf(input);
 
         var record = DecodeAndCompare(input);
         AssertPlainAgrees(input, record);
@@ -39,6 +38,7 @@ internal sealed class RecordTarget : FuzzTarget
         Assert.Equal(record.Siblings.Min(sibling => sibling.ExpiresAtUnixMilliseconds), RecordExpiry.EarliestOf(encoded));
         var outline = RecordOutline.Of(encoded);
         Assert.Equal((record.Vector.Entries.Length, record.Siblings.Length), (outline.VectorEntries, outline.Siblings));
+        Assert.Equal(record.Siblings.Any(sibling => !sibling.IsTombstone), outline.IsIndexed);
         return true;
     }
 

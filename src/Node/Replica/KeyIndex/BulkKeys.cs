@@ -19,7 +19,7 @@ internal sealed class BulkKeys
     /// <summary>Adds a row's key, unless its record is a tombstone.</summary>
     public void Add(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record)
     {
-        if (!IndexedRecord.IsIndexed(record)) return;
+        if (!RecordOutline.Of(record.Span).IsIndexed) return;
         if (_batches is not [.., { Encoded.Length: < KeyBacklog.BatchBytes }]) _batches.Add(new KeyChanges());
         _batches[^1].Add(rowKey[RowKey.TokenBytes..], isAdded: true);
         ByteSize += rowKey.Length - RowKey.TokenBytes;

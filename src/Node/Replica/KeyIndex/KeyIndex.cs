@@ -24,7 +24,7 @@ internal enum MaintenanceResult
 /// calls <see cref="Apply"/> and <see cref="Maintain"/>.
 /// </summary>
 /// <remarks>
-/// <para><b>Invariant.</b> Once the build is complete, every indexed record (<see cref="IndexedRecord"/>) that is visible in the store has
+/// <para><b>Invariant.</b> Once the build is complete, every indexed record (<see cref="RecordOutline"/>) that is visible in the store has
 /// its key in the <see cref="IKeyIndexStore"/> or in the <see cref="KeyBacklog"/>. Extra entries only cost listings time.</para>
 /// <para><b>Writes.</b> A batch's note lists the keys that appear and disappear, so the store's commit log makes them durable at no extra
 /// sync. They are applied in large batches, and at the latest before that log is discarded (<see cref="Keep"/>). The index records the

@@ -23,7 +23,7 @@ internal sealed class KeyIndexSteps(int rowLimit = 8_192)
         var (count, bytes) = (0, 0L);
         foreach (var row in rows.Scan(state.BuildFrom, RowKey.End))
         {
-            if (RowKey.IsRecord(row.Key.Span) && IndexedRecord.IsIndexed(row.Value))
+            if (RowKey.IsRecord(row.Key.Span) && RecordOutline.Of(row.Value.Span).IsIndexed)
                 changes.Add(new KeyChange(RowKey.KeyOf(row.Key).ToArray(), IsAdded: true));
             bytes += row.Key.Length + row.Value.Length;
             if (++count == rowLimit || bytes >= ByteLimit) return (changes, state with { BuildFrom = RowKey.After(row.Key.Span) });
@@ -48,7 +48,7 @@ internal sealed class KeyIndexSteps(int rowLimit = 8_192)
             {
                 var row = rows.Get(RowKey.Of(key.Span));
                 if (row is not null) bytes += Math.Max(row.Value.Length, LookupBytes);
-                if (row is null || !IndexedRecord.IsIndexed(row.Value)) changes.Add(new KeyChange(key, IsAdded: false));
+                if (row is null || !RecordOutline.Of(row.Value.Span).IsIndexed) changes.Add(new KeyChange(key, IsAdded: false));
             }
 
             if (++count == EntriesPerRow * rowLimit || changes.Count == rowLimit || bytes >= ByteLimit)

@@ -28,15 +28,13 @@ internal sealed class ExpiryFilter : ICompactionFilter
     /// <inheritdoc/>
     public ReadOnlySpan<byte> Filter(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        if (key.StartsWith(RowKey.End) || RecordExpiry.EarliestOf(value) is not { } earliest) return value;
+        // A strong key expires only through consensus among its replicas. A purge then removes the record.
+        if (key.StartsWith(RowKey.End) || RecordOutline.Of(value) is not { IsRegister: false, EarliestExpiry: { } earliest }) return value;
         var unverified = _clocks.PhysicalMilliseconds - _clocks.ExpiryDelayMilliseconds;
         if (earliest > unverified || Verify(unverified) is not { } before || earliest > before) return value;
         try
         {
-            var bytes = value.ToArray();
-            // A strong key expires only through consensus among its replicas. A purge then removes the record.
-            if (RegisterCodec.IsRegister(bytes)) return value;
-            var record = RecordCodec.Decode(bytes);
+            var record = RecordCodec.Decode(value.ToArray());
             var shell = record.WithoutValuesExpiredBy(before);
             if (ReferenceEquals(shell, record)) return value;
             var encoded = RecordCodec.Encode(shell);

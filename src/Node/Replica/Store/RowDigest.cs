@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 /// <summary>What the Merkle tree, digest reads and the key index know about a record. The default stands for no record.</summary>
 /// <param name="Hash">The record's <see cref="Record.Hash"/>.</param>
-/// <param name="IsIndexed">True if the record belongs in the key index (<see cref="IndexedRecord"/>).</param>
+/// <param name="IsIndexed">True if the record belongs in the key index (<see cref="RecordOutline.IsIndexed"/>).</param>
 internal readonly record struct RowDigest(ulong Hash, bool IsIndexed)
 {
     /// <exception cref="InvalidDataException">The bytes are not a record.</exception>
@@ -13,6 +13,6 @@ internal readonly record struct RowDigest(ulong Hash, bool IsIndexed)
         var entries = default(PlainRecord.EntryBuffer);
         return PlainRecord.TryRead(record.Span, entries, out var plain)
             ? new RowDigest(plain.Hash(key), !plain.IsTombstone)
-            : new RowDigest(RecordHashReader.Hash(record, key), IndexedRecord.IsIndexed(record));
+            : new RowDigest(RecordHashReader.Hash(record, key), RecordOutline.Of(record.Span).IsIndexed);
     }
 }

@@ -27,7 +27,7 @@ public sealed class PlainRecordPathTests
             {
                 encoded++;
                 Assert.Equal(RecordCodec.Encode(expected), actual);
-                Assert.Equal(new RowDigest(expected.Hash(Key), IndexedRecord.IsIndexed(expected)), RowDigest.Of(actual, Key));
+                Assert.Equal(new RowDigest(expected.Hash(Key), expected.Siblings.Any(sibling => !sibling.IsTombstone)), RowDigest.Of(actual, Key));
             }
 
             stored = expected;
