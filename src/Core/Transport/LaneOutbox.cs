@@ -62,6 +62,9 @@ public sealed class LaneOutbox
     private int _packedItems;
     private int _largeOffset;
 
+    /// <summary>The queued writes by number, from a withdrawal until the next frame. A stalled lane has thousands to withdraw.</summary>
+    private Dictionary<ulong, bool>? _isWithdrawn;
+
     /// <summary>
     /// True if small messages were held back by a large one with a different ring epoch. They go first in the next frame.
     /// </summary>
@@ -122,6 +125,7 @@ public sealed class LaneOutbox
         _small.Clear();
         _smallBodies.Clear();
         _large.Clear();
+        _isWithdrawn = null;
         QueuedBytes = 0;
         return dropped;
     }
@@ -144,6 +148,8 @@ public sealed class LaneOutbox
     {
         var bytes = QueuedSizeOf(body.MaximumBytes);
         if (!IsOpen || body.MaximumBytes > MessageLimitBytes || bytes > _settings.QueueBytes - QueuedBytes) return false;
+        // A withdrawal must not affect a later write with the same number.
+        if (_isWithdrawn is not null && IsWrite(body.Kind) && !_isWithdrawn.TryAdd(number, false)) ExpireWithdrawn();
         if (bytes > _settings.FrameBytes / 4 || IsBulk(body.Kind))
         {
             var item = new LaneItem(number, body.Kind, TimeSpan.Zero, body.ToMemory());
@@ -162,28 +168,17 @@ public sealed class LaneOutbox
     /// <summary>Drops a put or delete that has not been sent completely. Returns false if the queue has none with that number.</summary>
     internal bool TryWithdrawWrite(ulong number)
     {
-        var isFound = false;
-        for (var count = _small.Count; count > 0; count--)
+        if (_isWithdrawn is null)
         {
-            var small = _small.Dequeue();
-            _small.Enqueue(Matches(small.Number, small.Kind) ? small with { Deadline = long.MinValue } : small);
+            _isWithdrawn = [];
+            // A queued response may have the same number, because the peer chose that one.
+            foreach (var small in _small.Where(small => IsWrite(small.Kind))) _isWithdrawn[small.Number] = false;
+            foreach (var large in _large.Where(large => IsWrite(large.Item.Kind))) _isWithdrawn[large.Item.Number] = false;
         }
 
-        for (var count = _large.Count; count > 0; count--)
-        {
-            var large = _large.Dequeue();
-            _large.Enqueue(Matches(large.Item.Number, large.Item.Kind) ? large with { Deadline = long.MinValue } : large);
-        }
-
-        return isFound;
-
-        // A queued response may have the same number, because the peer chose that one.
-        bool Matches(ulong queued, MessageKind kind)
-        {
-            var matches = queued == number && kind is MessageKind.Put or MessageKind.Delete;
-            isFound |= matches;
-            return matches;
-        }
+        if (!_isWithdrawn.ContainsKey(number)) return false;
+        _isWithdrawn[number] = true;
+        return true;
     }
 
     /// <summary>The next frame, or null if nothing is queued or the window is full.</summary>
@@ -201,6 +196,7 @@ public sealed class LaneOutbox
         _packed.Clear();
         _packedItems = 0;
         if (!IsOpen || _windowUsed >= _settings.WindowBytes) return null;
+        if (_isWithdrawn is not null) ExpireWithdrawn();
         var capacity = _settings.FrameBytes;
         long? frameEpoch = null;
         var smallGoesFirst = _smallGoesFirst;
@@ -278,6 +274,25 @@ public sealed class LaneOutbox
         _packed.Advance(writer.Length);
         _packedItems++;
     }
+
+    private void ExpireWithdrawn()
+    {
+        for (var count = _small.Count; count > 0; count--)
+        {
+            var small = _small.Dequeue();
+            _small.Enqueue(IsWrite(small.Kind) && _isWithdrawn![small.Number] ? small with { Deadline = long.MinValue } : small);
+        }
+
+        for (var count = _large.Count; count > 0; count--)
+        {
+            var large = _large.Dequeue();
+            _large.Enqueue(IsWrite(large.Item.Kind) && _isWithdrawn![large.Item.Number] ? large with { Deadline = long.MinValue } : large);
+        }
+
+        _isWithdrawn = null;
+    }
+
+    private static bool IsWrite(MessageKind kind) => kind is MessageKind.Put or MessageKind.Delete;
 
     private static bool IsBulk(MessageKind kind) => kind is
         (>= MessageKind.TreeQuery and <= MessageKind.EntriesWanted)

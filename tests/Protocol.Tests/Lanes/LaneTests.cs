@@ -60,6 +60,24 @@ public class LaneTests
     }
 
     [Fact]
+    public void Withdrawals_should_affect_only_the_writes_queued_before_them()
+    {
+        _outbox.Open(7);
+        _inbox.Open(7);
+        foreach (var number in new ulong[] { 1, 2 })
+        {
+            Assert.False(_outbox.TryWithdrawWrite(number));
+            _outbox.TryEnqueue(number, MessageKind.Put, new byte[10], long.MaxValue);
+            Assert.True(_outbox.TryWithdrawWrite(number));
+        }
+
+        _outbox.TryEnqueue(1, MessageKind.Delete, new byte[10], long.MaxValue);
+        _inbox.Accept(_outbox.NextFrame(now: 0, ringEpoch: 1, clock: default)!, out var sent);
+
+        Assert.Equal([(1UL, MessageKind.Delete)], sent.Select(item => (item.Number, item.Kind)));
+    }
+
+    [Fact]
     public void A_closed_lane_accepts_no_messages()
     {
         Assert.False(Enqueue(1, 10));
