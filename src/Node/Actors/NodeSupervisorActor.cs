@@ -147,7 +147,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     private void OpenListener(IActorRef clients, StreamServer streams, ILoggingAdapter log)
     {
         // Each lane advertises the port that is set here, so none may exist yet.
-        Invariant.Assert(!Context.GetChildren().Any(PeerLaneActor.IsLane));
+        Invariant.Assert(!Context.GetChildren().Any(LanePeer.IsLane));
         var settings = _parts.Context.Settings;
         if (!settings.HasLaneDoor) return;
         try
@@ -223,7 +223,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             if (member.ReplicaId == _parts.Context.Self || _path.LaneOf(member.ReplicaId) is not null) continue;
             var lane = PeerLaneActor.Props(_parts.Context, _parts.Disk, _parts.Peers, _parts.Lifecycle, _receivers, member)
                 .WithDispatcher(LoopOf(member.ReplicaId.Value));
-            _path.AddLane(member.ReplicaId, Context.ActorOf(lane, PeerLaneActor.NameOf(member.ReplicaId)));
+            _path.AddLane(member.ReplicaId, Context.ActorOf(lane, LanePeer.LaneNameOf(member.ReplicaId)));
         }
 
         foreach (var sender in _path.Senders) sender.Tell(changed);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
@@ -11,11 +10,9 @@ namespace AkkaKv.Node;
 /// the <see cref="LaneProtocol"/>, and detects when the peer is gone.
 /// </summary>
 /// <remarks>
-/// <para>The other end is the peer's lane actor for this node. Each end opens its outbound direction with a hello that names the cluster,
-/// the replica and a session. Frames from any other session are rejected, so a message for a dead process never reaches its successor.
-/// Messages are never resent: when the lane is lost, all request senders receive <see cref="PeerLost"/> and try another replica.</para>
-/// <para>A hello also reports how far the sender's stores are synced, so it is repeated while the lane is open. Each end uses it to check
-/// the other's disk (<see cref="PeerDiskCheck"/>, <see cref="LocalDiskCheck"/>).</para>
+/// <para>The other end is the peer's lane actor for this node. <see cref="PeerHandshake"/> establishes a session for each direction.
+/// Frames from any other session are rejected, so a message for a dead process never reaches its successor. Messages are never resent: when
+/// the lane is lost, all request senders receive <see cref="PeerLost"/> and try another replica.</para>
 /// <para>If nothing is in flight and the failure detector does not monitor the peer, the lane becomes idle (<see cref="LaneActivity"/>). It
 /// then sends only a rare keep-alive, and repeats the hello only if the progress has changed.</para>
 /// <para><see cref="PeerAddress"/> selects the peer's address, <see cref="PeerConnections"/> owns the TCP connections,
@@ -40,16 +37,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class PeerLaneActor : ActorBase, IWithTimers
 {
-    private const string NamePrefix = "lane-";
-
-    /// <summary>How often the hello is repeated on an open lane to report the stores' sync progress.</summary>
-    private const long ProgressMilliseconds = 2_000;
-
-    /// <summary>How often a lane that may not become idle repeats a hello that has nothing new.</summary>
-    private const long UnchangedHelloMilliseconds = 10_000;
-
     private readonly NodeContext _node;
-    private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
     private readonly LanePeer _peer;
     private readonly PeerAddress _address;
@@ -58,18 +46,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private readonly LaneDelivery _delivery;
     private readonly LaneProtocol _lane;
     private readonly HeldResponses _heldResponses;
-    private readonly PeerDiskCheck _peerDisk;
-    private readonly LocalDiskCheck _localDisk;
+    private readonly PeerHandshake _handshake;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-
-    // The outbound direction. The session is 0 until a hello is sent.
-    private ulong _outboundSession;
-    private long _helloSentAt;
     private long _frameSentAt;
-
-    // The progress in the latest hello, and whether the peer has responded to it.
-    private ImmutableArray<StoreProgress> _reported = [];
-    private bool _isReportConfirmed;
 
     // True while the timer runs at the slow rate.
     private bool _isAsleep;
@@ -82,7 +61,6 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     public PeerLaneActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, LaneReceivers receivers, RingMember peer)
     {
         _node = node;
-        _disk = disk;
         _peers = peers;
         _peer = new LanePeer(peer);
         _address = new PeerAddress(Context.System, node, peers.Addresses, _peer);
@@ -91,8 +69,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, _address, _log);
         _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring) { PeerName = peer.Name };
         _heldResponses = new HeldResponses(node.Settings.Lanes.QueueBytes);
-        _peerDisk = new PeerDiskCheck(node, peers, _peer, _address, _lane.Outbox);
-        _localDisk = new LocalDiskCheck(node, disk, life, _peer);
+        _handshake = new PeerHandshake(node, disk, peers, life, _peer, _address, _lane.Outbox, _log);
         peers.Outboxes[peer.ReplicaId] = _lane.Outbox;
         peers.States[peer.ReplicaId] = new PeerState(false, "no contact yet");
     }
@@ -109,22 +86,10 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private bool IsOutboundOpen => _lane.Outbox.IsOpen;
 
-    /// <summary>
-    /// True if unchanged hellos may pause. An unverified disk needs the peers' welcomes, and so does a clock that appears skewed: the
-    /// readings from idle peers may predate an adjustment of all clocks.
-    /// </summary>
-    private bool MaySkipHellos =>
-        _peer.SupportsGossip && _disk.Identity is { IsConfirmed: true, IsVerified: true } && _node.Clocks.CanCheckExpiry;
-
     /// <summary>Why this node keeps the lane closed on purpose; null if it does not.</summary>
     private string? DisabledReason => _peer.IsRemovedFrom(_node.Ring) ? "it was removed from the ring"
         : _peers.CutLinks.IsCut(_address.Current) ? "the link is cut by fault injection"
         : null;
-
-    /// <summary>The actor name of the lane that leads to a replica.</summary>
-    public static string NameOf(ReplicaId replica) => $"{NamePrefix}{replica}";
-
-    public static bool IsLane(IActorRef actor) => actor.Path.Name.StartsWith(NamePrefix, StringComparison.Ordinal);
 
     public static Props Props(
         NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, LaneReceivers receivers, RingMember peer) =>
@@ -215,7 +180,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnHello(LaneHello hello)
     {
-        if (Reject(hello) is { } rejection)
+        if (_handshake.OnHello(hello, Sender) is { } rejection)
         {
             Sender.Tell(rejection);
             // The hello may be from a new process of the peer, which stays rejected until the old one is known to be gone.
@@ -223,8 +188,6 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
             return;
         }
 
-        _peers.OutdatedDisks.TryRemove(_peer.ReplicaId, out _);
-        RecordHello(hello);
         if (hello.RingEpoch > RingEpoch) _delivery.IsBehind(hello.RingEpoch);
         // The peer has restarted, so the requests in flight to it are lost.
         if (IsOutboundOpen && hello.Starts != _peer.Starts) CloseOutbound("the peer restarted");
@@ -233,35 +196,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peer.ReceivedAt = Now;
         _address.UseSender(Sender);
         if (hello.Session != _inboundSession) OpenInbound(hello);
-        Sender.Tell(new LaneWelcome(hello.Session, Hello(hello.Session)) { HasWitnessedRestart = _peerDisk.HasWitnessedRestart(hello) });
-        if (!IsOutboundOpen) SendHello();
-    }
-
-    /// <summary>Returns the rejection for a hello; null if the hello is accepted.</summary>
-    private LaneRefused? Reject(LaneHello hello)
-    {
-        if (Mismatch(hello) is { } mismatch) return new LaneRefused(hello.Session, mismatch);
-        var verdict = _peerDisk.Check(hello, Sender, out var reason);
-        if (verdict == LaneVerdict.None) return null;
-        if (verdict is LaneVerdict.Outdated or LaneVerdict.Doubtful or LaneVerdict.Repeated)
-            _peers.OutdatedDisks[_peer.ReplicaId] = new OutdatedDisk(_peer.Name, reason, _node.Time.GetUtcNow());
-        _log.Warning("Rejected the lane from {0} ({1}): {2}", hello.Name, verdict, reason);
-        return new LaneRefused(hello.Session, reason) { Verdict = verdict };
-    }
-
-    /// <summary>Why the hello's version, cluster, destination, replica or features do not match this lane; null if they do.</summary>
-    private string? Mismatch(LaneHello hello)
-    {
-        if (hello.Version != LaneHello.ProtocolVersion)
-            return $"this node requires version {LaneHello.ProtocolVersion} of the lane protocol, not {hello.Version}";
-        var cluster = _node.Ring?.Document.ClusterId;
-        if (hello.ClusterId != cluster) return $"this node belongs to the cluster {cluster}, not {hello.ClusterId}";
-        // A lane is named after its destination. Any other name means that another member used to have this node's address.
-        if (IsLane(Sender) && Sender.Path.Name != NameOf(_node.Self))
-            return $"this is {_node.Settings.Name}, at an address that used to belong to another member";
-        if (hello.Replica != _peer.ReplicaId)
-            return $"the ring lists {_peer.Name} ({_peer.ReplicaId}) at this address, not {hello.Name} ({hello.Replica})";
-        return _peers.Features.RefusalOf(hello);
+        Sender.Tell(_handshake.Welcome(hello));
+        if (!IsOutboundOpen) _handshake.SendHello(Self);
     }
 
     private void OpenInbound(LaneHello hello)
@@ -287,12 +223,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnWelcome(LaneWelcome welcome)
     {
-        if (welcome.Session != _outboundSession) return;
-        if (welcome.Self.Replica != _peer.ReplicaId || welcome.Self.ClusterId != _node.Ring?.Document.ClusterId) return;
-        _localDisk.OnWelcome(welcome);
-        _isReportConfirmed = true;
-        if (IsOutboundOpen && welcome.Self.Process == _peer.Process) RecordHello(welcome.Self);
-        if (IsOutboundOpen || _peerDisk.Check(welcome.Self, Sender, out _) != LaneVerdict.None) return;
+        if (!_handshake.OnWelcome(welcome, Sender)) return;
         if (_peers.Features.RefusalOf(welcome.Self) is { } reason)
         {
             PublishOutbound(false, reason);
@@ -305,12 +236,12 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     }
 
     private void Connect(LaneWelcome welcome) =>
-        _connections.BeginConnect(_address.Remote.Host ?? _peer.Member.Host, welcome, Hello(welcome.Session));
+        _connections.BeginConnect(_address.Remote.Host ?? _peer.Member.Host, welcome, _handshake.Hello(welcome.Session));
 
     private void OnConnected(ConnectionMade connected)
     {
         _connections.EndConnect();
-        if (connected.Welcome.Session != _outboundSession || (IsOutboundOpen && !_fallback.NeedsConnection))
+        if (connected.Welcome.Session != _handshake.Session || (IsOutboundOpen && !_fallback.NeedsConnection))
         {
             connected.Connection.Dispose();
         }
@@ -329,19 +260,19 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void OnConnectFailed(ConnectionNotMade failed)
     {
         _connections.EndConnect();
-        if (failed.Welcome.Session != _outboundSession || (IsOutboundOpen && !_fallback.NeedsConnection)) return;
+        if (failed.Welcome.Session != _handshake.Session || (IsOutboundOpen && !_fallback.NeedsConnection)) return;
         _fallback.OnConnectFailed(failed, Now);
         if (!IsOutboundOpen) OpenOutbound(failed.Welcome);
     }
 
     /// <summary>Lets streams connect to the peer's lane port.</summary>
     private void PublishRoute(LaneWelcome welcome) => _peers.Sessions.Outbound[_peer.ReplicaId] =
-        new LaneRoute(_address.Remote.Host ?? _peer.Member.Host, welcome.Self.LanePort, Hello(_outboundSession));
+        new LaneRoute(_address.Remote.Host ?? _peer.Member.Host, welcome.Self.LanePort, _handshake.Hello(_handshake.Session));
 
     private void OpenOutbound(LaneWelcome welcome)
     {
         // This compares the clocks before the lane opens, so no write that needs this peer gets its timestamp from a skewed clock.
-        RecordHello(welcome.Self);
+        _handshake.RecordHello(welcome.Self);
         _peer.ReceivedAt = Now;
         _peer.Starts = welcome.Self.Starts;
         _peer.SupportsGossip = welcome.Self.Features.Contains(NodeFeature.Gossip);
@@ -356,12 +287,12 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OnRefused(LaneRefused refused)
     {
-        if (refused.Session != _outboundSession) return;
+        if (refused.Session != _handshake.Session) return;
         if (IsOutboundOpen) CloseOutbound(refused.Reason);
         else if (_peers.States[_peer.ReplicaId].Detail != refused.Reason)
             _log.Warning("{0} rejected the lane: {1}", _peer.Name, refused.Reason);
         PublishOutbound(false, refused.Reason);
-        _localDisk.OnRefused(refused);
+        _handshake.OnRefused(refused);
     }
 
     private void OnWork(in LaneWork work)
@@ -386,9 +317,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         _peer.ReceivedAt = Now;
         _peers.Liveness.Responded(_peer.ReplicaId, _peer.ReceivedAt);
-        if (ack.Session == _outboundSession) _peer.Activity.Acknowledged(ack.Through);
+        if (ack.Session == _handshake.Session) _peer.Activity.Acknowledged(ack.Through);
         _lane.Received(ack);
-        if (ack.Session != _outboundSession || _fallback.TryEndSwitch(ack.Through) is not { } connected) return;
+        if (ack.Session != _handshake.Session || _fallback.TryEndSwitch(ack.Through) is not { } connected) return;
         _connections.AdoptOutgoing(connected.Connection);
         PublishRoute(connected.Welcome);
         OnPump();
@@ -418,7 +349,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peer.Member = ring.MemberOf(_peer.ReplicaId) ?? _peer.Member;
         _lane.PeerName = _peer.Name;
         // Even an idle lane reports the new ring, and repeats the hello so that both ends check the ring's features and generation.
-        (_frameSentAt, _isReportConfirmed) = (Now - LaneActivity.KeepAliveMilliseconds, false);
+        _frameSentAt = Now - LaneActivity.KeepAliveMilliseconds;
+        _handshake.RequireHello();
         _lane.UseRing();
         _delivery.Flush();
     }
@@ -426,8 +358,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void OnTick()
     {
         _lane.Elapse();
-        _localDisk.OnTick();
-        if (_peers.Progress.IsSaveDue) _ = Task.Run(_peers.Progress.Save);
+        _handshake.OnTick();
         if (DisabledReason is { } reason)
         {
             // Reject the peer's frames from now on. A removed peer learns why from the response to its next hello.
@@ -442,15 +373,14 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (!IsOutboundOpen)
         {
             _address.Refresh();
-            SendHello();
+            _handshake.SendHello(Self);
             return;
         }
 
-        var (now, maySkipHellos, activity) = (Now, MaySkipHellos, _peer.Activity);
+        var (now, hasNews, activity) = (Now, _handshake.HasNews, _peer.Activity);
         if (_fallback.DueRetry(now) is { } welcome) Connect(welcome);
-        var mayIdle = maySkipHellos && !_peers.Liveness.IsMonitored(_peer.ReplicaId, now);
-        var hasNews = !maySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(_disk.Progress);
-        if ((hasNews || !mayIdle) && now - _helloSentAt >= (hasNews ? ProgressMilliseconds : UnchangedHelloMilliseconds)) SendHello();
+        var mayIdle = _handshake.MaySkipHellos && !_peers.Liveness.IsMonitored(_peer.ReplicaId, now);
+        if ((hasNews || !mayIdle) && _handshake.IsHelloDue(hasNews)) _handshake.SendHello(Self);
         activity.DiscountPause(_peer.ReceivedAt, LongestTickMilliseconds, now);
         activity.Tick(mayIdle, now);
         SetAsleep(activity.IsIdle && !hasNews);
@@ -465,7 +395,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     {
         if (_isAsleep == isAsleep) return;
         _isAsleep = isAsleep;
-        var interval = isAsleep ? TimeSpan.FromMilliseconds(ProgressMilliseconds) : _node.Settings.LaneHeartbeat;
+        var interval = isAsleep ? TimeSpan.FromMilliseconds(PeerHandshake.ProgressMilliseconds) : _node.Settings.LaneHeartbeat;
         Timers.StartPeriodicTimer(nameof(LaneTick), LaneTick.Instance, interval);
         _peers.States[_peer.ReplicaId] = _peers.States[_peer.ReplicaId] with { IsAsleep = isAsleep };
     }
@@ -488,28 +418,17 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private void CloseOutbound(string reason)
     {
         _log.Warning("Lost the lane to {0}: {1}", _peer.Name, reason);
-        _peerDisk.OnLaneLost(isDeliberate: DisabledReason is not null);
+        _handshake.OnLaneLost(isDeliberate: DisabledReason is not null);
         var wasSwitching = _fallback.IsSwitching;
         _connections.CloseOutgoing();
         _fallback.Reset();
         _lane.Outbox.Close();
         // The protocol requests no further pump until the one that was skipped has run.
         if (wasSwitching) OnPump();
-        _outboundSession = 0;
         SetAsleep(false);
         PublishOutbound(false, reason);
         _peers.Sessions.Outbound.TryRemove(_peer.ReplicaId, out _);
         _delivery.NotifyLost();
-    }
-
-    private void SendHello()
-    {
-        // Keep the same session until the peer responds, so that a late response still counts.
-        if (_outboundSession == 0) _outboundSession = LaneSessions.NewSession();
-        _helloSentAt = Now;
-        var hello = Hello(_outboundSession);
-        (_reported, _isReportConfirmed) = (hello.Stores, false);
-        _address.Lane.Tell(hello);
     }
 
     /// <returns>The heartbeat's sequence number.</returns>
@@ -519,25 +438,6 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         var heartbeat = _lane.Outbox.Heartbeat(RingEpoch, _node.Clock.Next());
         Send(heartbeat with { PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds });
         return heartbeat.Sequence;
-    }
-
-    private LaneHello Hello(ulong session) => new(
-        _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, session, RingEpoch, _disk.Directory.Starts)
-    {
-        PhysicalMilliseconds = _node.Clocks.PhysicalMilliseconds,
-        Stores = _disk.Progress,
-        Process = _disk.Process,
-        LanePort = _peers.Addresses.LanePortOf(_node.Self),
-        Features = _peers.Features.Reported,
-    };
-
-    /// <summary>Records the sync progress, lane port, process and clock reading from an accepted hello.</summary>
-    private void RecordHello(LaneHello hello)
-    {
-        _peers.Progress.Note(hello);
-        _peers.Addresses.SetLanePort(_peer.ReplicaId, hello.LanePort);
-        _peer.Process = hello.Process;
-        _node.Clocks.Observe(_peer.ReplicaId, hello.PhysicalMilliseconds);
     }
 
     private void Send(LaneFrame frame)

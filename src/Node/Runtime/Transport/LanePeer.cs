@@ -1,12 +1,15 @@
+using Akka.Actor;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The member at the other end of a lane, and what its latest messages said about it. Only the <see cref="PeerLaneActor"/> updates it.
+/// The member at the other end of a lane, and what its latest messages said about it. Only that lane updates it.
 /// </summary>
 internal sealed class LanePeer(RingMember member)
 {
+    private const string NamePrefix = "lane-";
+
     /// <summary>The peer's entry in the latest ring that contained it.</summary>
     public RingMember Member { get; set; } = member;
 
@@ -31,6 +34,11 @@ internal sealed class LanePeer(RingMember member)
 
     /// <summary>What this node is waiting for from the peer.</summary>
     public LaneActivity Activity { get; } = new();
+
+    /// <summary>The actor name of the lane that leads to a replica.</summary>
+    public static string LaneNameOf(ReplicaId replica) => $"{NamePrefix}{replica}";
+
+    public static bool IsLane(IActorRef actor) => actor.Path.Name.StartsWith(NamePrefix, StringComparison.Ordinal);
 
     public bool IsRemovedFrom(Ring? ring) => ring is not null && ring.MemberOf(ReplicaId) is null;
 }

@@ -49,5 +49,5 @@ internal sealed class PeerAddress
     }
 
     private IActorRef Resolve(NodeAddress at) => _system.Provider.ResolveActorRef(
-        $"{_node.Settings.AkkaScheme}://{_system.Name}@{at.Host}:{at.Port}/user/akkakv/{PeerLaneActor.NameOf(_node.Self)}");
+        $"{_node.Settings.AkkaScheme}://{_system.Name}@{at.Host}:{at.Port}/user/akkakv/{LanePeer.LaneNameOf(_node.Self)}");
 }
