@@ -30,7 +30,11 @@ internal sealed class NodeDisk : IAsyncDisposable
         Ring = new RingStorage(files, directory, ring, AppliedRing);
         Lost = [.. stores.Select((_, index) => new LostRanges(files, directory.StorePath(index)))];
         if (directory.IsRestart)
-            _unverified = new UnverifiedProgress(files, directory.PathOf(UnverifiedProgress.FileName), directory.Starts, SyncedProgress);
+        {
+            var path = directory.PathOf(UnverifiedProgress.FileName);
+            _unverified = new UnverifiedProgress(files, path, directory.Starts, SyncedProgress) { Writer = Metadata };
+        }
+
         Identity = new IdentityCheck(time, isNeeded: directory.IsRestart, settings.Disks.ConfirmWithin, _unverified);
         Gate = new ReplicaGate(Identity, Lost) { MetadataFailure = () => MetadataFailure };
         foreach (var store in stores) Hints.Load(store);
@@ -38,6 +42,9 @@ internal sealed class NodeDisk : IAsyncDisposable
 
     /// <summary>The data directory: replica id, ring, votes and dot epochs.</summary>
     public DataDirectory Directory { get; }
+
+    /// <summary>Writes the directory's small files on behalf of the event loops.</summary>
+    public MetadataWriter Metadata { get; } = new();
 
     /// <summary>The stores. Their count is a power of two, and the low bits of a key's token select its store.</summary>
     public ImmutableArray<IStorageEngine> Stores { get; }
@@ -225,6 +232,7 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <summary>Closes the stores and their key indexes. Returns true if all stores were still writable.</summary>
     public async Task<bool> CloseStoresAsync()
     {
+        await Metadata.CloseAsync().ConfigureAwait(false);
         var isClean = true;
         foreach (var store in Stores)
         {

@@ -130,6 +130,12 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
 
     void IStorePort.Ingest(IIngestion ingestion) => Execute(ingestion.CommitAsync, _replica.OnIngested);
 
+    void IStorePort.WriteMetadata(Action write, Action<Exception?> completed) => _events.Add(() =>
+    {
+        write();
+        completed(null);
+    });
+
     void IStorePort.Fetch(byte[] rowKey) => _events.Add(() =>
     {
         var row = new FetchedRow(rowKey, Store.Get(rowKey));

@@ -46,7 +46,9 @@ public sealed class PurgeCoordinatorTests
         Assert.Equal([2UL], _adopted);
         Assert.Empty(_port.Asks);
         _coordinator.OnResponse(dotRequest, new ReplicaStored());
-        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(made, purgeNumber: 2));
+        var (reread, read) = _port.Take<ReplicaRead>(A);
+        Assert.Equal(2UL, read.PurgeNumber);
+        _coordinator.OnResponse(reread, Answer(made, purgeNumber: 2));
         var (second, again) = _port.Take<ReplicaStore>(B);
         Assert.Equal((2UL, made), (again.PurgeNumber, RecordCodec.Decode(again.Record)));
         Assert.Null(_port.ReplyTo(1));

@@ -206,6 +206,12 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     void IStorePort.Ingest(IIngestion ingestion) => ((SimIngestion)ingestion).Commit(failure => Step(() => _replica.OnIngested(failure)));
 
+    void IStorePort.WriteMetadata(Action write, Action<Exception?> completed) => Node.Later(500, () =>
+    {
+        write();
+        Step(() => completed(null));
+    });
+
     void IStorePort.Fetch(byte[] rowKey) => AfterReading(() =>
     {
         Simulation.Checker.Cover("write set aside");

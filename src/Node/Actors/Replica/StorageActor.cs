@@ -18,6 +18,7 @@ namespace AkkaKv.Node;
 /// RetryReads                       looks up the rows that missed the page cache in the previous iteration
 /// Committed, Fetched, ScanDone     a disk operation has finished
 /// Ingested                         a table was added to the store, or rejected
+/// MetadataWritten                  a write of the purge table or the dot epochs has finished
 /// </code>
 /// <para>Responses that become ready together are sent to each caller as one <see cref="Batch{T}"/>.</para>
 /// <para>Bounds: <see cref="ReadLimit"/> pending disk reads and <see cref="ScanLimit"/> scans; more are rejected.</para>
@@ -33,6 +34,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly ImmutableArray<KeyIndex> _keyIndexes;
     private readonly IStorageEngine _engine;
     private readonly PurgeTable _purges;
+    private readonly MetadataWriter _metadata;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self;
     private readonly Outgoing<WorkResponse> _responses = new();
@@ -58,15 +60,17 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="cacheBytes">The size of the store's row cache.</param>
     /// <param name="published">Receives the replica, so that the coordinator on this loop can read cached rows; may be null.</param>
     /// <param name="changes">Receives the changed keys, for watchers; may be null.</param>
+    /// <param name="metadata">Writes purge numbers and dot epochs; null to create a writer for this store.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
-        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null)
+        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null)
     {
         _stores = stores;
         _keyIndexes = keyIndexes.IsDefault ? [] : keyIndexes;
         _engine = stores[index];
         _purges = merge.Purges;
+        _metadata = metadata ?? new MetadataWriter();
         _self = Self;
         _readers = new(_engine, ReadLimit, RespondToReads);
 
@@ -103,13 +107,16 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     private sealed record Ingested(Exception? Failure);
 
+    private sealed record MetadataWritten(StorageActor Owner, Action<Exception?> Completed, Exception? Failure);
+
     private sealed record Fetched(IReadOnlyList<FetchedRow> Rows);
 
     public static Props Props(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
-        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null) => Akka.Actor.Props.Create(
-        () => new StorageActor(stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes));
+        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null) =>
+        Akka.Actor.Props.Create(() => new StorageActor(
+            stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes, metadata));
 
     /// <inheritdoc/>
     protected override void PreStart() => _published?.Value = _replica;
@@ -156,6 +163,9 @@ internal sealed class StorageActor : ActorBase, IStorePort
             case Fetched fetched:
                 _replica.OnRowsFetched(fetched.Rows);
                 break;
+            case MetadataWritten written:
+                if (written.Owner == this) written.Completed(written.Failure);
+                break;
             case ScanDone:
                 _scans--;
                 break;
@@ -188,6 +198,9 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <summary>The commit may throw at once, if the sender has timed out and disposed of the ingestion.</summary>
     void IStorePort.Ingest(IIngestion ingestion) => Task.Run(ingestion.CommitAsync).ContinueWith(
         committed => _self.Tell(new Ingested(committed.Exception?.GetBaseException()), _self), TaskScheduler.Default);
+
+    void IStorePort.WriteMetadata(Action write, Action<Exception?> completed) => _metadata.RunAsync(write).ContinueWith(
+        written => _self.Tell(new MetadataWritten(this, completed, written.Exception?.GetBaseException()), _self), TaskScheduler.Default);
 
     void IStorePort.Fetch(byte[] rowKey) => _fetchers.TryAdd(rowKey, rowKey);
 

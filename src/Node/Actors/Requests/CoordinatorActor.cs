@@ -41,6 +41,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly ReplicaSender _replicas;
     private readonly Outgoing<WorkResponse> _toClients = new();
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(10));
+    private Task _adoption = Task.CompletedTask;
     private ulong _lastTicket;
     private long _lastWarning = long.MinValue / 2;
 
@@ -79,7 +80,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 IsBehind = replica => disk.Hints.HoldsFor(replica) || peers.IsSilent(replica),
                 HasKeyIndex = replica => peers.Features.Knows(replica, NodeFeature.KeyIndex),
                 PurgeOf = token => disk.Directory.Purges.Current.ValueOf(token),
-                AdoptPurge = disk.Directory.Purges.AdoptIfPossible,
+                AdoptPurge = (token, number) => AdoptPurge(disk, token, number),
                 SpeedChanged = slow => peers.NoteSlow(sender, slow),
             },
             this)
@@ -235,6 +236,13 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         if (warning.Length == 0 || _coordinator.Now - _lastWarning < WarningInterval.TotalMilliseconds) return;
         _lastWarning = _coordinator.Now;
         _log.Warning(warning);
+    }
+
+    /// <summary>Adopts one number at a time. A later rejection reports a skipped number again.</summary>
+    private void AdoptPurge(NodeDisk disk, Token token, ulong number)
+    {
+        if (_adoption.IsCompleted && disk.Directory.Purges.ShouldAdopt(token, number))
+            _adoption = disk.Metadata.RunAsync(() => disk.Directory.Purges.AdoptIfPossible(token, number));
     }
 
     private void OnResponse(WorkResponse response)

@@ -63,8 +63,8 @@ internal sealed class PurgeServer(
     public Action<TokenRange> CopiesFound { get; init; } = _ => { };
 
     /// <summary>
-    /// Called with each record that is about to be removed, to close its dot epoch early. The store would otherwise close it on the event
-    /// loop, which would wait for the syncs.
+    /// Called with each record that is about to be removed, to close its dot epoch early. The store would otherwise park each removal
+    /// separately, and split the batch into several commits.
     /// </summary>
     public Action<Token, Record> BeforeRemoving { get; init; } = (_, _) => { };
 

@@ -141,8 +141,10 @@ internal sealed class IdentityCheck
             if (_objections.Count > 0) return;
             var hasMajority = _others.Count == 0 || _others.Count(_confirmedBy.Contains) > _others.Count / 2;
             if (hasMajority || _hasWitness) _isVerified = true;
-            if (_isVerified) _progress?.Release();
             if (hasMajority || _time.GetElapsedTime(_startedAt.Value) >= _timeout) _isConfirmed = true;
         }
+
+        // Event loops take the lock, so it must not be held during a sync.
+        if (_isVerified) _progress?.Release();
     }
 }

@@ -20,6 +20,7 @@ internal sealed class UnverifiedProgress
     private readonly string _path;
     private readonly ImmutableArray<StoreProgress> _frozen;
     private volatile bool _isReleased;
+    private volatile Task _deletion = Task.CompletedTask;
 
     /// <summary>Freezes the progress, or continues with the numbers that the previous process froze.</summary>
     /// <param name="files">The file system.</param>
@@ -52,13 +53,22 @@ internal sealed class UnverifiedProgress
     /// <summary>True if the previous process ended before the disk was verified.</summary>
     public bool IsCarriedOver { get; }
 
+    /// <summary>Deletes the file if an event loop calls <see cref="Release"/>.</summary>
+    public MetadataWriter Writer { get; init; } = new();
+
     /// <summary>The progress to report to peers.</summary>
     public ImmutableArray<StoreProgress> ToReport(ImmutableArray<StoreProgress> current) => _isReleased ? current : Cap(current, _frozen);
 
-    /// <summary>Ends the freeze. If the file cannot be deleted, the freeze continues until a later call succeeds.</summary>
+    /// <summary>Deletes the file, and then ends the freeze. If that fails, the freeze continues until a later call succeeds.</summary>
     public void Release()
     {
         if (_isReleased) return;
+        if (EventLoop.Current is null) Delete();
+        else if (_deletion.IsCompleted) _deletion = Writer.RunAsync(Delete);
+    }
+
+    private void Delete()
+    {
         try
         {
             _files.Delete(_path);

@@ -224,6 +224,19 @@ internal sealed class HintIndex
         }
     }
 
+    /// <summary>True if <see cref="Settle"/> could remove a fallback copy with this hash. Changes nothing.</summary>
+    public bool MayRemoveCopy(RemoveHintRequest settle, ulong held)
+    {
+        var token = Token.Of(settle.Key.Span);
+        lock (_gate)
+        {
+            var isSettled = held == settle.RecordHash || (_targets.TryGetValue(settle.Target, out var hints)
+                && hints.Tokens.TryGetValue(token.Value, out var hint) && hint.Hash == settle.HintHash);
+            return isSettled && !_targets.Any(target =>
+                target.Key == settle.Target ? target.Value.Ranges.Exists(range => range.Contains(token)) : target.Value.Covers(token));
+        }
+    }
+
     /// <summary>The partitions in which a target has hints, ascending.</summary>
     /// <param name="target">The target.</param>
     /// <param name="partitions">The ring's number of partitions.</param>

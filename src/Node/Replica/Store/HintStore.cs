@@ -59,15 +59,22 @@ internal sealed class HintStore(HintIndex index, ReplicaId self, Func<Token, boo
     /// <param name="round">The commit.</param>
     /// <param name="row">The key's row, already loaded.</param>
     /// <param name="settle">The record that the target has acknowledged.</param>
-    /// <param name="merge">Closes dot epochs before a record is removed.</param>
-    public void Remove(CommitRound round, RoundRow row, RemoveHintRequest settle, RecordMerge merge)
+    /// <param name="merge">Knows the current dot epochs.</param>
+    /// <returns>False if nothing was changed, because the copy's dot epoch must be closed first.</returns>
+    public bool TryRemove(CommitRound round, RoundRow row, RemoveHintRequest settle, RecordMerge merge)
     {
-        var token = Token.Of(settle.Key.Span);
-        var record = row.Record;
-        var outcome = index.Settle(settle, record?.Hash(settle.Key.Span) ?? 0, isOwned(token));
+        var (token, record) = (row.Id.Token, row.Record);
+        var (hash, keepsCopy) = (record?.Hash(settle.Key.Span) ?? 0, isOwned(token));
+        if (!keepsCopy && record is not null && merge.HasOpenEpoch(token, record))
+        {
+            if (index.MayRemoveCopy(settle, hash)) return false;
+            // Another thread may change the index before the next call.
+            keepsCopy = true;
+        }
+
+        var outcome = index.Settle(settle, hash, keepsCopy);
         if (outcome.RemovesHint) round.Batch.Delete(HintRow.Of(settle.Target, settle.Key.Span));
-        if (!outcome.RemovesCopy) return;
-        merge.BeforeRemoving(token, record!);
-        round.Remove(row);
+        if (outcome.RemovesCopy) round.Remove(row);
+        return true;
     }
 }

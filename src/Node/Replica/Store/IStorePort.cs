@@ -25,6 +25,11 @@ internal interface IStorePort
     /// <summary>Commits a finished ingestion, then calls <see cref="StoreReplica.OnIngested"/>.</summary>
     void Ingest(IIngestion ingestion);
 
+    /// <summary>Runs a blocking write of the purge table or the dot epochs, after those requested earlier.</summary>
+    /// <param name="write">Runs on another thread.</param>
+    /// <param name="completed">Runs on the replica's thread, with the exception that the write threw, if any.</param>
+    void WriteMetadata(Action write, Action<Exception?> completed);
+
     /// <summary>Reads a row that a write needs from disk, then calls <see cref="StoreReplica.OnRowsFetched"/>.</summary>
     void Fetch(byte[] rowKey);
 

@@ -57,7 +57,7 @@ internal sealed class PendingWrites
         return true;
     }
 
-    /// <summary>Parks the first write to a key until its row has been read from disk.</summary>
+    /// <summary>Parks the first write to a key until its row has been read from disk, or its metadata has been written.</summary>
     public void Park(in PendingWrite write)
     {
         Invariant.Assert(!_parked.ContainsKey(write.Row));
@@ -74,6 +74,26 @@ internal sealed class PendingWrites
         // The fetched row is valid only for the first write. Each later write starts from the previous one's result.
         _ready.Enqueue(writes.Dequeue() with { Fetched = _outdated.Remove(id) ? null : row });
         while (writes.TryDequeue(out var write)) _ready.Enqueue(write);
+    }
+
+    /// <summary>Releases the writes that were waiting for a metadata write. They look up their row again.</summary>
+    /// <param name="row">Their row.</param>
+    /// <param name="skipsFirst">True to discard the write that needed the metadata.</param>
+    public void Retry(RowId row, bool skipsFirst)
+    {
+        foreach (var write in Abandon(row).Skip(skipsFirst ? 1 : 0)) _ready.Enqueue(write with { Fetched = null });
+    }
+
+    /// <summary>
+    /// Parks the released writes whose key has been parked again, which would otherwise overtake the parked write when it is released.
+    /// </summary>
+    public void ParkFollowers()
+    {
+        for (var left = _parked.Count == 0 ? 0 : _ready.Count; left > 0; left--)
+        {
+            var write = _ready.Dequeue();
+            if (!TryParkBehind(write)) _ready.Enqueue(write);
+        }
     }
 
     /// <summary>Removes and returns the writes that were waiting for a row that could not be read.</summary>

@@ -37,7 +37,7 @@ internal sealed record PurgeState(ulong Number, ulong Id, bool IsOpen)
 /// <para>Numbers are kept per token range: both halves of a split partition inherit its number, and a merged partition takes the higher of
 /// the two.</para>
 /// <para>A counter is used instead of a grace period because a paused process can delay a message for any length of time.</para>
-/// <para>Thread-safe: readers load an immutable snapshot, and writers take a lock.</para>
+/// <para>Thread-safe: readers load an immutable snapshot, and writers hold a lock during the sync. Event loops may only read.</para>
 /// </remarks>
 internal sealed class PurgeTable
 {
@@ -198,6 +198,9 @@ internal sealed class PurgeTable
     {
         if (number > NumberOf(token)) Adopt(PartitionAround(token), number);
     }
+
+    /// <summary>True if <see cref="AdoptIfPossible"/> would write the table.</summary>
+    public bool ShouldAdopt(Token token, ulong number) => number > NumberOf(token) && _failure is null;
 
     /// <summary>
     /// Adopts a number if the disk accepts it. Keeping the older number is safe, because other replicas reject records that carry it.

@@ -23,7 +23,9 @@ internal readonly record struct WriteOutcome(Record? Record, bool IsChanged, Rep
 /// <para>Invariant: the store holds every dot that it has assigned in the current dot epoch of the key's partition. If a context or a
 /// record mentions such a dot and the store does not hold it, the store has lost data, possibly for other keys too. It then durably
 /// advances all of its dot epochs before doing anything else, and never assigns a dot in the old epochs again.</para>
-/// <para>Not thread-safe.</para>
+/// <para>Closing an epoch waits for the disk. A caller on an event loop therefore checks <see cref="ProvesDataLoss"/> or
+/// <see cref="HasOpenEpoch"/> first, and closes the epoch on another thread. Only the methods that just close epochs are
+/// thread-safe.</para>
 /// </remarks>
 internal sealed class RecordMerge
 {
@@ -208,12 +210,21 @@ internal sealed class RecordMerge
 
     /// <summary>
     /// Call before removing a record. If it has dots from the partition's current dot epoch, this closes the epoch, so that no dot is
-    /// assigned twice. Unlike the other methods, this one may be called from any thread.
+    /// assigned twice.
     /// </summary>
     public void BeforeRemoving(Token token, Record stored)
     {
-        if (stored.Vector.CounterOf(ActorOf(token)) > 0) _epochs.AdvancePartitionEpoch(token);
+        if (HasOpenEpoch(token, stored)) _epochs.AdvancePartitionEpoch(token);
     }
+
+    /// <summary>True if <see cref="BeforeRemoving"/> would close an epoch.</summary>
+    public bool HasOpenEpoch(Token token, Record stored) => stored.Vector.CounterOf(ActorOf(token)) > 0;
+
+    /// <summary>True if the vector has a dot of this replica's current epoch that the stored record lacks.</summary>
+    public bool ProvesDataLoss(Token token, Record? stored, VersionVector incoming) => LacksDot(ActorOf(token), stored, incoming);
+
+    /// <summary>Closes all of the store's dot epochs.</summary>
+    public void AfterDataLoss() => _epochs.AdvanceAllEpochs();
 
     /// <summary>Call before removing all records in a range. Closes the range's dot epochs unconditionally.</summary>
     public void BeforeRemovingRange(TokenRange range) => _epochs.AdvanceRangeEpochs(range);
@@ -277,11 +288,14 @@ internal sealed class RecordMerge
 
     private VersionActor ActorOf(Token token) => new(_self, _epochs.Of(token));
 
+    private static bool LacksDot(VersionActor actor, Record? stored, VersionVector incoming) =>
+        incoming.CounterOf(actor) > (stored?.Vector.CounterOf(actor) ?? 0);
+
     /// <summary>Advances the store's dot epochs if the vector proves that this replica has lost one of its own dots.</summary>
     private bool AdvanceEpochsIfDataLost(VersionActor actor, Record? stored, VersionVector incoming)
     {
-        if (incoming.CounterOf(actor) <= (stored?.Vector.CounterOf(actor) ?? 0)) return false;
-        _epochs.AdvanceAllEpochs();
+        if (!LacksDot(actor, stored, incoming)) return false;
+        AfterDataLoss();
         return true;
     }
 }

@@ -40,11 +40,8 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
     }
 
     /// <summary>Adds a read to the group. All reads until the next <see cref="Flush"/> must have the same caller.</summary>
-    public void Add(object caller, ulong number, ReplicaRead read)
+    public void Add(object caller, ulong number, ReplicaRead read, RowId row)
     {
-        var row = RowId.Of(read.Key);
-        // Every replica would reject a record that was read under an older purge number than the coordinator's.
-        if (read.PurgeNumber > 0) purges.AdoptIfPossible(row.Token, read.PurgeNumber);
         cache.PrefetchBucket(row.Token);
         _group[_count++] = (number, read, row);
         if (_count == GroupLimit) Flush(caller);

@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// Grouping the lookups overlaps their CPU cache misses. This class never reads from disk: if a row may be on disk, it parks the write and
-/// requests the row. Not thread-safe.
+/// requests the row. It also parks a write that needs a new dot epoch or a higher floor, before it changes anything. Not thread-safe.
 /// </remarks>
 /// <param name="engine">The store. Uncommitted rows are not visible in it; they are in their rounds.</param>
 /// <param name="cache">The store's row cache.</param>
@@ -21,9 +21,10 @@ namespace AkkaKv.Node;
 /// <param name="time">The clock, for deadlines.</param>
 /// <param name="fence">Rejects writes that were routed by a stale ring.</param>
 /// <param name="watch">Tracks writes to a range that is about to be dropped.</param>
+/// <param name="parkUntilWritten">Parks a write, runs a metadata write on another thread, and then queues the write again.</param>
 internal sealed class RoundWriter(
     IStorageEngine engine, RowCache cache, RecordMerge merge, PendingWrites pending, IStorePort port, TimeProvider time, RingFence fence,
-    RangeWriteTracker watch)
+    RangeWriteTracker watch, Action<PendingWrite, Action> parkUntilWritten)
 {
     /// <summary>The number of rows looked up together. It is small because rows can be large.</summary>
     private const int GroupLimit = 16;
@@ -34,6 +35,9 @@ internal sealed class RoundWriter(
     private readonly List<RoundRow> _toLookUp = new(GroupLimit);
     private CommitRound? _committing;
     private long _now;
+
+    /// <summary>True from the detection of a lost dot until another thread has closed the epochs. No dot is assigned meanwhile.</summary>
+    private volatile bool _isClosingEpochs;
 
     /// <summary>Stores hints; null if this replica keeps none.</summary>
     public HintStore? Hints { get; set; }
@@ -57,6 +61,7 @@ internal sealed class RoundWriter(
             foreach (ref var next in CollectionsMarshal.AsSpan(_group)) Apply(round, next.Write, next.Row);
         }
 
+        pending.ParkFollowers();
         _group.Clear();
         _toLookUp.Clear();
         _committing = null;
@@ -126,7 +131,7 @@ internal sealed class RoundWriter(
             }
 
             watch.Note(row.Key.Span);
-            if (!EnsureLoaded(round, write, row)) return;
+            if (pending.TryParkBehind(write) || !EnsureLoaded(round, write, row)) return;
             // Only new writes expire here. A replicated record is stored even if it is late, or a hint would have to deliver it again.
             if (_now >= write.Work.Deadline && write.Work.Request is AssignDotRequest)
                 ReplyNow(write, new ReplicaRefusal(RefusalReason.Expired, "the request's deadline has passed"));
@@ -157,14 +162,51 @@ internal sealed class RoundWriter(
     {
         if (row.LookupResult is null) round.Load(row, new MemoryRow(engine.TryGetFromMemory(row.Key.Span, out var value), value));
         if (row.LookupResult != MemoryLookup.OnDisk) return true;
-        if (pending.TryParkBehind(write)) return false;
         pending.Park(write);
         port.Fetch(row.Id.ToRowKey());
         return false;
     }
 
+    /// <summary>Parks the write and returns true if the vector proves that the store has lost a dot.</summary>
+    private bool ParkIfDataLost(in PendingWrite write, RoundRow row, VersionVector incoming)
+    {
+        if (ParkIfClosingEpochs(write)) return true;
+        if (!merge.ProvesDataLoss(row.Id.Token, row.Record, incoming)) return false;
+        _isClosingEpochs = true;
+        parkUntilWritten(write, CloseEpochs);
+        return true;
+    }
+
+    private bool ParkIfClosingEpochs(in PendingWrite write)
+    {
+        if (!_isClosingEpochs) return false;
+        // Metadata writes run in order, so an empty one waits for the epochs.
+        parkUntilWritten(write, static () => { });
+        return true;
+    }
+
+    private void CloseEpochs()
+    {
+        try
+        {
+            merge.AfterDataLoss();
+        }
+        finally
+        {
+            _isClosingEpochs = false;
+        }
+    }
+
+    /// <summary>Parks a removal until the floor, if any, has been raised and the record's dot epoch is closed.</summary>
+    private void ParkRemoval(PendingWrite write, Record record, RegisterFloor? floor) => parkUntilWritten(write, () =>
+    {
+        if (floor is not null) merge.Purges.RaiseFloor(write.Row.Token, floor.Value);
+        merge.BeforeRemoving(write.Row.Token, record);
+    });
+
     private void AssignDot(CommitRound round, in PendingWrite write, RoundRow row, AssignDotRequest dotRequest)
     {
+        if (ParkIfClosingEpochs(write)) return;
         // Read the purge number before the record: a stale number only causes a retry, but a newer one could resurrect a deleted key.
         var purgeNumber = merge.Purges.NumberOf(row.Id.Token);
         if (dotRequest.HintsFor.Count == 0 && merge.AssignDotToPlain(row.Id.Token, row.Span, dotRequest) is { } plain)
@@ -176,6 +218,8 @@ internal sealed class RoundWriter(
             return;
         }
 
+        if (ParkIfDataLost(write, row, dotRequest.Supersedes)) return;
+        if (dotRequest.Observed.Record is { } seen && ParkIfDataLost(write, row, seen.Vector)) return;
         var outcome = merge.AssignDot(row.Record, dotRequest);
         if (outcome.Refusal is { Reason: RefusalReason.Changed } conflict)
         {
@@ -221,7 +265,7 @@ internal sealed class RoundWriter(
         }
 
         var incoming = RecordCodec.Decode(store.Record);
-        if (!TryMerge(round, write, row, store, incoming)) return;
+        if (ParkIfDataLost(write, row, incoming.Vector) || !TryMerge(round, write, row, store, incoming)) return;
         if (store.HintFor != default) Hints?.Store(round, store.Key, store.HintFor, row.Record!, store.Record.Length);
 
         // If the store already had the record, nothing was written, but the acknowledgment still waits for this round.
@@ -300,6 +344,7 @@ internal sealed class RoundWriter(
     private void StoreHints(CommitRound round, in PendingWrite write, RoundRow row, StoreHintsRequest hints)
     {
         var (token, incoming) = (row.Id.Token, RecordCodec.Decode(hints.Store.Record));
+        if (ParkIfDataLost(write, row, incoming.Vector)) return;
         var isHeld = row.Record is not null && !merge.Store(token, row.Record, incoming).IsChanged;
         if (!isHeld && merge.CheckPurgeNumber(token, hints.Store.PurgeNumber) is not null)
         {
@@ -315,8 +360,8 @@ internal sealed class RoundWriter(
 
     private void RemoveHint(CommitRound round, in PendingWrite write, RoundRow row, RemoveHintRequest removal)
     {
-        Hints?.Remove(round, row, removal, merge);
-        round.ReplyAfterCommit(write, Stored);
+        if (Hints?.TryRemove(round, row, removal, merge) == false) ParkRemoval(write, row.Record!, floor: null);
+        else round.ReplyAfterCommit(write, Stored);
     }
 
     private void Remove(CommitRound round, in PendingWrite write, RoundRow row, RemoveRequest remove)
@@ -332,13 +377,14 @@ internal sealed class RoundWriter(
         // A new replica must receive either the record or the floor from its source, so do not remove the record during a move.
         var isRemoved = merge.MayRemove(row.Key.Span, row.Record, remove, register?.Accepted.Proposer ?? 0)
             && (floor is null || fence.IsPartitionStable(token, remove.RingEpoch));
-        if (isRemoved)
+        var durableFloor = merge.Purges.FloorOf(token);
+        if (isRemoved && (durableFloor.Merge(floor ?? durableFloor) != durableFloor || merge.HasOpenEpoch(token, row.Record!)))
         {
-            if (floor is not null) merge.Purges.RaiseFloor(token, floor.Value);
-            merge.BeforeRemoving(token, row.Record!);
-            round.Remove(row);
+            ParkRemoval(write, row.Record!, floor);
+            return;
         }
 
+        if (isRemoved) round.Remove(row);
         round.ReplyAfterCommit(write, new PurgeApplied(isRemoved));
     }
 

@@ -11,8 +11,8 @@ namespace AkkaKv.Node;
 /// <para>This is group commit with one batch in flight (<see cref="CommitRound"/>). Writes that arrive during a commit are applied
 /// immediately and form the next batch, so a busy store syncs large groups and an idle one syncs each write without delay. Even a write
 /// that changes nothing is acknowledged only with its round, because the row that it saw may not be durable yet.</para>
-/// <para><see cref="RoundWriter"/> applies each write to its row. A write that needs a disk read is parked and does not block the others
-/// (<see cref="PendingWrites"/>).</para>
+/// <para><see cref="RoundWriter"/> applies each write to its row. A write that needs a disk read, a new dot epoch or a higher floor is
+/// parked and does not block the others (<see cref="PendingWrites"/>).</para>
 /// <code>
 /// ReplicaRead                          -> ReplicaRecord, immediately from memory or after a disk read
 /// AssignDotRequest                     -> DotAssigned when applied, then ReplicaStored when durable
@@ -38,6 +38,9 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class StoreReplica
 {
+    /// <summary>The most reads that wait for a purge number. Further reads are served under the old number, which is safe.</summary>
+    private const int WaitingReadLimit = 4_096;
+
     private static readonly ReplicaStored Stored = new();
 
     private readonly IStorePort _port;
@@ -64,6 +67,7 @@ internal sealed class StoreReplica
     private bool _isCommitting;
     private bool _isExclusive;
     private bool _isDrainScheduled;
+    private int _waitingReads;
 
     /// <summary>The ingestion that is being committed, if any.</summary>
     private (object Caller, ulong Number, IngestRequest Request)? _ingesting;
@@ -88,7 +92,7 @@ internal sealed class StoreReplica
         _next = new CommitRound(keepsLeaves, keepsKeys);
         _current = new CommitRound(keepsLeaves, keepsKeys);
         _reads = new ReplicaReads(port, engine, _cache, merge.Purges);
-        _writer = new RoundWriter(engine, _cache, merge, _pending, port, time, _fence, _watch);
+        _writer = new RoundWriter(engine, _cache, merge, _pending, port, time, _fence, _watch, WriteMetadataFor);
     }
 
     /// <summary>The row cache. Read rows through <see cref="TryReadCached"/>, which checks that they may be served.</summary>
@@ -283,7 +287,11 @@ internal sealed class StoreReplica
         switch (work.Request)
         {
             case ReplicaRead read:
-                _reads.Add(caller, work.Number, read);
+                var row = RowId.Of(read.Key);
+                if (read.PurgeNumber > 0 && _merge.Purges.ShouldAdopt(row.Token, read.PurgeNumber) && _waitingReads < WaitingReadLimit)
+                    ReadAfterAdopting(caller, work, row.Token, read.PurgeNumber);
+                else
+                    _reads.Add(caller, work.Number, read, row);
                 break;
             case ReplicaScan scan:
                 _port.Scan(caller, work.Number, scan);
@@ -336,6 +344,30 @@ internal sealed class StoreReplica
                 Reject(caller, work.Number, RefusalReason.Unreadable, $"a store cannot handle {work.Request.GetType().Name}");
                 break;
         }
+    }
+
+    /// <summary>Delays a read until its purge number is durable, because replicas would reject a record read under an older one.</summary>
+    private void ReadAfterAdopting(object caller, ReplicaWork work, Token token, ulong purgeNumber)
+    {
+        _waitingReads++;
+        _port.WriteMetadata(() => _merge.Purges.AdoptIfPossible(token, purgeNumber), failure =>
+        {
+            _waitingReads--;
+            if (failure is null) Handle(caller, work);
+            else Reject(caller, work.Number, RefusalReason.Unreadable, failure.Message);
+        });
+    }
+
+    /// <summary>Parks a write until the metadata that it depends on is durable. The write is then checked and applied again.</summary>
+    private void WriteMetadataFor(PendingWrite write, Action writeMetadata)
+    {
+        _pending.Park(write);
+        _port.WriteMetadata(writeMetadata, failure =>
+        {
+            _pending.Retry(write.Row, skipsFirst: failure is not null);
+            if (failure is not null) Reject(write.Caller, write.Work.Number, RefusalReason.Unreadable, failure.Message);
+            ScheduleDrain();
+        });
     }
 
     private void Enqueue(object caller, in ReplicaWork work, RowId row)
@@ -435,22 +467,18 @@ internal sealed class StoreReplica
         }
         else
         {
-            try
-            {
-                // Close the dot epochs durably before the drop, so that no dot of a dropped record is assigned again.
-                _merge.BeforeRemovingRange(new TokenRange(RowKey.TokenOf(drop.From.Span), LastTokenOf(drop)));
-            }
-            catch (IOException e)
-            {
-                Reject(caller, number, RefusalReason.ReadOnly, e.Message);
-                return;
-            }
-
             Invariant.Assert(_current.IsEmpty);
-            _pending.DiscardFetchedRows(new TokenRange(RowKey.TokenOf(drop.From.Span), LastTokenOf(drop)));
+            var tokens = new TokenRange(RowKey.TokenOf(drop.From.Span), LastTokenOf(drop));
+            _pending.DiscardFetchedRows(tokens);
             _isCommitting = _isExclusive = _cache.IsSuspended = true;
-            _current.ReplyAfterCommit(caller, number, Stored);
-            _port.Drop(drop);
+            // Close the dot epochs durably before the drop, so that no dot of a dropped record is assigned again.
+            _port.WriteMetadata(() => _merge.BeforeRemovingRange(tokens), failure =>
+            {
+                _current.ReplyAfterCommit(
+                    caller, number, failure is null ? Stored : new ReplicaRefusal(RefusalReason.ReadOnly, failure.Message));
+                if (failure is null) _port.Drop(drop);
+                else OnCommitCompleted(null);
+            });
         }
     }
 

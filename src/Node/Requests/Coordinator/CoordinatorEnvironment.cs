@@ -46,7 +46,10 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>The latest tombstone purge of a token's partition that this node knows of.</summary>
     public Func<Token, PurgeState> PurgeOf { get; init; } = _ => PurgeState.None;
 
-    /// <summary>Durably records a newer purge number that a replica reported for a token's partition.</summary>
+    /// <summary>
+    /// Tries to adopt a newer purge number that a replica reported, without waiting for the disk. An operation that needs the number passes
+    /// it in its <see cref="ReplicaRead"/>, which the replica serves once the number is durable.
+    /// </summary>
     public Action<Token, ulong> AdoptPurge { get; init; } = (_, _) => { };
 
     /// <summary>Called with all slow replicas whenever a replica becomes slow or recovers.</summary>

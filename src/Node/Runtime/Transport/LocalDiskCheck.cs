@@ -10,6 +10,7 @@ internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLifecy
 {
     /// <summary>When the peer first rejected this node because another process has its replica ID; null after a welcome.</summary>
     private long? _occupiedSince;
+    private bool _isRetiring;
 
     public void OnWelcome(LaneWelcome welcome)
     {
@@ -24,11 +25,11 @@ internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLifecy
         switch (refused.Verdict)
         {
             case LaneVerdict.Outdated or LaneVerdict.Removed:
-                life.Retire(report, refused.Verdict == LaneVerdict.Outdated || !disk.Identity.IsConfirmed);
+                Retire(report, refused.Verdict == LaneVerdict.Outdated || !disk.Identity.IsConfirmed);
                 break;
             case LaneVerdict.Repeated:
                 if (disk.Identity.IsOutlived(peer.ReplicaId, report))
-                    life.Retire($"a majority of its peers, including {peer.Name}, report: {refused.Reason}, and that process is gone");
+                    Retire($"a majority of its peers, including {peer.Name}, report: {refused.Reason}, and that process is gone");
                 break;
             case LaneVerdict.Copied:
                 StopAsCopy(report);
@@ -49,6 +50,14 @@ internal sealed class LocalDiskCheck(NodeContext node, NodeDisk disk, NodeLifecy
     public void OnTick()
     {
         if (!disk.Identity.IsConfirmed) life.CheckIdentity();
+    }
+
+    private void Retire(string why, bool startsAgain = true)
+    {
+        // The objection keeps other peers and the timeout from confirming the disk while it is being marked as retired.
+        disk.Identity.Doubted(peer.ReplicaId, why);
+        if (!_isRetiring) _ = disk.Metadata.RunAsync(() => life.Retire(why, startsAgain));
+        _isRetiring = true;
     }
 
     /// <summary>Stops this node but leaves its directory untouched, because it may be the original.</summary>

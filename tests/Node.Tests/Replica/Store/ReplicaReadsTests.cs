@@ -5,12 +5,13 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>A replica's reads, and the consistency of its row cache with the store.</summary>
+/// <summary>A replica's reads, the consistency of its row cache with the store, and the requests that wait for metadata.</summary>
 public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
 {
     private readonly GatedEngine _engine = new();
     private readonly WriteIdSource _writeIds = new();
     private readonly List<WorkResponse> _responses = [];
+    private readonly Queue<(Action Write, Action<Exception?> Completed)> _metadataWrites = new();
     private readonly StoreReplica _replica;
     private Task _stored = Task.CompletedTask;
 
@@ -59,6 +60,7 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
         _replica.Drain();
 
         Handle(new RangeDropRequest(first, RowKey.End));
+        CompleteMetadataWrites();
         await _stored;
         _replica.OnCommitCompleted(null);
 
@@ -79,6 +81,71 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
             _responses.Select(response => (response.Number, (response.Message as ReplicaRefusal)?.Detail)));
     }
 
+    [Fact]
+    public void Read_with_a_higher_purge_number_should_wait_for_it_without_delaying_other_reads()
+    {
+        Handle(new ReplicaRead(Key("a")) { PurgeNumber = 3 });
+        Handle(new ReplicaRead(Key("a")));
+        Assert.Equal(0UL, Assert.Single(Replies<ReplicaRecord>()).PurgeNumber);
+
+        CompleteMetadataWrites();
+
+        Assert.Equal([0UL, 3UL], Replies<ReplicaRecord>().Select(record => record.PurgeNumber));
+    }
+
+    [Theory]
+    [InlineData(false, 2U, 1UL)]
+    [InlineData(true, 1U, 2UL)]
+    public void Removal_and_later_writes_to_its_key_should_wait_for_the_dot_epoch_to_close(bool fails, uint epoch, ulong counter)
+    {
+        Handle(new AssignDotRequest { Write = new Delete("a") { WriteId = _writeIds.Next() }, Supersedes = VersionVector.Empty });
+        _replica.Drain();
+        var hash = Replies<DotAssigned>().Single().Record.Hash(Key("a"));
+        _responses.Clear();
+        Handle(new RemoveRequest(RowKey.Of(Key("a")), hash) { PurgeNumber = 0, ExpiredBy = null, RingEpoch = 0 });
+        Submit("a", "1");
+        Submit("b", "1");
+        _replica.Drain();
+        Assert.Single(_responses);
+
+        CompleteMetadataWrites(fails ? new IOException("The disk is full.") : null);
+        _replica.Drain();
+
+        Assert.Equal([(1U, 1UL), (epoch, counter)], AssignedDots());
+        Assert.Equal(fails, Replies<ReplicaRefusal>().Any());
+    }
+
+    [Fact]
+    public void Store_that_lost_a_dot_should_assign_none_until_its_epochs_are_closed()
+    {
+        Submit("a", "1");
+        _replica.Drain();
+        Handle(new ReplicaStore(Key("lost"), Replies<DotAssigned>().Single().Encoded));
+        Submit("b", "1");
+        _replica.Drain();
+        Assert.Single(_responses);
+
+        CompleteMetadataWrites();
+        _replica.Drain();
+
+        Assert.Equal([(1U, 1UL), (2U, 1UL)], AssignedDots());
+    }
+
+    [Fact]
+    public async Task Range_should_be_kept_if_its_dot_epochs_cannot_be_closed()
+    {
+        await WriteAsync("a", "1");
+        Handle(new TrackRangeRequest(RowKey.First(default), RowKey.End));
+        _replica.Drain();
+        Handle(new RangeDropRequest(RowKey.First(default), RowKey.End));
+
+        CompleteMetadataWrites(new IOException("The disk is full."));
+        await WriteAsync("b", "2");
+
+        Assert.Equal(RefusalReason.ReadOnly, Assert.Single(Replies<ReplicaRefusal>()).Reason);
+        Assert.Equal(("1", "2"), (Read("a"), Read("b")));
+    }
+
     void IStorePort.Respond(object caller, WorkResponse answer) => _responses.Add(answer);
 
     void IStorePort.DrainSoon()
@@ -92,6 +159,8 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
 
     void IStorePort.Ingest(IIngestion ingestion) => throw new NotSupportedException();
 
+    void IStorePort.WriteMetadata(Action write, Action<Exception?> completed) => _metadataWrites.Enqueue((write, completed));
+
     void IStorePort.Fetch(byte[] rowKey) => throw new NotSupportedException();
 
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) => false;
@@ -103,6 +172,21 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
     void IStorePort.Report(string what, Exception failure) => Assert.Fail($"{what}: {failure}");
 
     private static byte[] Key(string key) => Encoding.UTF8.GetBytes(key);
+
+    private void CompleteMetadataWrites(Exception? failure = null)
+    {
+        Assert.NotEmpty(_metadataWrites);
+        while (_metadataWrites.TryDequeue(out var next))
+        {
+            if (failure is null) next.Write();
+            next.Completed(failure);
+        }
+    }
+
+    private IEnumerable<T> Replies<T>() => _responses.Select(response => response.Message).OfType<T>();
+
+    private IEnumerable<(uint Epoch, ulong Counter)> AssignedDots() =>
+        Replies<DotAssigned>().Select(assigned => assigned.Record.Siblings[0].Dot).Select(dot => (dot.Actor.Epoch, dot.Counter));
 
     private void Handle(ReplicaRequest request) => _replica.Handle(this, new ReplicaWork(0, request, long.MaxValue));
 

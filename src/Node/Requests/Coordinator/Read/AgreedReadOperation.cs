@@ -24,6 +24,7 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
     private bool _isStrong;
     private bool _isHedged;
     private long _beganAt;
+    private ulong _reportedPurgeNumber;
 
     /// <summary>The response, once the write-back has begun.</summary>
     private ClientReply? _result;
@@ -66,6 +67,7 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
         if (reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale)
         {
             Environment.AdoptPurge(_token, stale.PurgeNumber);
+            _reportedPurgeNumber = Math.Max(_reportedPurgeNumber, stale.PurgeNumber);
             Begin();
             return;
         }
@@ -193,7 +195,7 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
     }
 
     private void Read(ReplicaId replica) =>
-        Send(replica, new ReplicaRead(request.Key) { PurgeNumber = Environment.PurgeOf(_token).Number });
+        Send(replica, new ReplicaRead(request.Key) { PurgeNumber = Math.Max(_reportedPurgeNumber, Environment.PurgeOf(_token).Number) });
 
     private void Send(ReplicaId replica, ReplicaRequest message)
     {

@@ -14,13 +14,20 @@ internal sealed class PurgeResends(Coordinator coordinator, Operation operation,
     /// <summary>The request number of the local read in flight, if any.</summary>
     private ulong? _localRead;
 
-    public void Add(ReplicaId replica) => _waiting.Add(replica);
+    /// <summary>The highest purge number that a replica has reported.</summary>
+    private ulong _purgeNumber;
+
+    public void Add(ReplicaId replica, ulong purgeNumber)
+    {
+        _waiting.Add(replica);
+        _purgeNumber = Math.Max(_purgeNumber, purgeNumber);
+    }
 
     /// <summary>Reads the local record if any replica is waiting for it. Call this only after the write is durable locally.</summary>
     public void ReadLocalRecord()
     {
         if (_localRead is null && _waiting.Count > 0)
-            _localRead = coordinator.Send(operation, coordinator.Environment.Self, new ReplicaRead(key));
+            _localRead = coordinator.Send(operation, coordinator.Environment.Self, new ReplicaRead(key) { PurgeNumber = _purgeNumber });
     }
 
     public bool IsLocalRead(ulong number) => number == _localRead;

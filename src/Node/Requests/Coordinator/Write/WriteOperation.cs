@@ -422,7 +422,7 @@ internal sealed class WriteOperation : Operation
         else if (reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } refusal)
         {
             Environment.AdoptPurge(_write.Token, refusal.PurgeNumber);
-            (_purgeResends ??= new(Coordinator, this, _write.Key)).Add(from);
+            (_purgeResends ??= new(Coordinator, this, _write.Key)).Add(from, refusal.PurgeNumber);
             if (_isDurableLocally) _purgeResends.ReadLocalRecord();
             return;
         }
