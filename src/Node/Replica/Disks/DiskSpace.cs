@@ -31,6 +31,7 @@ internal sealed class DiskSpace(IFileSystem files, string directory)
     /// <summary>The free and total bytes of the disk that holds a directory; null if the operating system does not report them.</summary>
     public static (long Free, long Size)? Of(string directory)
     {
+        BlockingIo.Default.AssertAllowed(directory);
         try
         {
             var drive = new DriveInfo(directory);

@@ -255,6 +255,8 @@ internal sealed class PurgeTable
 
     private void Persist(TokenMap<PurgeState> changed)
     {
+        // Even a caller that changes nothing may have waited for another thread's sync.
+        BlockingIo.Default.AssertAllowed(FileName);
         if (changed.Parts.SequenceEqual(_ranges.Parts)) return;
         Write(changed);
         _ranges = changed;

@@ -89,6 +89,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         NodeSettings settings, IFileSystem files, TimeProvider time, NodeMeters? meters = null, IPartitionExchange? jobExchange = null)
     {
         if (time == TimeProvider.System) time = LoopClock.Instance;
+        files = new LoopCheckedFileSystem(files, BlockingIo.Default);
         meters ??= new NodeMeters(settings.Name);
         var directory = DataDirectory.Open(files, settings.DataDirectory, settings.Name, settings.Loops, settings.Memory.StoreLimit);
         NodeDisk? disk = null;
