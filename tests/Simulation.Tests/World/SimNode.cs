@@ -120,7 +120,7 @@ internal sealed class SimNode : ICoordinatorPort
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 HasKeyIndex = _ => true,
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
-                AdoptPurge = (token, number) => Replica.Purges.Adopt(token, number),
+                AdoptPurge = (token, number) => Later(500, () => Replica.Purges.Adopt(token, number)),
                 // Unique to each process, and different in the high bits, as random IDs would be.
                 Process = ((Id.Value << 32) + (ulong)Incarnation + 1) * (Simulation.Faults.HasSimilarProposers ? 1 : 0x9E37_79B9_7F4A_7C15),
                 Random = new Random(((int)Id.Value * 1_000) + Incarnation),
