@@ -3,8 +3,6 @@ namespace AkkaKv.Cli;
 /// <summary>The conditions of a write, and the context that it supersedes.</summary>
 internal sealed record WriteConditions(string? Version = null, string? Match = null, bool Absent = false, string? Context = null)
 {
-    public bool AreConditional => Version is not null || Match is not null || Absent;
-
     public IReadOnlyList<(string Name, string Value)> Headers
     {
         get

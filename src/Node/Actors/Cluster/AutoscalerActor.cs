@@ -64,11 +64,6 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         Receive<Acted>(OnActed);
     }
 
-    private sealed class Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
-
     private sealed record Counted(int Count, string? Failure) : INoSerializationVerificationNeeded;
 
     private sealed record Acted(string Description, string? Failure, int? Wanted) : INoSerializationVerificationNeeded;

@@ -55,10 +55,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         Receive<RingDecided>(_ => _isFounded = true);
     }
 
-    private sealed class Step
-    {
-        public static Step Instance { get; } = new();
-    }
+    private sealed class Step;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -69,7 +66,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         Akka.Actor.Props.Create(() => new FounderActor(node, disk, peers, life));
 
     /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Step), Step.Instance, StepInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Step), new Step(), StepInterval);
 
     private void OnStep()
     {

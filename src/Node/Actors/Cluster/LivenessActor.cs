@@ -49,11 +49,6 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         Receive<SignOfLife>(OnHeartbeat);
     }
 
-    private sealed class Tick
-    {
-        public static Tick Instance { get; } = new();
-    }
-
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 

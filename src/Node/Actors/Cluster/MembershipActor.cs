@@ -52,11 +52,6 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
         Receive<Tick>(_ => OnTick());
     }
 
-    private sealed class Tick
-    {
-        public static Tick Instance { get; } = new();
-    }
-
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 

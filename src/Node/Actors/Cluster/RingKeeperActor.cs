@@ -96,15 +96,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         Receive<RingDecided>(decided => OnRing(RingCodec.Decode(decided.Ring), Sender.Path.Address.ToString()));
     }
 
-    private sealed class Tick
-    {
-        public static Tick Instance { get; } = new();
-    }
-
-    private sealed class RetrySave
-    {
-        public static RetrySave Instance { get; } = new();
-    }
+    private sealed class RetrySave;
 
     /// <summary>The result of updating this node's address in the ring.</summary>
     /// <param name="Failure">Why it was not decided; null if it was.</param>
@@ -362,7 +354,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void ScheduleSave()
     {
         if (!Timers.IsTimerActive(nameof(RetrySave)))
-            Timers.StartPeriodicTimer(nameof(RetrySave), RetrySave.Instance, _node.Settings.Disks.LookInterval);
+            Timers.StartPeriodicTimer(nameof(RetrySave), new RetrySave(), _node.Settings.Disks.LookInterval);
     }
 
     private void OnRetrySave()

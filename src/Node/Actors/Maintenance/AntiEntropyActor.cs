@@ -73,29 +73,15 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Compared(int Partition, ReplicaId Peer, ExchangeReport Report) : INoSerializationVerificationNeeded;
 
-    private sealed class Served : INoSerializationVerificationNeeded
-    {
-        public static Served Instance { get; } = new();
-    }
+    private sealed class Served : INoSerializationVerificationNeeded;
 
-    private sealed class Scrubbed : INoSerializationVerificationNeeded
-    {
-        public static Scrubbed Instance { get; } = new();
-    }
+    private sealed class Scrubbed : INoSerializationVerificationNeeded;
 
     private sealed record Pruned(TokenRange Partition, bool IsDone) : INoSerializationVerificationNeeded;
 
-    private sealed class FetchNumbers : INoSerializationVerificationNeeded
-    {
-        public static FetchNumbers Instance { get; } = new();
-    }
+    private sealed class FetchNumbers : INoSerializationVerificationNeeded;
 
     private sealed record NumbersFetched(Exception? Failure) : INoSerializationVerificationNeeded;
-
-    private sealed class Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -139,7 +125,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
             }
             finally
             {
-                self.Tell(Served.Instance, self);
+                self.Tell(new Served(), self);
             }
         });
     }
@@ -170,7 +156,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
     private void OnRing(Ring ring)
     {
         _exchanges.Use(ring, _node.Self);
-        if (_disk.Identity.LacksPurgeNumbers) Timers.StartPeriodicTimer(nameof(FetchNumbers), FetchNumbers.Instance, FetchInterval);
+        if (_disk.Identity.LacksPurgeNumbers) Timers.StartPeriodicTimer(nameof(FetchNumbers), new FetchNumbers(), FetchInterval);
     }
 
     /// <summary>Fetches another member's purge numbers. A new member cannot serve requests without them.</summary>
@@ -259,7 +245,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
             }
             finally
             {
-                self.Tell(Scrubbed.Instance, self);
+                self.Tell(new Scrubbed(), self);
             }
         });
     }

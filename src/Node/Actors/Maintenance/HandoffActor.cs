@@ -99,11 +99,6 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Collapsed(Exception? Failure) : INoSerializationVerificationNeeded;
 
-    private sealed class Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
-
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 

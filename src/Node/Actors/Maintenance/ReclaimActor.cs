@@ -38,11 +38,6 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
         Receive<CompactionQuery>(OnQuery);
     }
 
-    private sealed class Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
-
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 

@@ -84,10 +84,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
             _log.Debug("Failed to save a snapshot of the repair job for partition {0}: {1}", partition, failure.Cause.Message));
     }
 
-    private sealed class Step
-    {
-        public static Step Instance { get; } = new();
-    }
+    private sealed class Step;
 
     /// <inheritdoc/>
     public override string PersistenceId { get; }
@@ -114,7 +111,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
         base.PreStart();
         // Hundreds of jobs may be started together, so their first steps are spread over the interval.
         var first = Settings.StepInterval * (_job.Partition % 16) / 16;
-        Timers.StartSingleTimer(nameof(Step), Step.Instance, first);
+        Timers.StartSingleTimer(nameof(Step), new Step(), first);
     }
 
     /// <inheritdoc/>
@@ -154,7 +151,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
 
     private void OnStep()
     {
-        Timers.StartSingleTimer(nameof(Step), Step.Instance, _inFlight is null && !IsDue ? Settings.IdleInterval : Settings.StepInterval);
+        Timers.StartSingleTimer(nameof(Step), new Step(), _inFlight is null && !IsDue ? Settings.IdleInterval : Settings.StepInterval);
         if (_inFlight is { } purging && _purging is not null && MonotonicNow > _orderDeadline)
             Fail($"{NameOf(purging.Source)} did not finish a purge step within {Settings.ExchangeLimit}");
         else if (_inFlight is { } pair && MonotonicNow > _orderDeadline)

@@ -42,11 +42,6 @@ internal sealed class RepairStarterActor : ReceiveActor, IWithTimers
         Receive<RepairOrder>(OnOrder);
     }
 
-    private sealed class Tick
-    {
-        public static Tick Instance { get; } = new();
-    }
-
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 

@@ -90,15 +90,9 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         Receive<Stepped>(_ => _isStepping = false);
     }
 
-    private sealed class Step : INoSerializationVerificationNeeded
-    {
-        public static Step Instance { get; } = new();
-    }
+    private sealed class Step : INoSerializationVerificationNeeded;
 
-    private sealed class Stepped : INoSerializationVerificationNeeded
-    {
-        public static Stepped Instance { get; } = new();
-    }
+    private sealed class Stepped : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -136,7 +130,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     {
         if (Timers.IsTimerActive(nameof(Step))) return;
         _leadership.ExpectLeader(Now);
-        Timers.StartPeriodicTimer(nameof(Step), Step.Instance, StepInterval);
+        Timers.StartPeriodicTimer(nameof(Step), new Step(), StepInterval);
     }
 
     /// <summary>Starts an attempt for the first queued change that is valid and still needed, and completes the ones before it.</summary>
@@ -286,7 +280,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         var self = Self;
         var decided = new TaskCompletionSource<RingDocument>(TaskCreationOptions.RunContinuationsAsynchronously);
         OnProposal(new RingProposal(Next, decided));
-        decided.Task.ContinueWith(_ => self.Tell(Stepped.Instance), TaskScheduler.Default);
+        decided.Task.ContinueWith(_ => self.Tell(new Stepped()), TaskScheduler.Default);
     }
 
     /// <summary>

@@ -69,8 +69,6 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
 
     private sealed record Measured(PartitionSize Partition) : INoSerializationVerificationNeeded;
 
-    private sealed class Tick : INoSerializationVerificationNeeded;
-
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -82,7 +80,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
         Akka.Actor.Props.Create(() => new TransferActor(node, disk, moves, exchange, streams, replicas, settler));
 
     /// <inheritdoc/>
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
 
     /// <inheritdoc/>
     protected override void PostStop()

@@ -45,11 +45,6 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
         Receive<Checked>(OnChecked);
     }
 
-    private sealed class Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
-
     private sealed record Checked(string? WaitingFor) : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>

@@ -24,11 +24,6 @@ internal sealed class CertificateActor : ReceiveActor, IWithTimers
         });
     }
 
-    private sealed class Tick : INoSerializationVerificationNeeded
-    {
-        public static Tick Instance { get; } = new();
-    }
-
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 

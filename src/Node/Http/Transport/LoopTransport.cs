@@ -55,27 +55,9 @@ internal sealed class LoopTransport(IMemoryPoolFactory<byte> pools) : IConnectio
     {
         public EndPoint EndPoint { get; } = listener.LocalEndPoint!;
 
-        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
-        {
-            while (true)
-            {
-                Socket? socket = null;
-                try
-                {
-                    socket = await listener.AcceptAsync(cancellationToken).ConfigureAwait(false);
-                    return new LoopHttpConnection(socket, transport.NextLoop(), transport._pool);
-                }
-                catch (Exception e) when (e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
-                {
-                    return null;
-                }
-                catch (SocketException)
-                {
-                    // The client reset the connection while it was in the backlog.
-                    socket?.Dispose();
-                }
-            }
-        }
+        public ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
+            new(Listeners.AcceptAsync<ConnectionContext>(
+                listener, socket => new LoopHttpConnection(socket, transport.NextLoop(), transport._pool), cancellationToken));
 
         public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => DisposeAsync();
 

@@ -22,6 +22,7 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
     /// <summary>The first retries do not pause, because a source often gets the ring or opens its lane a moment after this node.</summary>
     private const int QuickRetries = 3;
 
+    private readonly Backoff _backoff = new(retryMilliseconds, retryMilliseconds << MaximumDoublings);
     private readonly Dictionary<(int Partition, long Epoch), TokenRange> _pulling = [];
     private readonly Dictionary<(int Partition, long Epoch), Retry> _failedPulls = [];
     private readonly Dictionary<int, Retry> _failedHandoffs = [];
@@ -109,7 +110,7 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
                 // If the partition count has changed, this number now means another range.
                 if (partitions != _scanned.Partitions || !_stray.Contains(partition)) break;
                 if (result.Failure is null) OnDropped(partition);
-                else _failedHandoffs[partition] = new(failures + 1, now + (retryMilliseconds << Math.Min(failures, MaximumDoublings)));
+                else _failedHandoffs[partition] = new(failures + 1, now + _backoff.Milliseconds(failures));
                 break;
         }
     }

@@ -13,8 +13,6 @@ internal sealed class RedisListener
     /// <summary>Keepalive probes find clients whose machines have failed. The idle time is the same as in Redis.</summary>
     public const int KeepAliveSeconds = 300;
 
-    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
-
     private readonly List<Socket> _sockets;
     private readonly Task _accepting;
 
@@ -79,27 +77,14 @@ internal sealed class RedisListener
 
     private async Task AcceptAsync(Socket listener)
     {
-        while (true)
+        while (await Listeners.AcceptAsync(listener, SetUp).ConfigureAwait(false) is { } socket) Server.Accept(socket);
+
+        static Socket SetUp(Socket socket)
         {
-            Socket? socket = null;
-            try
-            {
-                socket = await listener.AcceptAsync().ConfigureAwait(false);
-                (socket.NoDelay, socket.Blocking) = (true, false);
-                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
-                Server.Accept(socket);
-            }
-            catch (Exception e) when (e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
-            {
-                return;
-            }
-            catch (SocketException e)
-            {
-                // The client has already reset the connection, or the process is out of file descriptors.
-                socket?.Dispose();
-                if (e.SocketErrorCode == SocketError.TooManyOpenSockets) await Task.Delay(AcceptPause).ConfigureAwait(false);
-            }
+            (socket.NoDelay, socket.Blocking) = (true, false);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+            return socket;
         }
     }
 }
