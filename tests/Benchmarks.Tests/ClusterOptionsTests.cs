@@ -3,31 +3,14 @@ namespace AkkaKv.Benchmarks.Tests;
 public class ClusterOptionsTests
 {
     [Fact]
-    public void Overload_should_be_shorter_than_the_suite_and_quick_shorter_still()
+    public void Faults_and_quick_should_shorten_the_default_run()
     {
-        Assert.Equal((20.0, 1), Of("--overload"));
-        Assert.Equal((1.0, 1), Of("--overload", "--quick"));
-        Assert.Equal((5.0, 2), Of("--hot-key", "--seconds", "5", "--rounds", "2"));
+        Assert.Equal((10.0, 1), Of("--faults"));
+        Assert.Equal((1.0, 1), Of("--faults", "--quick"));
+        Assert.Equal((5.0, 2), Of("--faults", "--seconds", "5", "--rounds", "2"));
         Assert.Equal((60.0, 3), Of());
 
         static (double, int) Of(params string[] args) => ClusterOptions.Parse(args) is var options ? (options.Seconds, options.Rounds) : default;
-    }
-
-    [Fact]
-    public void Overload_and_hot_key_should_not_run_together() =>
-        Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--overload", "--hot-key"]));
-
-    [Theory]
-    [InlineData("0")]
-    [InlineData("-1")]
-    public void Deadline_should_be_above_zero(string seconds) =>
-        Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--overload", "--deadline", seconds]));
-
-    [Fact]
-    public void Deadline_should_be_a_second_unless_it_is_given()
-    {
-        Assert.Equal(TimeSpan.FromSeconds(1), ClusterOptions.Parse(["--overload"]).Deadline);
-        Assert.Equal(TimeSpan.FromSeconds(2.5), ClusterOptions.Parse(["--overload", "--deadline", "2.5"]).Deadline);
     }
 
     [Fact]
@@ -41,10 +24,9 @@ public class ClusterOptionsTests
     }
 
     [Fact]
-    public void Release_should_be_rejected_if_it_is_missing_or_would_be_ignored()
+    public void Release_should_be_rejected_if_it_is_missing()
     {
         Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--release", "missing/akkakv.dll"]));
-        Assert.Throws<ArgumentException>(() => ClusterOptions.Parse(["--overload", "--release", typeof(Report).Assembly.Location]));
     }
 
     [Fact]
@@ -88,8 +70,4 @@ public class ClusterOptionsTests
     [Fact]
     public void Peers_should_include_strong_keys() =>
         Assert.Contains(ClusterOptions.Parse(["--peers"]).Systems, system => system.Name == "AkkaKv strong");
-
-    [Fact]
-    public void Peers_should_include_distributed_data() =>
-        Assert.Contains(ClusterOptions.Parse(["--peers"]).Systems, system => system.Name == "Akka.DistributedData");
 }

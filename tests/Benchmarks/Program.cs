@@ -2,7 +2,7 @@ using AkkaKv.Benchmarks;
 
 // dotnet run -c Release --project tests/Benchmarks -- storage --peers [--quick] [--rounds N] [--only WORKLOAD] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- cluster --peers [--quick] [--rounds N] [--only WORKLOAD] [--systems A,B] [--json FILE]
-// dotnet run -c Release --project tests/Benchmarks -- cluster --overload | --hot-key | --faults [--quick] [--rounds N] [--seconds N] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- cluster --faults [--quick] [--rounds N] [--seconds N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- large [--rows N] [--value-bytes N] [--release PATH] [--phases A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
@@ -16,7 +16,6 @@ return args switch
     ["storage", .. var rest] => StorageSuite.Run(SuiteOptions.Parse(rest)),
     [ChildRequest.Verb, .. var rest] => await StorageChild.RunAsync(ChildRequest.Parse(rest)),
     ["cluster", .. var rest] => await RunClusterAsync(ClusterOptions.Parse(rest)),
-    [DistributedDataServers.Verb, .. var rest] => await DistributedDataNode.RunAsync(DistributedDataNode.Parse(rest)),
     ["large", .. var rest] => await LargeSuite.RunAsync(rest),
     ["backup", .. var rest] => await BackupSuite.RunAsync(rest),
     ["steady", .. var rest] => await SteadyRun.RunAsync(SteadyOptions.Parse(rest)),
@@ -36,10 +35,7 @@ static Task<int> RunClusterAsync(ClusterOptions options)
     }
 
     ServerProcess.Cpus = options.ServerCpus;
-    return options.IsOverload ? OverloadSuite.RunAsync(options)
-        : options.IsHotKey ? HotKeySuite.RunAsync(options)
-        : options.IsFaults ? FaultSuite.RunAsync(options)
-        : ClusterSuite.RunAsync(options);
+    return options.IsFaults ? FaultSuite.RunAsync(options) : ClusterSuite.RunAsync(options);
 }
 
 static int Usage()

@@ -6,16 +6,14 @@ namespace AkkaKv.Benchmarks;
 internal sealed record ClusterOptions
 {
     public const string Usage = """
-        cluster [--peers | --overload | --hot-key | --faults] [--quick] [--matrix] [--rounds N] [--only WORKLOAD[@A,B]] [--systems A,B]
+        cluster [--peers | --faults] [--quick] [--matrix] [--rounds N] [--only WORKLOAD[@A,B]] [--systems A,B]
                 [--release PATH] [--program PATH] [--keep-running] [--concurrency N,M] [--clients N] [--rows N] [--rate N] [--warm-up N]
-                [--ramp-up N] [--seconds N] [--server-cpus LIST] [--deadline N] [--json FILE] [--directory DIR]
-          --peers        Also run AkkaKv strong, Akka.DistributedData and, if they are on PATH, etcd, Valkey, Redis Cluster and Garnet
-          --overload     Offer 2, 5 and 10 times the peak rate of synced writes, and measure the recovery time
-          --hot-key      Send half of a mixed workload to one key, and measure the effect on the other keys
+                [--ramp-up N] [--seconds N] [--server-cpus LIST] [--json FILE] [--directory DIR]
+          --peers        Also run AkkaKv strong and, if they are on PATH, etcd, Valkey and Redis Cluster
           --faults       Measure writes at a fixed rate while a server hangs, crashes, recovers or joins (default systems: AkkaKv, etcd)
           --quick        Smoke test: 20,000 rows, one round, one second per workload
           --matrix       Run N/W/R = 3/1/1, 3/2/2 and 3/3/1 with values of 10 B, 100 B, 1 KiB and 10 KiB
-          --rounds       Number of rounds (default 3; 1 with --quick, --overload, --hot-key or --faults)
+          --rounds       Number of rounds (default 3; 1 with --quick or --faults)
           --only         Run only the workloads whose names contain this text, in which * matches anything; can be repeated.
                          "YCSB*64 in@AkkaKv,Valkey" limits the matching workloads to those systems
           --systems      Comma-separated columns to run, such as "AkkaKv,AkkaKv strong,etcd,Redis";
@@ -25,16 +23,14 @@ internal sealed record ClusterOptions
           --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, in the other AkkaKv columns (default: this build)
           --keep-running Start, load and warm up every system once, and let them take turns (default: one at a time, restarted in each round)
           --concurrency  Comma-separated numbers of requests in flight (default 64,1024)
-          --clients      Number of AkkaKvClient instances, each starting at a different node (default 1; 4 with --overload or --hot-key)
+          --clients      Number of AkkaKvClient instances, each starting at a different node (default 1)
           --rows         Number of rows to load before measuring (default 200,000)
           --rate         Requests per second for --faults (default 1,000) and for the half-load workloads (default: half of the system's
                          peak; with --keep-running, half of the slowest system's peak, so that all get the same rate)
           --warm-up      Seconds of mixed load after the rows are loaded (default: ramp-up plus measurement, at most 30)
           --ramp-up      Unmeasured seconds at the start of each workload (default: half of the measurement, at most 10)
-          --seconds      Measurement time per workload, capped at 2 million operations (default 60; 20 with --overload or --hot-key; 10
-                         per phase with --faults)
+          --seconds      Measurement time per workload, capped at 2 million operations (default 60; 10 per phase with --faults)
           --server-cpus  Pin the servers to these CPUs, in taskset syntax, to keep them apart from the load generator
-          --deadline     Request deadline in seconds, for --overload and --hot-key (default 1)
           --json         Also write the results to a JSON file
           --directory    Data directory, on the disk to be measured (default: the temporary directory)
         """;
@@ -52,12 +48,6 @@ internal sealed record ClusterOptions
 
     public bool IsMatrix { get; init; }
 
-    /// <summary>Runs the overload suite instead of the standard workloads.</summary>
-    public bool IsOverload { get; init; }
-
-    /// <summary>Runs the hot key suite instead of the standard workloads.</summary>
-    public bool IsHotKey { get; init; }
-
     /// <summary>Runs the fault suite instead of the standard workloads.</summary>
     public bool IsFaults { get; init; }
 
@@ -70,9 +60,6 @@ internal sealed record ClusterOptions
     public int Rounds { get; init; } = 3;
 
     public double Seconds { get; init; } = 60;
-
-    /// <summary>Each open-loop request's deadline, measured from its scheduled start.</summary>
-    public TimeSpan Deadline { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>The CPUs to pin the servers to, or empty for all.</summary>
     public string ServerCpus { get; init; } = "";
@@ -137,16 +124,7 @@ internal sealed record ClusterOptions
 
     public static ClusterOptions Parse(IReadOnlyList<string> args)
     {
-        var options = new ClusterOptions
-        {
-            IsOverload = args.Contains("--overload"),
-            IsHotKey = args.Contains("--hot-key"),
-            IsFaults = args.Contains("--faults"),
-        };
-        if (options is { IsOverload: true, IsHotKey: true } || (options.IsFaults && (options.IsOverload || options.IsHotKey)))
-            throw new ArgumentException($"Specify only one of --overload, --hot-key and --faults.\n{Usage}");
-        if (options.IsOverload || options.IsHotKey)
-            options = options with { Rounds = 1, Seconds = 20, Clients = 4 };
+        var options = new ClusterOptions { IsFaults = args.Contains("--faults") };
         if (options.IsFaults)
             options = options with { Rounds = 1, Seconds = 10 };
         if (args.Contains("--quick"))
@@ -156,7 +134,7 @@ internal sealed record ClusterOptions
             options = args[at] switch
             {
                 "--peers" => options with { WithPeers = true },
-                "--quick" or "--overload" or "--hot-key" or "--faults" => options,
+                "--quick" or "--faults" => options,
                 "--keep-running" => options with { KeepsRunning = true },
                 "--rate" => options with { Rate = Number(Next()) },
                 "--warm-up" => options with { WarmUpSeconds = Positive(Next()) },
@@ -168,7 +146,6 @@ internal sealed record ClusterOptions
                 "--clients" => options with { Clients = Number(Next()) },
                 "--only" => options with { Only = [.. options.Only, WorkloadFilter.Parse(Next())] },
                 "--systems" => options with { Names = Next().Split(',', StringSplitOptions.TrimEntries) },
-                "--deadline" => options with { Deadline = TimeSpan.FromSeconds(Positive(Next())) },
                 "--server-cpus" => options with { ServerCpus = Next() },
                 "--json" => options with { JsonFile = Next() },
                 "--directory" => options with { Directory = Next() },
@@ -183,8 +160,6 @@ internal sealed record ClusterOptions
         var known = ClusterSystem.All.Select(system => system.Name).ToList();
         if (options.Names.Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
             throw new ArgumentException($"Unknown system '{unknown}'. Choose from: {string.Join(", ", known)}.");
-        if (options.ReleaseProgram is not null && (options.IsOverload || options.IsHotKey))
-            throw new ArgumentException("--release cannot be combined with --overload or --hot-key.");
         if (options.ReleaseProgram is null && options.Systems.FirstOrDefault(system => system.Servers.IsRelease) is { } release)
             throw new ArgumentException($"The system '{release.Name}' requires --release PATH.");
         if (options.IsFaults && options.Systems.FirstOrDefault(system => !system.SupportsFaults) is { } unsupported)
@@ -232,7 +207,6 @@ internal sealed record ClusterOptions
             ServerCpus,
             Program,
             ReleaseProgram,
-            deadlineSeconds = Deadline.TotalSeconds,
             systems,
         },
         hasRatios);

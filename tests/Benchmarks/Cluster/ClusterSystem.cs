@@ -38,11 +38,6 @@ internal sealed record ClusterSystem(
             "StackExchange.Redis, one multiplexer: one connection to each master, requests pipelined"),
         new("Redis plain", ServerKind.Redis, (servers, _) => PlainRedisDriver.ConnectAsync((RedisServers)servers),
             "StackExchange.Redis, 64 connections to each master, one request at a time on each"),
-        new("Garnet", ServerKind.Garnet, (servers, _) => PipelinedRedisDriver.ConnectAsync(((GarnetServers)servers).Addresses),
-            "StackExchange.Redis, one connection, requests pipelined; one unreplicated node whose log is not synced"),
-        new("Akka.DistributedData", ServerKind.DistributedData, (servers, _) => DistributedDataDriver.ConnectAsync((DistributedDataServers)servers),
-            "Akka.Remote to an actor of each node; LWWDictionary under 5,000 top-level keys, WriteMajority and ReadMajority (R=1: ReadLocal), "
-            + "in memory only, because its durable store does not load with these package versions"),
     ];
 
     /// <summary>True for the variants that run only if --systems names them.</summary>

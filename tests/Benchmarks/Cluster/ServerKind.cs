@@ -38,10 +38,6 @@ internal sealed record ServerKind(
 
     public static ServerKind Redis { get; } = Peer("Redis Cluster", [RedisServers.Server, RedisServers.Cli], RedisServers.StartAsync);
 
-    public static ServerKind Garnet { get; } = Peer("Garnet", [GarnetServers.Program], GarnetServers.StartAsync);
-
-    public static ServerKind DistributedData { get; } = Peer("Akka.DistributedData", [], DistributedDataServers.StartAsync);
-
     /// <summary>Whether the servers run the build that --release names.</summary>
     public bool IsRelease { get; private init; }
 

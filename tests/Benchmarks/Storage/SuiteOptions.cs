@@ -7,7 +7,7 @@ internal sealed record SuiteOptions
 {
     public const string Usage = """
         storage [--peers] [--systems A,B] [--quick] [--rounds N] [--only WORKLOAD] [--rows N] [--seconds N] [--json FILE] [--directory DIR]
-          --peers      Also run RocksDB and ZoneTree
+          --peers      Also run RocksDB
           --systems    Comma-separated columns to run, such as "AkkaKv,RocksDB"
           --quick      Smoke test: 100,000 rows of 100 bytes, one round, half a second per workload
           --rounds     Number of rounds; each system runs once per round (default 5)

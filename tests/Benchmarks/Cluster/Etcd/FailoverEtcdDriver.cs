@@ -48,7 +48,7 @@ internal sealed class FailoverEtcdDriver : IClusterDriver
             var answer = await sendAsync(member).ConfigureAwait(false);
             if (answer.Failure is null or EtcdDriver.NotFound || MonotonicClock.Now >= deadline)
                 return answer;
-            await OpenLoad.WaitAsync(MonotonicClock.Now + BackoffNanoseconds, CancellationToken.None).ConfigureAwait(false);
+            await MonotonicClock.WaitUntilAsync(MonotonicClock.Now + BackoffNanoseconds, CancellationToken.None).ConfigureAwait(false);
         }
     }
 

@@ -79,5 +79,5 @@ internal sealed class FaultRun(ServerGroup servers, FixedRateWrites writes, Clus
         return new FaultPhase(name, window, (MonotonicClock.Now - begin) / 1e9);
     }
 
-    private Task WaitAsync(double seconds) => OpenLoad.WaitAsync(MonotonicClock.Now + (long)(seconds * 1e9), stop);
+    private Task WaitAsync(double seconds) => MonotonicClock.WaitUntilAsync(MonotonicClock.Now + (long)(seconds * 1e9), stop);
 }

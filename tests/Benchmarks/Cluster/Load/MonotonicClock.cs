@@ -31,6 +31,14 @@ internal static partial class MonotonicClock
         }
     }
 
+    /// <summary>Waits without blocking a thread, with a precision of a few milliseconds.</summary>
+    public static async Task WaitUntilAsync(long nanoseconds, CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
+        while (Now < nanoseconds)
+            await timer.WaitForNextTickAsync(stop);
+    }
+
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     private static partial int GetTime(int clock, out Timespec time);
 

@@ -42,20 +42,14 @@ internal static class Peers
 {
     public const string AkkaKv = "AkkaKv";
 
-    public static IReadOnlyList<string> Names { get; } = [AkkaKv, "RocksDB", "ZoneTree"];
+    public static IReadOnlyList<string> Names { get; } = [AkkaKv, "RocksDB"];
 
     public static IPeer Open(string name, PeerOptions options) => name switch
     {
         AkkaKv => new AkkaKvPeer(options),
         "RocksDB" => new RocksDbPeer(options),
-        "ZoneTree" => new ZoneTreePeer(options),
         _ => throw new ArgumentException($"Unknown system '{name}'."),
     };
 
-    public static string Describe(string name) => name switch
-    {
-        AkkaKv => AkkaKvPeer.Options,
-        "RocksDB" => RocksDbPeer.Options,
-        _ => ZoneTreePeer.Options,
-    };
+    public static string Describe(string name) => name == AkkaKv ? AkkaKvPeer.Options : RocksDbPeer.Options;
 }
