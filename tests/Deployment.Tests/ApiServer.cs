@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using AkkaKv.Testing;
@@ -22,10 +21,9 @@ public sealed class ApiServer : IAsyncLifetime
     ];
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(3);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-kubernetes-").FullName;
-    private readonly List<Process> _processes = [];
+    private readonly List<ChildProcess> _processes = [];
     private readonly string _token = RandomNumberGenerator.GetHexString(32);
     private readonly int _port = LoopbackPorts.Reserve();
 
@@ -79,13 +77,7 @@ public sealed class ApiServer : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        foreach (var process in _processes)
-        {
-            if (!process.HasExited) process.Kill();
-            await process.WaitForExitAsync();
-            process.Dispose();
-        }
-
+        foreach (var process in _processes) await process.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 
@@ -104,25 +96,18 @@ public sealed class ApiServer : IAsyncLifetime
     /// <summary>Runs kubectl with text on standard input.</summary>
     public Task<(int ExitCode, string Output, string Error)> TryAsync(string input, string[] arguments)
     {
-        var start = Programs.Start("kubectl", arguments);
+        var start = Command.StartInfo("kubectl", arguments);
         // kubectl keeps its cache in the home directory.
         (start.Environment["KUBECONFIG"], start.Environment["HOME"]) = (ConfigFile, _folder);
-        return Programs.RunAsync(start, input);
+        return Command.TryRunAsync(start, input);
     }
 
     /// <summary>Polls until a condition holds.</summary>
-    public async Task UntilAsync(string what, Func<Task<bool>> condition)
+    public Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.HoldsAsync(StartLimit, () =>
     {
-        var watch = Stopwatch.StartNew();
-        using var polls = new PeriodicTimer(PollInterval);
-        while (!await condition())
-        {
-            var dead = _processes.Find(process => process.HasExited);
-            Assert.True(dead is null, $"{dead?.StartInfo.FileName} has ended before {what}");
-            Assert.True(watch.Elapsed < StartLimit, $"Not within {StartLimit}: {what}");
-            await polls.WaitForNextTickAsync();
-        }
-    }
+        if (_processes.Find(process => !process.IsRunning) is { } exited) Assert.Fail($"A server exited before {what}:\n{exited.Log}");
+        return condition();
+    }, what);
 
     private Task WriteConfigAsync(string path, string token) => File.WriteAllTextAsync(path, $$"""
         apiVersion: v1
@@ -133,16 +118,7 @@ public sealed class ApiServer : IAsyncLifetime
         current-context: local
         """);
 
-    private void Run(string program, params string[] arguments)
-    {
-        var process = Process.Start(Programs.Start(program, arguments))!;
-        // Drain the log so that the process does not block on a full pipe.
-        process.OutputDataReceived += (_, _) => { };
-        process.ErrorDataReceived += (_, _) => { };
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
-        _processes.Add(process);
-    }
+    private void Run(params string[] command) => _processes.Add(new ChildProcess(command));
 
     private static string Url() => $"http://127.0.0.1:{Text(LoopbackPorts.Reserve())}";
 

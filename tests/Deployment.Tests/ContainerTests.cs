@@ -38,8 +38,8 @@ public sealed class ContainerTests
     [ProgramFact("docker-compose")]
     public async Task Compose_should_accept_the_file()
     {
-        var (exitCode, _, error) = await Programs.RunAsync(
-            Programs.Start("docker-compose", ["-f", Path.Combine(Files.Root, "docker", "compose.yaml"), "config", "--quiet"]));
+        var (exitCode, _, error) = await Command.TryRunAsync(
+            Command.StartInfo("docker-compose", ["-f", Path.Combine(Files.Root, "docker", "compose.yaml"), "config", "--quiet"]));
         Assert.True(exitCode == 0 && error.Length == 0, error);
     }
 
@@ -47,7 +47,7 @@ public sealed class ContainerTests
     public async Task Compose_should_serve_redis_on_loopback_only_with_the_extra_file()
     {
         var folder = Path.Combine(Files.Root, "docker");
-        var (exitCode, output, error) = await Programs.RunAsync(Programs.Start(
+        var (exitCode, output, error) = await Command.TryRunAsync(Command.StartInfo(
             "docker-compose",
             ["-f", Path.Combine(folder, "compose.yaml"), "-f", Path.Combine(folder, "compose.redis.yaml"), "config", "--format", "json"]));
 

@@ -37,7 +37,7 @@ internal sealed class ManifestFolder : IDisposable
     /// <summary>Renders an overlay with kustomize, as <c>kubectl apply -k</c> does.</summary>
     public async Task<Manifests> BuildAsync(string overlay)
     {
-        var (exitCode, output, error) = await Programs.RunAsync(Programs.Start("kustomize", ["build", this[overlay]]));
+        var (exitCode, output, error) = await Command.TryRunAsync(Command.StartInfo("kustomize", ["build", this[overlay]]));
         Assert.True(exitCode == 0 && error.Length == 0, $"kustomize build {overlay}: {error}");
         return Manifests.Parse(output);
     }

@@ -1,156 +1,173 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
-using System.Text.Json;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Xunit;
 
-namespace AkkaKv.Cluster.Tests;
+namespace AkkaKv.Testing;
 
 /// <summary>
-/// Clients that write and read back at an adjustable rate. Each key has one writer, so a read that misses the latest acknowledged value
-/// indicates a lost write.
+/// HTTP clients that write and read back. Each key has one writer, so a read that misses the latest acknowledged value indicates a lost
+/// write.
 /// </summary>
-/// <remarks>
-/// Requests are <c>strict</c>, because with a sloppy quorum a read may legitimately miss a write. On an overloaded machine too few owners
-/// may respond in time; the rejected request is then retried, as real clients do.
-/// </remarks>
-internal sealed class CheckedLoad : IAsyncDisposable
+public sealed class CheckedLoad : IAsyncDisposable
 {
-    private const int KeysOfClient = 100;
+    private const int KeysPerBatch = 100;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private readonly HttpClient _http;
+    private readonly LoadOptions _options;
+    private readonly PeriodicTimer[] _paces;
+    private readonly ConcurrentDictionary<string, string> _acknowledged = new();
+    private readonly ConcurrentQueue<string> _failures = new();
+    private readonly ConcurrentQueue<(double Milliseconds, string? FirstError)> _recent = new();
+    private volatile bool _isStopped;
+    private int _count;
 
-    private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(30) };
-    private readonly Uri[] _doors;
-    private readonly int _count;
-    private readonly CancellationTokenSource _stop = new();
-    private readonly ConcurrentDictionary<string, string> _written = new();
-    private readonly ConcurrentQueue<(long At, double Milliseconds)> _times = new();
-    private readonly Task[] _clients;
-    private volatile int _perSecond = 1;
-    private int _askedAgain;
-
-    /// <summary>Starts the clients at a low rate.</summary>
-    /// <param name="doors">The HTTP addresses of nodes that remain in the cluster.</param>
-    /// <param name="clients">The number of concurrent clients.</param>
-    public CheckedLoad(Uri[] doors, int clients = 4)
+    /// <summary>Starts the clients, which run until cancellation or disposal.</summary>
+    public CheckedLoad(HttpClient http, LoadOptions options, CancellationToken stop = default)
     {
-        _doors = doors;
-        _count = clients;
-        _clients = [.. Enumerable.Range(0, clients).Select(client => Task.Run(() => RunAsync(client)))];
+        (_http, _options) = (http, options);
+        _paces = [.. Enumerable.Range(0, options.Clients).Select(_ => new PeriodicTimer(Timeout.InfiniteTimeSpan))];
+        if (options.PerSecond is { } rate) SetRate(rate);
+        Completion = Task.WhenAll(_paces.Select((_, client) => Task.Run(() => RunAsync(client, stop), CancellationToken.None)));
     }
 
-    /// <summary>The unexpected responses.</summary>
-    public ConcurrentQueue<string> Failures { get; } = new();
+    /// <summary>Completes when all clients have stopped.</summary>
+    public Task Completion { get; }
 
-    /// <summary>The total request rate of all clients.</summary>
-    public int PerSecond
-    {
-        get => _perSecond;
-        set => _perSecond = value;
-    }
-
-    /// <summary>The number of requests retried after a transient rejection.</summary>
-    public int AskedAgain => _askedAgain;
+    /// <summary>The latest acknowledged value of each key.</summary>
+    public IReadOnlyDictionary<string, string> Acknowledged => _acknowledged;
 
     /// <summary>The number of completed requests.</summary>
-    public int Count => _times.Count;
+    public int Count => Volatile.Read(ref _count);
 
-    /// <summary>The requests per second that began between two timestamps.</summary>
-    public double Rate(long from, long until) =>
-        _times.Count(time => time.At >= from && time.At < until) / Stopwatch.GetElapsedTime(from, until).TotalSeconds;
-
-    /// <summary>The p99 latency of the requests between two timestamps, in milliseconds.</summary>
-    public double P99(long from, long until)
+    /// <summary>Changes the rate of a workload that has <see cref="LoadOptions.PerSecond"/>.</summary>
+    public void SetRate(int perSecond)
     {
-        var times = _times.Where(time => time.At >= from && time.At < until).Select(time => time.Milliseconds).Order().ToList();
-        return times.Count == 0 ? 0 : times[(int)(times.Count * 0.99)];
+        var requestsPerTick = _options.ReadAfter is null ? 1.0 : 2.0;
+        foreach (var pace in _paces) pace.Period = TimeSpan.FromSeconds(requestsPerTick * _paces.Length / perSecond);
     }
 
+    /// <summary>Waits until this many more requests have succeeded.</summary>
+    public async Task WaitForRequestsAsync(int requests)
+    {
+        var target = Count + requests;
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(5), () => Count >= target || !_failures.IsEmpty, $"{requests} requests complete");
+        AssertNoFailures();
+    }
+
+    /// <summary>Asserts that no request has failed or missed a write, and returns the statistics since the previous call.</summary>
+    public (double P99Milliseconds, string Summary) Check()
+    {
+        AssertNoFailures();
+        var requests = new List<(double Milliseconds, string? FirstError)>();
+        while (_recent.TryDequeue(out var request)) requests.Add(request);
+        var errors = requests.Select(request => request.FirstError).OfType<string>().ToList();
+        var latencies = requests.Select(request => request.Milliseconds).DefaultIfEmpty().Order().ToList();
+        var p99 = latencies[(int)(latencies.Count * 0.99)];
+        return (p99, $"{requests.Count} requests, p99 {p99:F1} ms, maximum {latencies[^1]:F1} ms, {errors.Count} retried"
+            + string.Concat(errors.CountBy(error => error).Take(5).Select(error => $"\n    {error.Value} x {error.Key}")));
+    }
+
+    /// <summary>Stops the clients, and asserts that they wrote something and that no request failed.</summary>
     public async Task StopAsync()
     {
-        await _stop.CancelAsync();
-        await Task.WhenAll(_clients);
+        await DisposeAsync();
+        AssertNoFailures();
+        Assert.NotEmpty(_acknowledged);
     }
 
-    /// <summary>Verifies that a read of all owners through every node returns each key's latest value.</summary>
-    public async Task VerifyAsync()
+    /// <summary>Stops the clients, and asserts that reads with this query string return each key's latest value.</summary>
+    public async Task StopAndVerifyAsync(string query = "r=all")
     {
-        foreach (var (key, value) in _written)
+        await StopAsync();
+        foreach (var (number, keys) in _acknowledged.Keys.Chunk(KeysPerBatch).Index())
         {
-            var found = await GetAsync(_doors[value.Length % _doors.Length], $"{key}?r=all");
-            Assert.True(found == value, $"{key} is '{found}', and '{value}' was acknowledged");
+            JsonArray replies = [];
+            await Eventually.HoldsAsync(_options.RetryLimit, async () =>
+            {
+                var (status, body) = await SendAsync(HttpMethod.Post, number, $"/kv:get?{query}", new { keys });
+                Assert.True(status == HttpStatusCode.OK, body);
+                replies = JsonNode.Parse(body)!["replies"]!.AsArray();
+                return replies.All(reply => (int)reply!["status"]! != 503);
+            }, "all keys are available", () => Task.FromResult(replies.ToJsonString()));
+            Assert.Equal(keys.Select(key => (key, _acknowledged[key])), keys.Zip(replies, (key, reply) => (key, ValueIn(reply!))));
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await StopAsync();
-        _http.Dispose();
-        _stop.Dispose();
+        _isStopped = true;
+        foreach (var pace in _paces) pace.Dispose();
+        await Completion;
     }
 
-    private async Task RunAsync(int client)
-    {
-        for (var number = 0; !_stop.IsCancellationRequested; number++)
-        {
-            var begun = Stopwatch.GetTimestamp();
-            // A write and a read.
-            var turn = TimeSpan.FromSeconds(2.0 * _count / _perSecond);
-            var key = string.Create(CultureInfo.InvariantCulture, $"/kv/client-{client}-{number % KeysOfClient}");
-            var value = number.ToString(CultureInfo.InvariantCulture);
-            try
-            {
-                using var put = await AskAsync(HttpMethod.Put, new Uri(_doors[number % _doors.Length], $"{key}?value={value}&strict=true"));
-                if (put.StatusCode == HttpStatusCode.NoContent) _written[key] = value;
-                else Failures.Enqueue($"put {key}: {(int)put.StatusCode} {await put.Content.ReadAsStringAsync()}");
-                Note(begun);
-                var read = Stopwatch.GetTimestamp();
-                var found = await GetAsync(_doors[(number + 1) % _doors.Length], $"{key}?strict=true");
-                if (found != value) Failures.Enqueue($"get {key} at {DateTime.UtcNow:HH:mm:ss.fff}: '{found}' instead of '{value}'");
-                Note(read);
-            }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-            {
-                Failures.Enqueue($"{key}: {e.GetBaseException().Message}");
-            }
+    private void AssertNoFailures() =>
+        Assert.True(_failures.IsEmpty, $"{_failures.Count} requests failed, including:\n{string.Join('\n', _failures.Take(10))}");
 
-            await PauseAsync(begun, turn);
+    private async Task RunAsync(int client, CancellationToken stop)
+    {
+        for (var number = 0; !_isStopped && !stop.IsCancellationRequested; number++)
+        {
+            var (key, value) = (_options.KeyOf(client, number), $"{_options.ValuePrefix}{client}-{number}");
+            var (status, body) = await SendAsync(HttpMethod.Put, client + number, $"/kv/{key}?value={value}&{_options.Query}");
+            if (status == HttpStatusCode.NoContent) _acknowledged[key] = value;
+            else _failures.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} PUT {key}: {status} {body}");
+            if (_options.ReadAfter is { } select) await ReadAsync(client + number + 1, _options.KeyOf(client, select(number)));
+            if (_options.PerSecond is not null) await _paces[client].WaitForNextTickAsync(CancellationToken.None);
         }
     }
 
-    private async Task<HttpResponseMessage> AskAsync(HttpMethod method, Uri target)
+    private async Task ReadAsync(int number, string key)
     {
-        var begun = Stopwatch.GetTimestamp();
-        using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        if (!_acknowledged.TryGetValue(key, out var expected)) return;
+        var (status, body) = await SendAsync(HttpMethod.Get, number, $"/kv/{key}?{_options.Query}");
+        if (status is not (HttpStatusCode.OK or HttpStatusCode.MultipleChoices) || ValueIn(JsonNode.Parse(body)!) != expected)
+            _failures.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} GET {key}: expected '{expected}', but got {status} {body}");
+    }
+
+    private async Task<(HttpStatusCode? Status, string Body)> SendAsync(HttpMethod method, int number, string path, object? json = null)
+    {
+        var watch = Stopwatch.StartNew();
+        using var retries = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        string? firstError = null;
         while (true)
         {
-            using var request = new HttpRequestMessage(method, target);
-            var answer = await _http.SendAsync(request);
-            if (answer.StatusCode != HttpStatusCode.ServiceUnavailable || Stopwatch.GetElapsedTime(begun) > Patience) return answer;
-            answer.Dispose();
-            Interlocked.Increment(ref _askedAgain);
-            await pause.WaitForNextTickAsync();
+            var (status, body) = await SendOnceAsync(method, number, path, json);
+            var canRetry = status is null ? _options.RetriesUncertainRequests : status == HttpStatusCode.ServiceUnavailable;
+            if (!canRetry || watch.Elapsed >= _options.RetryLimit)
+            {
+                _recent.Enqueue((watch.Elapsed.TotalMilliseconds, firstError));
+                Interlocked.Increment(ref _count);
+                return (status, body);
+            }
+
+            firstError ??= body.Trim();
+            await retries.WaitForNextTickAsync();
         }
     }
 
-    private void Note(long begun) => _times.Enqueue((begun, Stopwatch.GetElapsedTime(begun).TotalMilliseconds));
-
-    /// <summary>Waits for the rest of an iteration. Returns early if the rate increases or the workload stops.</summary>
-    private async Task PauseAsync(long begun, TimeSpan turn)
+    /// <summary>The status is null if there was no response.</summary>
+    private async Task<(HttpStatusCode? Status, string Body)> SendOnceAsync(HttpMethod method, int number, string path, object? json)
     {
-        var pace = _perSecond;
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (Stopwatch.GetElapsedTime(begun) < turn && pace == _perSecond && !_stop.IsCancellationRequested)
-            await looks.WaitForNextTickAsync(CancellationToken.None);
+        try
+        {
+            using var request = new HttpRequestMessage(method, new Uri(_options.NodeOf(number), path));
+            request.Content = json is null ? null : JsonContent.Create(json);
+            using var response = await _http.SendAsync(request);
+            return (response.StatusCode, await response.Content.ReadAsStringAsync());
+        }
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+        {
+            return (null, e.Message);
+        }
     }
 
-    private async Task<string> GetAsync(Uri door, string target)
+    /// <summary>The single value that a read returned, or else the whole reply.</summary>
+    private string ValueIn(JsonNode reply)
     {
-        using var answer = await AskAsync(HttpMethod.Get, new Uri(door, target));
-        var text = await answer.Content.ReadAsStringAsync();
-        if (answer.StatusCode != HttpStatusCode.OK) return $"{(int)answer.StatusCode} {text}";
-        using var body = JsonDocument.Parse(text);
-        return body.RootElement.GetProperty("value").GetString()!;
+        var values = (reply["siblings"]?.AsArray().ToArray() ?? [reply]).Select(version => (string?)version!["value"]);
+        return (_options.RetriesUncertainRequests ? values.Distinct() : values).ToList() is [{ } value] ? value : reply.ToJsonString();
     }
 }

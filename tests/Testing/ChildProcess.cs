@@ -3,27 +3,20 @@ using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
 
-namespace AkkaKv.Cluster.Tests;
+namespace AkkaKv.Testing;
 
-/// <summary>The CLI running as a child process, with its output lines as events.</summary>
-internal sealed class AkkaKvProcess : IAsyncDisposable
+/// <summary>A program that runs in the background, with its output lines as events. Disposal kills it.</summary>
+public sealed class ChildProcess : IAsyncDisposable
 {
     private readonly Process _process;
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly StringBuilder _log = new();
     private int _openStreams = 2;
 
-    private AkkaKvProcess(IEnumerable<string> command)
+    /// <summary>Starts a program with its arguments, by default in the current directory.</summary>
+    public ChildProcess(string[] command, string folder = "")
     {
-        var start = new ProcessStartInfo(command.First())
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
-        foreach (var word in command.Skip(1)) start.ArgumentList.Add(word);
-        _process = new Process { StartInfo = start };
+        _process = new Process { StartInfo = Command.StartInfo(command[0], command[1..], folder) };
         _process.OutputDataReceived += (_, line) => Take(line.Data);
         _process.ErrorDataReceived += (_, line) => Take(line.Data);
         _process.Start();
@@ -43,33 +36,8 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>False once it has ended.</summary>
+    /// <summary>False once the process has exited.</summary>
     public bool IsRunning => !_process.HasExited;
-
-    private static string[] Program => ["dotnet", Path.Combine(AppContext.BaseDirectory, "akkakv.dll")];
-
-    public static AkkaKvProcess Start(params IEnumerable<string> arguments) => new([.. Program, .. arguments]);
-
-    /// <summary>Starts another build (<see cref="ReleasedBuild"/>), or this build if the program is null.</summary>
-    public static AkkaKvProcess StartBuild(string? program, params IEnumerable<string> arguments) =>
-        new(program is null ? [.. Program, .. arguments] : ["dotnet", program, .. arguments]);
-
-    /// <summary>Starts the CLI in a network namespace (<see cref="NetworkNamespaces"/>).</summary>
-    public static AkkaKvProcess StartIn(string networkNamespace, params IEnumerable<string> arguments) =>
-        // ip execs the command, so the process ID stays the same.
-        new(["ip", "netns", "exec", networkNamespace, .. Program, .. arguments]);
-
-    /// <summary>Starts the CLI on a pseudoterminal. Data written to <see cref="Input"/> is typed there.</summary>
-    public static AkkaKvProcess StartOnTerminal(params IEnumerable<string> arguments) =>
-        // Restore the default SIGINT handler, which the test runner may have disabled. Use exec, because Ctrl-C would kill a remaining
-        // shell.
-        new(["script", "-qec", $"exec env --default-signal=INT {string.Join(' ', Program.Concat(arguments).Select(Quoted))}", "/dev/null"]);
-
-    /// <summary>Starts the CLI with its output piped to a shell command. The last line is "ended with" and the exit code.</summary>
-    public static AkkaKvProcess StartInto(string reader, params IEnumerable<string> arguments) =>
-        new(["bash", "-c", $"\"$@\" | {reader}; echo \"ended with ${{PIPESTATUS[0]}}\"", "bash", .. Program, .. arguments]);
-
-    private static string Quoted(string word) => $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     /// <summary>Waits for an output line that contains the text.</summary>
     public async Task WaitForLineAsync(string text, TimeSpan limit)
@@ -86,7 +54,7 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
         {
         }
 
-        throw new InvalidOperationException($"The process did not say '{text}' within {limit}, or before its end. It said:\n{Log}");
+        throw new InvalidOperationException($"The process exited or ran for {limit} without printing '{text}'. Output:\n{Log}");
     }
 
     /// <summary>Waits for the process to exit.</summary>
@@ -99,7 +67,7 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new InvalidOperationException($"The process did not end within {limit}. It said:\n{Log}");
+            throw new InvalidOperationException($"The process did not exit within {limit}. Output:\n{Log}");
         }
 
         return _process.ExitCode;
@@ -124,12 +92,8 @@ internal sealed class AkkaKvProcess : IAsyncDisposable
     /// <summary>Sends SIGTERM, as a service manager or Kubernetes would.</summary>
     public void Terminate() => Signal("-TERM");
 
-    private void Signal(string signal)
-    {
-        // Minimal systems have kill only as a shell builtin.
-        using var kill = Process.Start("/bin/sh", ["-c", FormattableString.Invariant($"kill {signal} {_process.Id}")]);
-        kill.WaitForExit();
-    }
+    // Minimal systems have kill only as a shell builtin.
+    private void Signal(string signal) => Command.Succeeds("/bin/sh", "-c", FormattableString.Invariant($"kill {signal} {_process.Id}"));
 
     public async ValueTask DisposeAsync()
     {

@@ -78,10 +78,19 @@ public partial class TidyTests
     {
         var sleeps = Repository.Files("tests", ".cs")
             .Where(path => !path.EndsWith("TidyTests.cs", StringComparison.Ordinal))
-            .SelectMany(path => File.ReadLines(path).Select((line, at) => (Where: $"{Repository.Relative(path)}:{at + 1}", line)))
-            .Where(line => Sleep().IsMatch(line.line));
+            .SelectMany(path => Sleep().Matches(File.ReadAllText(path)).Select(match => $"{Repository.Relative(path)}: {match.Value}"));
         Violations.AssertNone(sleeps);
     }
+
+    [Theory]
+    [InlineData("await Task.Delay(100);", true)]
+    [InlineData("await Eventually.HoldsAsync(Limit, () => watch.Elapsed >= next, what);", true)]
+    [InlineData("await Eventually.HoldsAsync(() =>\n Stopwatch.GetElapsedTime(start) > time, what);", true)]
+    [InlineData("SpinWait.SpinUntil(() => DateTime.UtcNow > end);", true)]
+    [InlineData("using var timer = new PeriodicTimer(time);\n await timer.WaitForNextTickAsync();", true)]
+    [InlineData("using var polls = new PeriodicTimer(time);\n while (!IsDone) await polls.WaitForNextTickAsync();", false)]
+    [InlineData("await Task.Delay(Timeout.Infinite, stop);", false)]
+    public void Sleep_should_be_found_in_each_form(string code, bool isFound) => Assert.Equal(isFound, Sleep().IsMatch(code));
 
     /// <summary>On Unix, the runtime's own methods report success when fsync fails.</summary>
     [Fact]
@@ -127,7 +136,15 @@ public partial class TidyTests
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX|REQUIRES)\b|NotImplementedException|\bSkip\s*=")]
     private static partial Regex Leftover();
 
-    [GeneratedRegex(@"Thread\.Sleep|Task\.Delay\((?!Timeout\.Infinite)")]
+    [GeneratedRegex(
+        """
+        Thread\.Sleep | Task\.Delay\((?!Timeout\.Infinite)
+        # A condition that only reads the clock.
+        | \(\)\s*=>\s*[\w.]*(Elapsed|\.UtcNow|\.Now|TickCount|Stopwatch\.GetTimestamp)[\w.]*(\(\w*\)[\w.]*)?\s*>
+        # A timer that is awaited outside a loop.
+        | new\ PeriodicTimer\([^;]*;\s*await\ \w+\.WaitForNextTickAsync
+        """,
+        RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Sleep();
 
     [GeneratedRegex(@"\bFlush\(\s*true\b|\b[Ff]lushToDisk\b")]

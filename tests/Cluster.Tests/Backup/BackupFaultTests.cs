@@ -31,10 +31,10 @@ public sealed class BackupFaultTests(ITestOutputHelper output)
         {
             using var http = new HttpClient();
             cluster.Begin(3);
-            await Wait.UntilAsync(Limit, async () => (await RunAsync(cluster, "cluster", "join", "n3")).ExitCode == ExitCode.Success, "n3 waits");
+            await Eventually.HoldsAsync(Limit, async () => (await RunAsync(cluster, "cluster", "join", "n3")).ExitCode == ExitCode.Success, "n3 waits");
             Assert.Equal(ExitCode.Success, (await RunAsync(cluster, "cluster", "commit")).ExitCode);
             await cluster.UntilReadyAsync(0);
-            await Wait.UntilAsync(Limit, () => RingMoves.AreDoneAsync(http, Enumerable.Range(0, 4).Select(cluster.AddressOf)), "n3 has joined");
+            await Eventually.HoldsAsync(Limit, () => RingMoves.AreDoneAsync(http, Enumerable.Range(0, 4).Select(cluster.AddressOf)), "n3 has joined");
             for (var (watch, round) = (Stopwatch.StartNew(), 0); watch.Elapsed.TotalSeconds < seconds; round++)
             {
                 var node = 1 + (round % 3);
@@ -67,7 +67,7 @@ public sealed class BackupFaultTests(ITestOutputHelper output)
     private Task AfterBackupsAsync(int count)
     {
         var wanted = Volatile.Read(ref _backups) + count;
-        return Wait.UntilAsync(Limit, () => Volatile.Read(ref _backups) >= wanted, "more backups have been checked");
+        return Eventually.HoldsAsync(Limit, () => Volatile.Read(ref _backups) >= wanted, "more backups have been checked");
     }
 
     private async Task UnderLoadAsync(ProcessCluster cluster, Func<Task> faults)

@@ -304,7 +304,7 @@ public sealed class BackupRunTests : IDisposable
         {
             var changes = _target.Changes;
             _cluster.Time.Advance(LeaseLock.Lease / 6);
-            await Cluster.Tests.Wait.UntilAsync(TimeSpan.FromMinutes(1), () => _target.Changes > changes, "the lease is renewed");
+            await Eventually.HoldsAsync(TimeSpan.FromMinutes(1), () => _target.Changes > changes, "the lease is renewed");
         }
 
         held.EnsureHeld();

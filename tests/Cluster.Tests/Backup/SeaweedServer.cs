@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using AkkaKv.Cluster.Tests;
 using AkkaKv.Testing;
 using Amazon.Runtime;
@@ -18,8 +16,7 @@ internal sealed class SeaweedServer : IAsyncDisposable
     private const string SecretKey = "secret-for-tests";
 
     private readonly TemporaryFolder _folder = new();
-    private readonly StringBuilder _log = new();
-    private readonly Process _process;
+    private readonly ChildProcess _process;
 
     private SeaweedServer()
     {
@@ -30,18 +27,13 @@ internal sealed class SeaweedServer : IAsyncDisposable
             {"identities":[{"name":"tester","credentials":[{"accessKey":"{{AccessKey}}","secretKey":"{{SecretKey}}"}],"actions":["Admin"]}]}
             """);
         string[] listeners = ["s3.port", "s3.port.grpc", "master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc"];
-        var start = new ProcessStartInfo(Program,
+        _process = new ChildProcess(
         [
-            "-logtostderr", "server", "-s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.peers=none",
+            Program, "-logtostderr", "server", "-s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.peers=none",
             "-master.volumeSizeLimitMB=64", "-volume.max=32", "-volume.minFreeSpace=0", "-s3.port.iceberg=0", $"-dir={_folder.Path}",
             $"-s3.config={identities}", $"-s3.localSocket={_folder["s3.sock"]}", $"-filer.localSocket={_folder["filer.sock"]}",
             .. listeners.Select((listener, index) => string.Create(CultureInfo.InvariantCulture, $"-{listener}={port + index}")),
-        ])
-        {
-            WorkingDirectory = _folder.Path,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        ], _folder.Path);
         Environment = new()
         {
             ["AWS_ACCESS_KEY_ID"] = AccessKey,
@@ -50,13 +42,6 @@ internal sealed class SeaweedServer : IAsyncDisposable
             ["AWS_ENDPOINT_URL"] = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{port}"),
             ["AWS_EC2_METADATA_DISABLED"] = "true",
         };
-        _process = Process.Start(start)!;
-        _process.ErrorDataReceived += (_, line) =>
-        {
-            lock (_log) _log.AppendLine(line.Data);
-        };
-        _process.BeginErrorReadLine();
-        _process.BeginOutputReadLine();
     }
 
     /// <summary>The variables that configure the CLI for this server.</summary>
@@ -70,10 +55,7 @@ internal sealed class SeaweedServer : IAsyncDisposable
             using var client = new AmazonS3Client(
                 new BasicAWSCredentials(AccessKey, SecretKey),
                 new AmazonS3Config { ServiceURL = server.Environment["AWS_ENDPOINT_URL"], ForcePathStyle = true, MaxErrorRetry = 0 });
-            await Wait.UntilAsync(TimeSpan.FromSeconds(60), () => TryCreateBucketAsync(client), "SeaweedFS has started", () =>
-            {
-                lock (server._log) return Task.FromResult(server._log.ToString());
-            });
+            await Eventually.HoldsAsync(() => TryCreateBucketAsync(client), () => $"SeaweedFS starts. {server._process.Log}");
             return server;
         }
         catch
@@ -85,9 +67,7 @@ internal sealed class SeaweedServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        await _process.DisposeAsync();
         _folder.Dispose();
     }
 

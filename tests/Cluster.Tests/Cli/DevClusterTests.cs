@@ -89,7 +89,7 @@ public sealed class DevClusterTests
         var watch = cluster.WatchAsync(stop.Token);
         first.End(new NodeEnd(137, "was terminated by signal 9"));
         await report.Seen("n1 was terminated by signal 9, will restart");
-        await Wait.UntilAsync(TimeSpan.FromSeconds(60), () =>
+        await Eventually.HoldsAsync(TimeSpan.FromSeconds(60), () =>
         {
             time.Advance(TimeSpan.FromSeconds(1));
             return report.Lines.Contains("n1 restarted");

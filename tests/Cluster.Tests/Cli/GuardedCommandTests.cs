@@ -1,4 +1,3 @@
-using AkkaKv.Cluster.Tests;
 using AkkaKv.Testing;
 using Microsoft.Extensions.Time.Testing;
 
@@ -70,7 +69,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         await using var lease = await _kv.AcquireAsync("lock", Duration);
         var orphan = $"(setsid sleep 200 & echo $! > '{folder["pid"]}'); touch '{folder["ready"]}'";
         var run = RunAsync(lease, isKeptRunning: false, isLost ? $"trap '' TERM; {orphan}; sleep 200" : orphan).WaitAsync(Limit);
-        await Wait.UntilAsync(Limit, () => File.Exists(folder["ready"]), "the command runs");
+        await Eventually.HoldsAsync(Limit, () => File.Exists(folder["ready"]), "the command runs");
         if (isLost)
         {
             await LoseAsync(lease);
@@ -99,9 +98,9 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         using var folder = new TemporaryFolder();
         await using var lease = await _kv.AcquireAsync("lock", Duration);
         var run = RunAsync(lease, isKeptRunning: true, $"trap 'exit 3' TERM; touch '{folder["ready"]}'; while :; do sleep 0.05; done");
-        await Wait.UntilAsync(Limit, () => File.Exists(folder["ready"]), "the command runs");
+        await Eventually.HoldsAsync(Limit, () => File.Exists(folder["ready"]), "the command runs");
         await LoseAsync(lease);
-        await Wait.UntilAsync(Limit, () => _said.ToString().Contains("The lock was lost", StringComparison.Ordinal), "the loss is reported");
+        await Eventually.HoldsAsync(Limit, () => _said.ToString().Contains("The lock was lost", StringComparison.Ordinal), "the loss is reported");
         Assert.False(run.IsCompleted);
 
         // A signal to this process also terminates the command.
@@ -118,7 +117,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
     private async Task LoseAsync(AkkaKvLease lease)
     {
         await _kv.DeleteAsync("lock");
-        await Wait.UntilAsync(Limit, () =>
+        await Eventually.HoldsAsync(Limit, () =>
         {
             _time.Advance(Duration / 3);
             return lease.Lost.IsCancellationRequested;

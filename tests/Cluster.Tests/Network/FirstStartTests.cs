@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Bootstraps clusters whose processes start in random order, seconds apart, under 30% packet loss.</summary>
+/// <summary>Bootstraps clusters whose processes start in two random groups, under 30% packet loss.</summary>
 [Trait("Category", "Slow")]
 [Trait("Category", "Soak")]
 [Trait("Category", "Network")]
@@ -39,22 +39,20 @@ public sealed class FirstStartTests(ITestOutputHelper output)
         cluster.Network.LosePackets(LostPercent);
         var order = Enumerable.Range(0, nodes).ToArray();
         random.Shuffle(order);
-        var watch = Stopwatch.StartNew();
-        foreach (var node in order)
-        {
-            var next = watch.Elapsed + TimeSpan.FromMilliseconds(random.Next(1500));
-            await Wait.UntilAsync(TimeSpan.FromMinutes(1), () => watch.Elapsed >= next, "it is the next node's time");
-            cluster.Begin(node);
-        }
+        var early = random.Next(1, nodes);
+        foreach (var node in order[..early]) cluster.Begin(node);
+        // The first group is already looking for its peers when the second one starts.
+        await cluster[order[0]].WaitForLineAsync($"n{order[0]} started", ToHaveARing);
+        foreach (var node in order[early..]) cluster.Begin(node);
 
-        watch.Restart();
+        var watch = Stopwatch.StartNew();
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         var ids = await Task.WhenAll(order.Select(node => ClusterIdAsync(cluster, http, node)));
         var took = watch.Elapsed;
         Assert.True(ids.Distinct().Count() == 1, $"Seed {seed}: {nodes} nodes are the clusters {string.Join(", ", ids)}.");
         cluster.Network.LosePackets(0);
         await cluster.UntilAllAreUpAsync(http, ToBeWhole);
-        await Wait.UntilAsync(
+        await Eventually.HoldsAsync(
             ToBeWhole,
             async () =>
             {
@@ -69,7 +67,7 @@ public sealed class FirstStartTests(ITestOutputHelper output)
     private static async Task<string> ClusterIdAsync(NamespaceCluster cluster, HttpClient http, int node)
     {
         var id = "";
-        await Wait.UntilAsync(ToHaveARing, HasRingAsync, $"n{node} has a ring");
+        await Eventually.HoldsAsync(ToHaveARing, HasRingAsync, $"n{node} has a ring");
         return id;
 
         async Task<bool> HasRingAsync()

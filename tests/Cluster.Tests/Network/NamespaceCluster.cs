@@ -16,12 +16,12 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(3);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-").FullName;
-    private readonly AkkaKvProcess?[] _nodes;
+    private readonly ChildProcess?[] _nodes;
 
     private NamespaceCluster(int nodes, int spares, int racks, string hocon)
     {
         Count = nodes;
-        _nodes = new AkkaKvProcess?[nodes + spares];
+        _nodes = new ChildProcess?[nodes + spares];
         Network = new NetworkNamespaces(_nodes.Length);
         for (var node = 0; node < _nodes.Length; node++) Configure(node, node % racks + 1, hocon);
     }
@@ -36,7 +36,7 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     public string[] Contacts => [.. Enumerable.Range(0, Count).Select(node => $"{Network.AddressOf(node)}:{Text(AkkaPort)}")];
 
     /// <summary>The process of a node.</summary>
-    public AkkaKvProcess this[int node] => _nodes[node]!;
+    public ChildProcess this[int node] => _nodes[node]!;
 
     /// <summary>Starts nodes and waits until they serve.</summary>
     /// <param name="nodes">The number of nodes.</param>
@@ -89,7 +89,7 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     public async Task UntilAllAreUpAsync(HttpClient http, TimeSpan limit)
     {
         for (var node = 0; node < Count; node++)
-            await Wait.UntilAsync(limit, async () => (await MembersAsync(http, node)).Values.All(member => member.GetProperty("state").GetString() == "up"), $"all members are up for n{node}");
+            await Eventually.HoldsAsync(limit, async () => (await MembersAsync(http, node)).Values.All(member => member.GetProperty("state").GetString() == "up"), $"all members are up for n{node}");
     }
 
     /// <inheritdoc/>

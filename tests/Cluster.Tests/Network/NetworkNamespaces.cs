@@ -13,7 +13,7 @@ namespace AkkaKv.Cluster.Tests;
 /// </remarks>
 internal sealed class NetworkNamespaces : IDisposable
 {
-    private const string Nobody = "02:00:00:00:00:fe";
+    private const string UnusedMac = "02:00:00:00:00:fe";
 
     /// <summary>Subnets are unique within this process, and the random start makes collisions with other processes unlikely.</summary>
     private static readonly int FirstSubnet = Random.Shared.Next(250);
@@ -54,11 +54,11 @@ internal sealed class NetworkNamespaces : IDisposable
 
     /// <summary>Drops all packets from one host to another.</summary>
     public void Cut(int from, int to) =>
-        Run("-n", NameOf(from), "neigh", "replace", AddressOf(to), "lladdr", Nobody, "dev", "eth0", "nud", "permanent");
+        Run("-n", NameOf(from), "neigh", "replace", AddressOf(to), "lladdr", UnusedMac, "dev", "eth0", "nud", "permanent");
 
     /// <summary>Drops all packets from a host to this process.</summary>
     public void CutFromTests(int host) =>
-        Run("-n", NameOf(host), "neigh", "replace", Address(254), "lladdr", Nobody, "dev", "eth0", "nud", "permanent");
+        Run("-n", NameOf(host), "neigh", "replace", Address(254), "lladdr", UnusedMac, "dev", "eth0", "nud", "permanent");
 
     /// <summary>Partitions the network into two sides.</summary>
     public void Separate(int[] left, int[] right)
@@ -104,12 +104,10 @@ internal sealed class NetworkNamespaces : IDisposable
 
     private static void Run(params string[] arguments)
     {
-        var start = new ProcessStartInfo("ip") { RedirectStandardError = true, RedirectStandardOutput = true };
-        foreach (var argument in arguments) start.ArgumentList.Add(argument);
-        using var process = Process.Start(start)!;
-        var said = process.StandardError.ReadToEnd();
+        using var process = Process.Start(Command.StartInfo("ip", arguments))!;
+        var error = process.StandardError.ReadToEnd();
         process.WaitForExit();
-        if (process.ExitCode != 0) throw new InvalidOperationException($"ip {string.Join(' ', arguments)}: {said}");
+        if (process.ExitCode != 0) throw new InvalidOperationException($"ip {string.Join(' ', arguments)}: {error}");
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AkkaKv.Cli.Tests;
 using AkkaKv.Testing;
 
@@ -8,7 +7,7 @@ namespace AkkaKv.Cluster.Tests;
 internal sealed class Nginx : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly Process _process;
+    private readonly ChildProcess _process;
 
     private Nginx(IEnumerable<int> ports)
     {
@@ -36,7 +35,7 @@ internal sealed class Nginx : IAsyncDisposable
               }
             }
             """);
-        _process = Process.Start(ExternalPrograms.Find("nginx")!, ["-p", _folder.Path, "-c", configuration, "-e", _folder["error.log"]]);
+        _process = new([ExternalPrograms.Find("nginx")!, "-p", _folder.Path, "-c", configuration, "-e", _folder["error.log"]]);
     }
 
     public string Authority { get; } = $"127.0.0.1:{LoopbackPorts.Reserve()}";
@@ -44,21 +43,15 @@ internal sealed class Nginx : IAsyncDisposable
     public static async Task<Nginx> StartAsync(IEnumerable<int> ports)
     {
         var nginx = new Nginx(ports);
-        using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
         // nginx writes this file after it has started to listen.
-        while (!File.Exists(nginx._folder["nginx.pid"]) && await polls.WaitForNextTickAsync())
-        {
-            if (nginx._process.HasExited) Assert.Fail(await File.ReadAllTextAsync(nginx._folder["error.log"]));
-        }
-
+        await Eventually.HoldsAsync(() => File.Exists(nginx._folder["nginx.pid"]) || !nginx._process.IsRunning, "nginx starts");
+        if (!nginx._process.IsRunning) Assert.Fail(await File.ReadAllTextAsync(nginx._folder["error.log"]));
         return nginx;
     }
 
     public async ValueTask DisposeAsync()
     {
-        _process.Kill();
-        await _process.WaitForExitAsync();
-        _process.Dispose();
+        await _process.DisposeAsync();
         _folder.Dispose();
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
@@ -25,49 +26,40 @@ public sealed class PartitionTests(ITestOutputHelper output)
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Separate([0, 1], [2, 3, 4]);
-        var left = new SideWriter(cluster, http, "left", [0, 1], "&w=2");
-        var right = new SideWriter(cluster, http, "right", [2, 3, 4], "&w=2");
-        using (var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime))
-            await Task.WhenAll(left.RunAsync(4, stop.Token), right.RunAsync(4, stop.Token));
+        var sides = await Task.WhenAll(
+            WriteAsync(cluster, http, "left", [0, 1], w: 2, clients: 4), WriteAsync(cluster, http, "right", [2, 3, 4], w: 2, clients: 4));
+        var (left, right) = (sides[0], sides[1]);
 
-        left.ShouldHaveNoFailures();
-        right.ShouldHaveNoFailures();
-        Assert.NotEmpty(left.Acknowledged);
-        Assert.NotEmpty(right.Acknowledged);
-
-        await HealAsync(cluster, http, left.Acknowledged.Keys.Union(right.Acknowledged.Keys));
-        foreach (var (key, value) in left.Acknowledged.Concat(right.Acknowledged))
+        await HealAsync(cluster, http, left.Keys.Union(right.Keys));
+        foreach (var (key, value) in left.Concat(right))
             Assert.Contains(value, await ValuesAsync(cluster, http, key));
-        Assert.Contains(left.Acknowledged.Keys, right.Acknowledged.ContainsKey);
+        Assert.Contains(left.Keys, right.ContainsKey);
         for (var node = 0; node < cluster.Count; node++) Assert.True(cluster[node].IsRunning, $"n{node} has stopped itself:\n{cluster[node].Log}");
     }
 
     [NetworkFact]
-    public async Task Isolated_node_should_serve_w_1_and_reject_w_2_immediately()
+    public async Task Isolated_node_should_serve_w_1_and_reject_w_2_without_storing_it()
     {
         await using var cluster = await NamespaceCluster.StartAsync(3);
-        using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(90));
+        using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Separate([0], [1, 2]);
-        await Wait.UntilAsync(
+        await Eventually.HoldsAsync(
             Limit, async () => (await cluster.MembersAsync(http, 0)).Values.Count(member => member.GetProperty("state").GetString() == "up") == 1, "n0 is alone");
 
-        var alone = new SideWriter(cluster, http, "alone", [0], "&w=1");
-        var others = new SideWriter(cluster, http, "others", [1, 2], "&w=2");
-        using (var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime))
-            await Task.WhenAll(alone.RunAsync(2, stop.Token), others.RunAsync(2, stop.Token));
-        alone.ShouldHaveNoFailures();
-        others.ShouldHaveNoFailures();
+        var sides = await Task.WhenAll(
+            WriteAsync(cluster, http, "alone", [0], w: 1, clients: 2), WriteAsync(cluster, http, "others", [1, 2], w: 2, clients: 2));
+        var (alone, others) = (sides[0], sides[1]);
 
-        // The request's timeout is a minute, but the rejection must not wait for it.
-        var watch = Stopwatch.StartNew();
+        // The request's timeout exceeds the HTTP client's, so the node must not wait for the unreachable replicas.
         using var refused = await http.PutAsync(cluster.HttpOf(0, "/kv/two?value=x&w=2&timeout=60000"), null);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.StatusCode);
         Assert.Contains("NotEnoughReplicas", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"It was refused after {watch.Elapsed}.");
+        using var local = await http.GetAsync(cluster.HttpOf(0, "/kv/two?r=1&strict=true"));
+        Assert.Equal(HttpStatusCode.NotFound, local.StatusCode);
 
-        await HealAsync(cluster, http, alone.Acknowledged.Keys.Union(others.Acknowledged.Keys));
-        foreach (var (key, value) in alone.Acknowledged.Concat(others.Acknowledged))
+        await HealAsync(cluster, http, alone.Keys.Union(others.Keys));
+        foreach (var (key, value) in alone.Concat(others))
             Assert.Contains(value, await ValuesAsync(cluster, http, key));
     }
 
@@ -78,13 +70,11 @@ public sealed class PartitionTests(ITestOutputHelper output)
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Cut(0, 1);
-        await Wait.UntilAsync(
+        await Eventually.HoldsAsync(
             Limit, async () => (await cluster.MembersAsync(http, 0))["n1"].GetProperty("state").GetString() == "suspected", "n0 suspects n1");
         var suspectedSince = (await cluster.MembersAsync(http, 0))["n1"].GetProperty("since").GetString();
 
-        var writer = new SideWriter(cluster, http, "any", [0, 1, 2, 3, 4], "&w=3");
-        using (var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime)) await writer.RunAsync(4, stop.Token);
-        writer.ShouldHaveNoFailures();
+        var written = await WriteAsync(cluster, http, "any", [0, 1, 2, 3, 4], w: 3, clients: 4);
         Assert.Equal(suspectedSince, (await cluster.MembersAsync(http, 0))["n1"].GetProperty("since").GetString());
         for (var node = 2; node < cluster.Count; node++)
         {
@@ -92,7 +82,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
             Assert.All(members.Values, member => Assert.Equal("up", member.GetProperty("state").GetString()));
         }
 
-        await HealAsync(cluster, http, writer.Acknowledged.Keys);
+        await HealAsync(cluster, http, written.Keys);
     }
 
     /// <summary>
@@ -113,15 +103,12 @@ public sealed class PartitionTests(ITestOutputHelper output)
         cluster.Network.Separate([0], [1, 2]);
         await await Task.WhenAny(
             cluster[1].WaitForLineAsync("from the Akka cluster: ", Limit), cluster[2].WaitForLineAsync("from the Akka cluster: ", Limit));
-        var alone = new SideWriter(cluster, http, "alone", [0], "&w=1");
-        var others = new SideWriter(cluster, http, "others", [1, 2], "&w=2");
-        using (var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime))
-            await Task.WhenAll(alone.RunAsync(2, stop.Token), others.RunAsync(2, stop.Token));
-        alone.ShouldHaveNoFailures();
-        others.ShouldHaveNoFailures();
+        var sides = await Task.WhenAll(
+            WriteAsync(cluster, http, "alone", [0], w: 1, clients: 2), WriteAsync(cluster, http, "others", [1, 2], w: 2, clients: 2));
+        var (alone, others) = (sides[0], sides[1]);
 
-        await HealAsync(cluster, http, alone.Acknowledged.Keys.Union(others.Acknowledged.Keys));
-        foreach (var (key, value) in alone.Acknowledged.Concat(others.Acknowledged))
+        await HealAsync(cluster, http, alone.Keys.Union(others.Keys));
+        foreach (var (key, value) in alone.Concat(others))
             Assert.Contains(value, await ValuesAsync(cluster, http, key));
         for (var node = 0; node < cluster.Count; node++) Assert.True(cluster[node].IsRunning, $"n{node} has stopped itself:\n{cluster[node].Log}");
     }
@@ -138,7 +125,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         // Owners may agree on one side's write while the other side's write is still held as a hint.
         for (var node = 0; node < cluster.Count; node++)
         {
-            await Wait.UntilAsync(
+            await Eventually.HoldsAsync(
                 ToBeEqual - healed.Elapsed,
                 async () =>
                 {
@@ -149,19 +136,29 @@ public sealed class PartitionTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"Nothing was held for others any more {healed.Elapsed.TotalSeconds:0.0} s after healing.");
-        // Checking every key takes longer than the limit, so only a difference observed after the limit is a failure.
-        var (asked, lastDifferent) = (keys.ToList(), 0L);
-        await Parallel.ForEachAsync(asked, new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (key, cancellation) => await Wait.UntilAsync(
-            ToBeEqual - healed.Elapsed,
-            async () =>
-            {
-                using var answer = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(0, $"/cluster/explain?key={key}"), cancellation));
-                var agree = answer.RootElement.GetProperty("ownersAgree").GetBoolean();
-                if (!agree) Interlocked.Exchange(ref lastDifferent, healed.ElapsedMilliseconds);
-                return agree;
-            },
-            $"the owners of {key} hold the same"));
-        output.WriteLine($"Of {asked.Count} keys the last that differed did so {lastDifferent} ms after healing.");
+        await ReplicaCheck.UntilOwnersAgreeAsync(http, cluster.HttpOf(0, "/"), keys, ToBeEqual - healed.Elapsed);
+    }
+
+    /// <summary>
+    /// Writes distinct keys through one side of a partition, and returns them with their values. No write may fail or need a retry.
+    /// Every other key is one that the other side writes too.
+    /// </summary>
+    private static async Task<IReadOnlyDictionary<string, string>> WriteAsync(
+        NamespaceCluster cluster, HttpClient http, string side, int[] nodes, int w, int clients)
+    {
+        using var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime);
+        await using var load = new CheckedLoad(http, LoadOptions.Through([.. nodes.Select(node => cluster.HttpOf(node, "/"))]) with
+        {
+            Clients = clients,
+            KeyOf = (client, number) => $"{(number % 2 == 0 ? "both" : side)}-{client}-{number}",
+            ValuePrefix = side,
+            ReadAfter = null,
+            Query = $"w={w}",
+            RetryLimit = TimeSpan.Zero,
+        }, stop.Token);
+        await load.Completion;
+        await load.StopAsync();
+        return load.Acknowledged;
     }
 
     /// <summary>The values returned by a read at R = all.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
@@ -14,6 +15,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
     private const int Racks = 3;
     private const int Keys = 3_000;
     private const int ValueBytes = 9_000;
+    private const int Rate = 50;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
 
@@ -26,14 +28,14 @@ public sealed class RingChangeTests(ITestOutputHelper output)
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         await FillAsync(http, cluster);
-        await using var load = new CheckedLoad([cluster.HttpOf(0, "/")]) { PerSecond = 50 };
+        await using var load = new CheckedLoad(http, LoadOptions.Through(cluster.HttpOf(0, "/")) with { PerSecond = Rate });
         var running = Stopwatch.StartNew();
 
         for (var node = 5; node < 10; node++) cluster.Begin(node);
         for (var node = 5; node < 10; node++)
         {
             var name = Name(node);
-            await Wait.UntilAsync(
+            await Eventually.HoldsAsync(
                 Limit, async () => (await PlanAsync(http, cluster, 1)).GetProperty("waiting").EnumerateArray().Any(item => item.GetString() == name), $"{name} waits outside of the ring");
             await PostAsync(http, cluster, $"/cluster/plan:join?node={name}");
         }
@@ -44,27 +46,24 @@ public sealed class RingChangeTests(ITestOutputHelper output)
 
         // Kill the proposer before any partition has moved, and again after the first ones have.
         await RestartAsync(1);
-        await Wait.UntilAsync(Limit, async () => await MovesAsync(0) is { Moved: > 0 } or { Pending: 0 }, "the first partitions have moved");
+        await Eventually.HoldsAsync(Limit, async () => await MovesAsync(0) is { Moved: > 0 } or { Pending: 0 }, "the first partitions have moved");
         Assert.True(await MovesAsync(0) is { Pending: > 0 }, "Everything had moved before anything could go wrong.");
         await RestartAsync(1);
-        await Wait.UntilAsync(Limit, async () => await MovesAsync(5) is { PulledBytes: > 0 }, "n5 pulls");
+        await Eventually.HoldsAsync(Limit, async () => await MovesAsync(5) is { PulledBytes: > 0 }, "n5 pulls");
         await RestartAsync(5);
 
         Assert.True(await MovesAsync(0) is { Pending: > 0 }, "Everything had moved before the network was cut.");
         // Isolate a whole rack: a third of both the old and the new owners.
         cluster.Network.Separate([2, 5, 8], [0, 1, 3, 4, 6, 7, 9]);
-        var cut = Stopwatch.StartNew();
-        await Wait.UntilAsync(Limit, () => cut.Elapsed > NetworkNamespaces.PartitionTime, "the time has passed");
+        await load.WaitForRequestsAsync(Rate * (int)NetworkNamespaces.PartitionTime.TotalSeconds);
         Say($"the network heals; {await MovesAsync(0)}");
         cluster.Network.Heal();
 
         for (var node = 2; node < 5; node++) Assert.Equal(0, await cluster[node].WaitForExitAsync(Limit));
         int[] members = [0, 1, 5, 6, 7, 8, 9];
-        await Wait.UntilAsync(Limit, () => RingMoves.AreDoneAsync(http, members.Select(node => cluster.HttpOf(node, "/"))), "every member holds its share");
+        await Eventually.HoldsAsync(Limit, () => RingMoves.AreDoneAsync(http, members.Select(node => cluster.HttpOf(node, "/"))), "every member holds its share");
         Say("all have moved");
-        await load.StopAsync();
-        Assert.Empty(load.Failures);
-        await load.VerifyAsync();
+        await load.StopAndVerifyAsync();
         foreach (var node in members) await HasDistinctOwnersAsync(http, cluster, node);
         for (var key = 0; key < Keys; key++)
         {
@@ -72,7 +71,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
             Assert.Equal(ValueOf(key), found.RootElement.GetProperty("value").GetString());
         }
 
-        Say($"{load.Count} requests, {load.AskedAgain} asked again");
+        Say(load.Check().Summary);
 
         Task<(int Pending, int Moved, long PulledBytes, bool HoldsOnlyItsOwn)?> MovesAsync(int node) => RingMoves.OfAsync(http, cluster.HttpOf(node, "/"));
 

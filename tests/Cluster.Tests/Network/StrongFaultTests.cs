@@ -20,18 +20,21 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
     private const int Keys = 4;
 
     private static readonly TimeSpan Duration = TestSize.Seconds("AKKAKV_STRONG_SECONDS", 60);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<string, int> _coverage = new();
     private int _lastKey;
+    private int _requests;
 
     [NetworkFact]
     public async Task Histories_of_strong_keys_should_be_linearizable_through_kills_pauses_and_cut_networks()
     {
         await using var cluster = await NamespaceCluster.StartAsync(Nodes, """akkakv.cluster.consistency.strong = ["strong/"]""");
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(5));
-        using (var patient = NamespaceCluster.NewClient(TimeSpan.FromMinutes(1))) await cluster.UntilAllAreUpAsync(patient, TimeSpan.FromMinutes(2));
-        var faults = InjectFaultsAsync(cluster);
-        await Task.WhenAll([faults, .. Enumerable.Range(0, Keys).Select(_ => CheckKeysAsync(cluster, http, faults))]);
+        using var admin = NamespaceCluster.NewClient(TimeSpan.FromMinutes(1));
+        await cluster.UntilAllAreUpAsync(admin, Limit);
+        var faults = InjectFaultsAsync(cluster, admin);
+        await Task.WhenAll([.. Enumerable.Range(0, Keys).Select(_ => CheckKeysAsync(cluster, http, faults)), faults]);
         foreach (var (what, times) in _coverage.OrderBy(counter => counter.Key)) output.WriteLine($"{times,9:N0} {what}");
         Assert.All((string[])["history", "Found", "Written", "killed", "paused", "cut off"], what => Assert.True(_coverage.ContainsKey(what), $"It never came to: {what}."));
     }
@@ -43,7 +46,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         {
             var key = string.Create(CultureInfo.InvariantCulture, $"strong/{Interlocked.Increment(ref _lastKey)}");
             List<StrongHttpClient> clients = [.. Enumerable.Range(0, 5).Select(number => new StrongHttpClient(cluster, http, key, number))];
-            await Task.WhenAll(clients.Select(client => client.RunAsync(requests: 10)));
+            await Task.WhenAll(clients.Select(client => client.RunAsync(requests: 10, () => Interlocked.Increment(ref _requests))));
             List<RegisterOperation> history = [.. clients.SelectMany(client => client.History)];
             foreach (var operation in history) Cover(operation.Reply?.GetType().Name ?? "no answer");
             Cover("history");
@@ -54,16 +57,17 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
     }
 
     /// <summary>Fails and restores one node at a time. Each round has every kind of fault, so a short run covers them all.</summary>
-    private async Task InjectFaultsAsync(NamespaceCluster cluster)
+    private async Task InjectFaultsAsync(NamespaceCluster cluster, HttpClient admin)
     {
+        var round = 0;
         Func<int, Task>[] faults = [KillAsync, PauseAsync, CutOffAsync];
-        for (var running = Stopwatch.StartNew(); running.Elapsed < Duration;)
+        for (var running = Stopwatch.StartNew(); running.Elapsed < Duration; round++)
         {
             Random.Shared.Shuffle(faults);
             foreach (var fault in faults)
             {
                 await fault(Random.Shared.Next(Nodes));
-                await RestAsync(1, 4_000);
+                await WaitForRequestsAsync(maximum: 3_000);
             }
         }
 
@@ -71,7 +75,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         {
             Cover("killed");
             await cluster[node].KillAsync();
-            await RestAsync(200, 6_000);
+            await HoldFaultAsync(node, maximumRequests: 3_000);
             cluster.Begin(node);
             await cluster.IsServingAsync(node);
         }
@@ -80,7 +84,8 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         {
             Cover("paused");
             cluster[node].Pause();
-            await RestAsync(200, 6_000);
+            // Every client soon blocks on the paused node, so few requests complete.
+            await HoldFaultAsync(node, maximumRequests: 10);
             cluster[node].Continue();
         }
 
@@ -88,15 +93,26 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         {
             Cover("cut off");
             cluster.Network.Separate([node], [.. Enumerable.Range(0, Nodes).Where(other => other != node)]);
-            await RestAsync(200, 6_000);
+            await HoldFaultAsync(node, maximumRequests: 1_000);
             cluster.Network.Heal();
         }
+
+        async Task HoldFaultAsync(int node, int maximumRequests)
+        {
+            // In every third round, a fault may end before it is detected.
+            if (round % 3 != 1) await Eventually.HoldsAsync(Limit, () => IsDetectedAsync(node), $"the failure of n{node} is detected");
+            await WaitForRequestsAsync(maximumRequests);
+        }
+
+        async Task<bool> IsDetectedAsync(int node) =>
+            (await cluster.MembersAsync(admin, (node + 1) % Nodes))[$"n{node}"].GetProperty("state").GetString() != "up";
     }
 
-    private static async Task RestAsync(int minimumMilliseconds, int maximumMilliseconds)
+    /// <summary>Waits until a random number of requests have completed, with any outcome.</summary>
+    private Task WaitForRequestsAsync(int maximum)
     {
-        using var end = new PeriodicTimer(TimeSpan.FromMilliseconds(Random.Shared.Next(minimumMilliseconds, maximumMilliseconds)));
-        await end.WaitForNextTickAsync();
+        var target = Volatile.Read(ref _requests) + Random.Shared.Next(maximum / 10, maximum);
+        return Eventually.HoldsAsync(Limit, () => Volatile.Read(ref _requests) >= target, "more requests complete");
     }
 
     private void Cover(string what) => _coverage.AddOrUpdate(what, 1, (_, times) => times + 1);
@@ -122,7 +138,7 @@ internal sealed class StrongHttpClient(NamespaceCluster cluster, HttpClient http
         _ => message.GetType().Name,
     };
 
-    public async Task RunAsync(int requests)
+    public async Task RunAsync(int requests, Action onCompleted)
     {
         for (var request = 0; request < requests; request++)
         {
@@ -139,6 +155,8 @@ internal sealed class StrongHttpClient(NamespaceCluster cluster, HttpClient http
             {
                 History.Add(operation);
             }
+
+            onCompleted();
         }
     }
 

@@ -55,7 +55,7 @@ public sealed class AllocationTests(ITestOutputHelper output)
         var counters = new long[earlier.Length];
         foreach (var node in Enumerable.Range(0, counters.Length))
         {
-            await Wait.UntilAsync(Limit, async () =>
+            await Eventually.HoldsAsync(Limit, async () =>
             {
                 var lines = (await http.GetStringAsync(cluster.HttpOf(node, "/metrics"))).Split('\n');
                 var line = lines.Single(line => line.StartsWith(Metric, StringComparison.Ordinal));

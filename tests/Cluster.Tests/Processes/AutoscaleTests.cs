@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
@@ -35,20 +36,19 @@ public sealed class AutoscaleTests
         ]))
         {
             await dev.WaitForLineAsync("curl -X PUT", Limit);
-            await using var load = new CheckedLoad([.. Enumerable.Range(http, 3).Select(port => new Uri($"http://127.0.0.1:{Text(port)}"))]);
-            load.PerSecond = 300;
+            using var client = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
+            var nodes = LoadOptions.Through([.. Enumerable.Range(http, 3).Select(port => new Uri($"http://127.0.0.1:{Text(port)}"))]);
+            await using var load = new CheckedLoad(client, nodes with { PerSecond = 300 });
             await dev.WaitForLineAsync("n4: starting: ", Limit);
             await dev.WaitForLineAsync("n5: starting: ", Limit);
-            await Wait.UntilAsync(Limit, () => IsAtRestAsync(door, 5), "five nodes have their shares");
+            await Eventually.HoldsAsync(Limit, () => IsAtRestAsync(door, 5), "five nodes have their shares");
 
-            load.PerSecond = 5;
+            load.SetRate(5);
             await dev.WaitForLineAsync("n5: stopped: n5 has left the ring", Limit);
             await dev.WaitForLineAsync("n4: stopped: n4 has left the ring", Limit);
-            await Wait.UntilAsync(Limit, () => IsAtRestAsync(door, 3), "three nodes have everything again");
+            await Eventually.HoldsAsync(Limit, () => IsAtRestAsync(door, 3), "three nodes have everything again");
 
-            await load.StopAsync();
-            Assert.Empty(load.Failures);
-            await load.VerifyAsync();
+            await load.StopAndVerifyAsync();
             Assert.True(Directory.Exists(Path.Combine(folder.FullName, "n5", "data-left-1")));
             Assert.False(Directory.Exists(Path.Combine(folder.FullName, "n4", "data")));
             var said = Enumerable.Range(1, 5).SelectMany(node => File.ReadLines(Path.Combine(folder.FullName, $"n{Text(node)}", "node.log")))

@@ -53,7 +53,7 @@ public class DevTests
         }
     }
 
-    private static async Task RunAsync(string[] arguments, Func<AkkaKvProcess, Task> meanwhile)
+    private static async Task RunAsync(string[] arguments, Func<ChildProcess, Task> meanwhile)
     {
         await using var dev = AkkaKvProcess.Start(arguments);
         await dev.WaitForLineAsync("Ctrl-C stops the cluster", Limit);

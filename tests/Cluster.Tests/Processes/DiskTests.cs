@@ -26,7 +26,7 @@ public class DiskTests
 
         await cluster.StartAsync(2);
         Assert.NotEqual(old, await ReplicaOfAsync(cluster, 2));
-        await Wait.UntilAsync(Limit, async () => await MovesAsync(cluster, 2) == 0, "n2 has all partitions of the replica before it");
+        await Eventually.HoldsAsync(Limit, async () => await MovesAsync(cluster, 2) == 0, "n2 has all partitions of the replica before it");
         // With the other nodes down, it can only serve data that it holds itself.
         await cluster.KillAsync(0, 1);
         using var http = new HttpClient();
@@ -51,14 +51,14 @@ public class DiskTests
         await FillAsync(client, "today");
         // Peers receive its progress every two seconds and persist it every five.
         var synced = (await DisksAsync(cluster, 2)).GetProperty("stores")[0].GetProperty("syncedSequence").GetInt64();
-        await Wait.UntilAsync(Limit, async () => await IsRememberedAsync(cluster, old, synced), "a peer remembers how far n2 has come");
+        await Eventually.HoldsAsync(Limit, async () => await IsRememberedAsync(cluster, old, synced), "a peer remembers how far n2 has come");
         await cluster.KillAsync(2);
         Directory.Delete(cluster.PathOf("n2"), recursive: true);
         Copy(cluster.PathOf("backup"), cluster.PathOf("n2"));
 
         cluster.Begin(2);
         await cluster[2].WaitForLineAsync("n2 is restarting", Limit);
-        await Wait.UntilAsync(Limit, async () => await ReplicaOfAsync(cluster, 2) is { Length: > 0 } replica && replica != old, "n2 is a new replica");
+        await Eventually.HoldsAsync(Limit, async () => await ReplicaOfAsync(cluster, 2) is { Length: > 0 } replica && replica != old, "n2 is a new replica");
         Assert.True(File.Exists(Path.Combine(cluster.PathOf("n2"), "aside-1", "identity")));
         for (var key = 0; key < Keys; key++) Assert.Equal("today", await ReadAsync(client, key));
     }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
@@ -30,12 +31,11 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         await using var cluster = await StartAsync(spares: 2, bytesPerSecond: 262_144);
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         await FillAsync(http, cluster);
-        await using var load = Begin(cluster, 0, 1, 2);
+        await using var load = StartLoad(http, cluster, 0, 1, 2);
         Say("the keys are there");
-        var quiet = Stopwatch.GetTimestamp();
-        await Wait.UntilAsync(Limit, () => Stopwatch.GetElapsedTime(quiet) > TimeSpan.FromSeconds(3), "there are figures to compare with");
+        await load.WaitForRequestsAsync(300);
+        var baseline = load.Check();
 
-        var begun = Stopwatch.GetTimestamp();
         var moves = new List<int>();
         foreach (var node in new[] { 3, 4 })
         {
@@ -52,18 +52,16 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         await cluster[3].WaitForExitAsync(Limit);
         await cluster[4].WaitForExitAsync(Limit);
         await UntilAtRestAsync(http, cluster, "three nodes have everything again", 0, 1, 2);
-        var ended = Stopwatch.GetTimestamp();
+        var moving = load.Check();
         Say("n3 and n4 have left");
         pulled += await PulledAsync(http, cluster, 0, 1, 2);
 
-        await load.StopAsync();
-        Assert.Empty(load.Failures);
-        await load.VerifyAsync();
+        await load.StopAndVerifyAsync();
         await AllAreThereAsync(http, cluster, 2);
-        output.WriteLine($"moves {string.Join(", ", moves)}; {pulled} bytes pulled; p99 {load.P99(quiet, begun):0.0} ms before, {load.P99(begun, ended):0.0} ms meanwhile; {load.Count} requests, {load.AskedAgain} asked again");
+        output.WriteLine($"moves {string.Join(", ", moves)}; {pulled} bytes pulled\nBefore: {baseline.Summary}\nDuring: {moving.Summary}");
 
         // The goal on an idle machine is at most twice the baseline p99. On a shared machine, only require that nothing stalls.
-        Assert.InRange(load.P99(begun, ended), 0, Math.Max(2 * load.P99(quiet, begun), 1000));
+        Assert.InRange(moving.P99Milliseconds, 0, Math.Max(2 * baseline.P99Milliseconds, 1000));
         // The ideal moves: each joining node's share, then the shares of the two leaving nodes.
         double[] ideal = [Partitions * 3 / 4.0, Partitions * 3 / 5.0, Partitions * 3 * 2 / 5.0];
         Assert.All(moves.Zip(ideal), move => Assert.InRange(move.First, 1, 1.1 * move.Second + 1));
@@ -78,11 +76,11 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         await using var cluster = await StartAsync(spares: 1, bytesPerSecond: 262_144);
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         await FillAsync(http, cluster);
-        await using var load = Begin(cluster, 1, 2);
+        await using var load = StartLoad(http, cluster, 1, 2);
 
         await JoinAsync(http, cluster, 3);
         await CommitAsync(http, cluster);
-        await Wait.UntilAsync(Limit, async () => await PulledAsync(http, cluster, 3) > 100_000, "n3 is in the middle of its pulls");
+        await Eventually.HoldsAsync(Limit, async () => await PulledAsync(http, cluster, 3) > 100_000, "n3 is in the middle of its pulls");
         await cluster.KillAsync(3);
         await cluster.StartAsync(3);
         await UntilAtRestAsync(http, cluster, "n3 has its share", 0, 1, 2, 3);
@@ -91,17 +89,14 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         await CommitAsync(http, cluster);
         Assert.Equal(0, await cluster[0].WaitForExitAsync(Limit));
         await UntilAtRestAsync(http, cluster, "n0 is gone and the others have its share", 1, 2, 3);
-        await load.StopAsync();
-        Assert.Empty(load.Failures);
-        await load.VerifyAsync();
+        await load.StopAndVerifyAsync();
         await AllAreThereAsync(http, cluster, 3);
         Assert.True(load.Count > 100, $"Only {Text(load.Count)} requests were answered.");
     }
 
-    /// <summary>Compares a joining node's streaming speed with raw disk and loopback throughput.</summary>
     [Fact]
     [Trait("Category", "Soak")]
-    public async Task Transfer_should_be_measured_against_disk_and_network_speed()
+    public async Task Transfer_at_full_speed_should_give_the_new_node_its_share_of_the_rows()
     {
         const int RowLength = 10_000;
         var rows = TestSize.Number("AKKAKV_TRANSFER_MEGABYTES", 50) * 1_000_000 / RowLength;
@@ -119,13 +114,13 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
 
         await JoinAsync(http, cluster, 3);
         await CommitAsync(http, cluster);
-        var begun = Stopwatch.GetTimestamp();
-        await Wait.UntilAsync(Limit, async () => await RingMoves.OfAsync(http, cluster.AddressOf(3)) is { Pending: 0 } && await PulledAsync(http, cluster, 3) > 0, "n3 has pulled everything");
-        var seconds = Stopwatch.GetElapsedTime(begun).TotalSeconds;
+        await Eventually.HoldsAsync(Limit, async () => await RingMoves.OfAsync(http, cluster.AddressOf(3)) is { Pending: 0 } && await PulledAsync(http, cluster, 3) > 0, "n3 has pulled everything");
         var pulled = await PulledAsync(http, cluster, 3);
-        Say($"{pulled / 1e6:0} MB pulled in {seconds:0.0} s: {pulled / 1e6 / seconds:0} MB/s");
-        Say($"the disk takes {await PlainSpeed.OfDiskAsync(cluster.PathOf("speed"), pulled):0} MB/s, a connection {await PlainSpeed.OfLoopbackAsync(pulled):0} MB/s");
-        Assert.True(pulled > 0.5 * rows * RowLength, $"Only {pulled} bytes were pulled.");
+        // The fourth node owns three quarters of the rows.
+        Assert.InRange(pulled, 0.5 * rows * RowLength, 1.0 * rows * RowLength);
+        await UntilAtRestAsync(http, cluster, "n3 has its share", 0, 1, 2, 3);
+        var sample = Enumerable.Range(0, rows / 5).Select(row => $"row-{Text(row * 5)}");
+        await ReplicaCheck.UntilOwnersAgreeAsync(http, cluster.AddressOf(3), sample, Eventually.Limit);
     }
 
     private void Say(string what) => output.WriteLine($"{_running.Elapsed.TotalSeconds:0.0} s: {what}");
@@ -140,9 +135,10 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     private static Task<ProcessCluster> StartAsync(int spares, int bytesPerSecond) => ProcessCluster.StartAsync(
         $"akkakv.cluster {{ partitions = {Text(Partitions)}, expect = 3 }}\nakkakv.transfer.bytes-per-second = {Text(bytesPerSecond)}\nakkakv.repair.read-bytes-per-second = {Text(bytesPerSecond)}", spares);
 
-    private static CheckedLoad Begin(ProcessCluster cluster, params int[] nodes) => new([.. nodes.Select(cluster.AddressOf)]) { PerSecond = 100 };
+    private static CheckedLoad StartLoad(HttpClient http, ProcessCluster cluster, params int[] nodes) =>
+        new(http, LoadOptions.Through([.. nodes.Select(cluster.AddressOf)]) with { PerSecond = 100 });
 
-    private static Task MeetAsync(HttpClient http, ProcessCluster cluster) => Wait.UntilAsync(Limit, async () =>
+    private static Task MeetAsync(HttpClient http, ProcessCluster cluster) => Eventually.HoldsAsync(Limit, async () =>
     {
         for (var node = 0; node < 3; node++)
         {
@@ -175,7 +171,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     private static async Task JoinAsync(HttpClient http, ProcessCluster cluster, int node)
     {
         cluster.Begin(node);
-        await Wait.UntilAsync(Limit, async () =>
+        await Eventually.HoldsAsync(Limit, async () =>
         {
             using var answer = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(1, "/cluster/plan")));
             return answer.RootElement.GetProperty("waiting").EnumerateArray().Any(item => item.GetString() == $"n{Text(node)}");
@@ -200,7 +196,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         return body.RootElement.GetProperty("moves").GetInt32();
     }
 
-    private static Task UntilAtRestAsync(HttpClient http, ProcessCluster cluster, string what, params int[] nodes) => Wait.UntilAsync(
+    private static Task UntilAtRestAsync(HttpClient http, ProcessCluster cluster, string what, params int[] nodes) => Eventually.HoldsAsync(
             Limit,
         () => RingMoves.AreDoneAsync(http, nodes.Select(cluster.AddressOf)), what,
         async () => string.Join('\n', await Task.WhenAll(nodes.Select(node => http.GetStringAsync(cluster.HttpOf(node, "/cluster/moves"))))));

@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
@@ -10,6 +10,7 @@ namespace AkkaKv.Cluster.Tests;
 public sealed class HintTests(ITestOutputHelper output)
 {
     private const int Keys = 300;
+    private const int Rate = 2_000;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
@@ -36,59 +37,36 @@ public sealed class HintTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Under a closed-loop workload, a node is killed, stays down for a while, and then catches up.</summary>
     [Fact]
     [Trait("Category", "Soak")]
-    public async Task Clients_should_notice_neither_that_a_node_is_down_nor_that_it_catches_up()
+    public async Task Killed_node_should_catch_up_under_load_without_failing_a_request()
     {
         await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d");
-        using var http = new HttpClient { Timeout = Limit };
-        await using var load = new CheckedLoad([cluster.AddressOf(0), cluster.AddressOf(1)], clients: 32) { PerSecond = int.MaxValue };
-        await PassAsync(TimeSpan.FromSeconds(30), "what is hot is compiled");
-        var quiet = Stopwatch.GetTimestamp();
-        await PassAsync(TimeSpan.FromSeconds(10), "there are figures to compare with");
-        // A starting process competes for CPU with the other nodes on this machine, so measure that effect alone as a baseline.
-        var busy = Stopwatch.GetTimestamp();
-        await KeepBusyAsync(TimeSpan.FromSeconds(10));
-
-        var killed = Stopwatch.GetTimestamp();
-        await cluster.KillAsync(2);
-        await PassAsync(TestSize.Seconds("AKKAKV_AWAY_SECONDS", 10), "the node was away long enough");
-        var (started, hints) = (Stopwatch.GetTimestamp(), await HintsAsync(cluster, http, 0) + await HintsAsync(cluster, http, 1));
-        await cluster.StartAsync(2);
-        var serving = Stopwatch.GetTimestamp();
-        await AllAreHandedOverAsync(cluster, http);
-        var whole = Stopwatch.GetTimestamp();
-        await load.StopAsync();
-        output.WriteLine($"{load.Count} requests, {load.AskedAgain} asked again; {hints} hints");
-        Show("with all nodes", quiet, busy);
-        Show("with all nodes, and a processor less", busy, killed);
-        Show("with one away", killed, started);
-        Show("while it starts", started, serving);
-        Show("while it gets what it missed", serving, whole);
-        Assert.Empty(load.Failures);
-        Assert.True(hints > 0);
-        await load.VerifyAsync();
-
-        void Show(string when, long from, long until) => output.WriteLine(
-            $"{when}: {load.Rate(from, until):0} requests/s, p99 {load.P99(from, until):0.0} ms, for {Stopwatch.GetElapsedTime(from, until).TotalSeconds:0.0} s");
-    }
-
-    private static Task KeepBusyAsync(TimeSpan time) => Task.Factory.StartNew(
-        () =>
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
+        await using var load = new CheckedLoad(http, LoadOptions.Through(cluster.AddressOf(0), cluster.AddressOf(1)) with
         {
-            var begun = Stopwatch.GetTimestamp();
-            while (Stopwatch.GetElapsedTime(begun) < time) Thread.SpinWait(1_000);
-        },
-        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            Clients = 32,
+            PerSecond = Rate,
+            // Every tenth key is written and read only once, so neither a later write nor read repair can hide a lost hint.
+            KeyOf = (client, number) => $"client-{client}-{(number % 10 == 0 ? number : number % 100)}",
+        });
+        await load.WaitForRequestsAsync(8_000);
+        output.WriteLine($"All nodes up: {load.Check().Summary}");
 
-    private static Task PassAsync(TimeSpan time, string what)
-    {
-        var begun = Stopwatch.GetTimestamp();
-        return Wait.UntilAsync(time + Limit, () => Stopwatch.GetElapsedTime(begun) >= time, what);
+        await cluster.KillAsync(2);
+        await load.WaitForRequestsAsync(Rate * TestSize.Number("AKKAKV_AWAY_SECONDS", 10));
+        output.WriteLine($"One node down: {load.Check().Summary}");
+        Assert.True(await HintsAsync(cluster, http, 0) + await HintsAsync(cluster, http, 1) > 0, "No hints were stored.");
+
+        await cluster.StartAsync(2);
+        await AllAreHandedOverAsync(cluster, http);
+        await load.StopAsync();
+        output.WriteLine($"Catching up: {load.Check().Summary}");
+        await ReplicaCheck.UntilOwnersAgreeAsync(http, cluster.AddressOf(2), load.Acknowledged.Keys, Limit);
+        await load.StopAndVerifyAsync();
     }
 
-    private static Task AllAreHandedOverAsync(ProcessCluster cluster, HttpClient http) => Wait.UntilAsync(Limit, async () =>
+    private static Task AllAreHandedOverAsync(ProcessCluster cluster, HttpClient http) => Eventually.HoldsAsync(Limit, async () =>
     {
         for (var node = 0; node < 3; node++)
         {

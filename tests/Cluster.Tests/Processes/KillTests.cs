@@ -68,7 +68,7 @@ public class KillTests
         Assert.Null(await client.GetAsync("never written"));
     }
 
-    private static async Task FeedAsync(AkkaKvProcess import, IEnumerable<string> lines)
+    private static async Task FeedAsync(ChildProcess import, IEnumerable<string> lines)
     {
         foreach (var chunk in lines.Chunk(500))
             await import.Input.WriteAsync(System.Text.Encoding.UTF8.GetBytes(string.Join('\n', chunk) + '\n'));

@@ -12,7 +12,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-").FullName;
     private readonly int[] _httpPorts;
     private readonly int[] _akkaPorts;
-    private readonly AkkaKvProcess?[] _nodes;
+    private readonly ChildProcess?[] _nodes;
 
     /// <summary>The program of each node; null for this build.</summary>
     private readonly string?[] _programs;
@@ -21,7 +21,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
     {
         _httpPorts = FreePorts(nodes);
         _akkaPorts = FreePorts(nodes);
-        _nodes = new AkkaKvProcess?[nodes];
+        _nodes = new ChildProcess?[nodes];
         _programs = new string?[nodes];
     }
 
@@ -87,7 +87,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         using var http = new HttpClient();
         foreach (var node in nodes)
         {
-            await Wait.UntilAsync(StartLimit, async () =>
+            await Eventually.HoldsAsync(StartLimit, async () =>
             {
                 using var answer = await http.GetAsync(HttpOf(node, "/health/ready"));
                 return answer.IsSuccessStatusCode;
@@ -106,7 +106,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
     public void Begin(int node) => _nodes[node] = AkkaKvProcess.StartBuild(_programs[node], "node", "--config", PathOf($"n{node}.conf"));
 
     /// <summary>The process of a node.</summary>
-    public AkkaKvProcess this[int node] => _nodes[node]!;
+    public ChildProcess this[int node] => _nodes[node]!;
 
     /// <summary>A node's HTTP address.</summary>
     public Uri AddressOf(int node) => new($"http://127.0.0.1:{Text(_httpPorts[node])}");

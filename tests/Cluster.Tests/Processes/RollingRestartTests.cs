@@ -1,8 +1,5 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
-using System.Globalization;
 using System.Net;
-using System.Text.Json;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
@@ -28,63 +25,29 @@ public sealed class RollingRestartTests
         using var stop = new CancellationTokenSource();
         using var probes = new Probes(cluster, stop.Token);
         for (var node = 0; node < Nodes; node++) await probes.ReadyAsync(node);
-        var failures = new ConcurrentQueue<string>();
-        var written = new ConcurrentDictionary<string, string>();
-        var load = Enumerable.Range(0, Writers).Select(writer => Task.Run(() => LoadAsync(cluster, probes, writer, written, failures, stop.Token))).ToArray();
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
+        await using var load = new CheckedLoad(http, new(number => cluster.AddressOf(probes.NextReady(number)))
+        {
+            Clients = Writers,
+            PerSecond = 240,
+            KeyOf = (client, number) => $"key-{client}-{number % 500}",
+            Query = "",
+            RetryLimit = TimeSpan.Zero,
+        });
 
         for (var node = 0; node < Nodes; node++)
         {
-            var stopping = Stopwatch.StartNew();
             cluster[node].Terminate();
             Assert.Equal(0, await cluster[node].WaitForExitAsync(StopLimit));
-            Assert.True(stopping.Elapsed < StopLimit, $"n{node} took {stopping.Elapsed} to stop");
             await probes.UnreadyAsync(node);
             await cluster.StartAsync(node);
             await probes.ReadyAsync(node);
         }
 
+        await load.StopAndVerifyAsync(query: "");
+        Assert.True(load.Acknowledged.Count > 100, $"Only {load.Acknowledged.Count} keys were written.");
         await stop.CancelAsync();
-        await Task.WhenAll([probes.Ended, .. load]);
-        Assert.True(failures.IsEmpty, $"{failures.Count} requests of {written.Count} writes failed, such as: {string.Join('\n', failures.Take(5))}");
-        Assert.True(written.Count > 100, $"only {written.Count} keys were written");
-        using var http = new HttpClient { Timeout = StopLimit };
-        await Parallel.ForEachAsync(written, CancellationToken.None, async (pair, _) =>
-        {
-            using var found = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(0, $"/kv/{pair.Key}"), CancellationToken.None));
-            Assert.Equal(pair.Value, found.RootElement.GetProperty("value").GetString());
-        });
-    }
-
-    private static async Task LoadAsync(
-        ProcessCluster cluster, Probes probes, int writer, ConcurrentDictionary<string, string> written, ConcurrentQueue<string> failures, CancellationToken stop)
-    {
-        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
-        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(25));
-        for (var number = 0; !stop.IsCancellationRequested; number++)
-        {
-            await pace.WaitForNextTickAsync(CancellationToken.None);
-            var node = Enumerable.Range(0, Nodes).Select(step => (number + step) % Nodes).FirstOrDefault(probes.IsReady, -1);
-            if (node < 0)
-            {
-                failures.Enqueue("no node is ready");
-                continue;
-            }
-
-            var key = string.Create(CultureInfo.InvariantCulture, $"key-{writer}-{number % 500}");
-            var value = number.ToString(CultureInfo.InvariantCulture);
-            try
-            {
-                using var put = await http.PutAsync(cluster.HttpOf(node, $"/kv/{key}?value={value}"), null, CancellationToken.None);
-                if (put.StatusCode == HttpStatusCode.NoContent) written[key] = value;
-                else failures.Enqueue($"put at n{node}: {(int)put.StatusCode} {await put.Content.ReadAsStringAsync(CancellationToken.None)}");
-                using var get = await http.GetAsync(cluster.HttpOf(node, $"/kv/{key}"), CancellationToken.None);
-                if (get.StatusCode != HttpStatusCode.OK) failures.Enqueue($"get at n{node}: {(int)get.StatusCode} {await get.Content.ReadAsStringAsync(CancellationToken.None)}");
-            }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-            {
-                failures.Enqueue($"at n{node}: {e.GetBaseException().Message}");
-            }
-        }
+        await probes.Ended;
     }
 
     /// <summary>Readiness probes, polled slightly more often than Kubernetes does.</summary>
@@ -98,7 +61,10 @@ public sealed class RollingRestartTests
 
         public Task Ended { get; }
 
-        public bool IsReady(int node) => Volatile.Read(ref _missing[node]) is null;
+        public int NextReady(int first) =>
+            Enumerable.Range(first, Nodes).Select(node => node % Nodes).FirstOrDefault(IsReady, -1) is >= 0 and var ready
+                ? ready
+                : throw new HttpRequestException("No node is ready.");
 
         public Task ReadyAsync(int node) => UntilAsync(node, isReady: true);
 
@@ -106,20 +72,15 @@ public sealed class RollingRestartTests
 
         public void Dispose() => _http.Dispose();
 
-        private async Task UntilAsync(int node, bool isReady)
-        {
-            var watch = Stopwatch.StartNew();
-            using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-            while (IsReady(node) != isReady)
-            {
-                Assert.True(watch.Elapsed < Limit, $"n{node} is {(isReady ? "not " : "")}ready after {Limit}: {Volatile.Read(ref _missing[node])}");
-                await looks.WaitForNextTickAsync();
-            }
-        }
+        private bool IsReady(int node) => Volatile.Read(ref _missing[node]) is null;
+
+        private Task UntilAsync(int node, bool isReady) => Eventually.HoldsAsync(
+            Limit, () => Task.FromResult(IsReady(node) == isReady), $"n{node} is {(isReady ? "" : "not ")}ready",
+            () => Task.FromResult(Volatile.Read(ref _missing[node]) ?? ""));
 
         private async Task WatchAsync(ProcessCluster cluster, int node, CancellationToken stop)
         {
-            using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+            using var polls = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
             while (!stop.IsCancellationRequested)
             {
                 string? missing = null;
@@ -134,7 +95,7 @@ public sealed class RollingRestartTests
                 }
 
                 Volatile.Write(ref _missing[node], missing);
-                await looks.WaitForNextTickAsync(CancellationToken.None);
+                await polls.WaitForNextTickAsync(CancellationToken.None);
             }
         }
     }

@@ -59,7 +59,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
             await projection.WaitForLineAsync($"Resuming after offset {after}", Limit);
             await projection.WaitForLineAsync("order-7: ItemAdded { Item = apple }", Limit);
             // It stores the offset after it has printed the event.
-            await Wait.UntilAsync(Limit, async () => await OffsetAsync() == sequenceNr, "the projection has stored its offset");
+            await Eventually.HoldsAsync(Limit, async () => await OffsetAsync() == sequenceNr, "the projection has stored its offset");
         }
     }
 
@@ -86,7 +86,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
             using var placed = await shop.Browser.PostAsync("order", null);
             Assert.EndsWith(": apple, plum", await placed.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             order = placed.RequestMessage!.RequestUri!.PathAndQuery;
-            await Wait.UntilAsync(
+            await Eventually.HoldsAsync(
                 Limit, async () => (await shop.Browser.GetStringAsync("")).Contains("<li>apple: 1</li><li>plum: 1</li>", StringComparison.Ordinal), "the bestsellers");
         }
 
@@ -115,9 +115,9 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     /// <summary>A sample that serves pages, and a browser that keeps its cookies.</summary>
     private sealed class Site : IAsyncDisposable
     {
-        private readonly AkkaKvProcess _process;
+        private readonly ChildProcess _process;
 
-        private Site(AkkaKvProcess process, string address)
+        private Site(ChildProcess process, string address)
         {
             _process = process;
             Browser = new HttpClient { BaseAddress = new Uri(address), Timeout = Limit };

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Testing;
 
@@ -14,31 +13,10 @@ public sealed class SmokeTests
     [Trait("Category", "Soak")]
     public async Task Smoke_test_should_pass_on_the_build_output()
     {
-        var start = new ProcessStartInfo("bash", [Path.Combine(Root(), "docker", "smoke.sh"), "published", AppContext.BaseDirectory])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        var start = Command.StartInfo(
+            "bash", [Path.Combine(Command.Repository, "docker", "smoke.sh"), "published", AppContext.BaseDirectory]);
         start.Environment["PORTS"] = string.Join(' ', ProcessCluster.FreePorts(6).Select(port => port.ToString(CultureInfo.InvariantCulture)));
-        using var smoke = Process.Start(start)!;
-        using var limit = new CancellationTokenSource(Limit);
-        var (said, complained) = (smoke.StandardOutput.ReadToEndAsync(CancellationToken.None), smoke.StandardError.ReadToEndAsync(CancellationToken.None));
-        try
-        {
-            await smoke.WaitForExitAsync(limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            smoke.Kill(entireProcessTree: true);
-        }
-
-        Assert.True(smoke is { HasExited: true, ExitCode: 0 }, $"{await said}\n{await complained}");
-    }
-
-    private static string Root()
-    {
-        var folder = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(folder.FullName, "AkkaKv.sln"))) folder = folder.Parent!;
-        return folder.FullName;
+        var (exitCode, output, error) = await Command.TryRunAsync(start, limit: Limit);
+        Assert.True(exitCode == 0, $"{output}\n{error}");
     }
 }

@@ -48,7 +48,7 @@ public sealed partial class StreamingTests : IDisposable
             var before = await MetricAsync(cluster, Receiver, Pulled());
             await cluster.StartAsync(0, 1, 2);
 
-            await Wait.UntilAsync(Limit, async () => await MetricAsync(cluster, Receiver, Pulled()) > before + 50_000, "n3 streams again");
+            await Eventually.HoldsAsync(Limit, async () => await MetricAsync(cluster, Receiver, Pulled()) > before + 50_000, "n3 streams again");
             await cluster.KillAsync(Receiver);
             await cluster.StartAsync(Receiver);
             await VerifyAsync(cluster);
@@ -70,7 +70,7 @@ public sealed partial class StreamingTests : IDisposable
         {
             await FillAsync(cluster);
             await JoinAsync(cluster);
-            await Wait.UntilAsync(Limit, async () => await MetricAsync(cluster, Receiver, Pulled()) > 100_000, "n3 is streaming");
+            await Eventually.HoldsAsync(Limit, async () => await MetricAsync(cluster, Receiver, Pulled()) > 100_000, "n3 is streaming");
             var filler = Path.Combine(disk, "filler");
             await Assert.ThrowsAsync<IOException>(() => File.WriteAllBytesAsync(filler, new byte[64 << 20]));
 
@@ -123,7 +123,7 @@ public sealed partial class StreamingTests : IDisposable
     private async Task<PlanResponse> JoinAsync(ProcessCluster cluster)
     {
         cluster.Begin(Receiver);
-        await Wait.UntilAsync(Limit, async () => (await GetAsync<PlanResponse>(cluster, 1, "/cluster/plan")).Waiting.Count > 0, "n3 waits to join");
+        await Eventually.HoldsAsync(Limit, async () => (await GetAsync<PlanResponse>(cluster, 1, "/cluster/plan")).Waiting.Count > 0, "n3 waits to join");
         using var staged = await _http.PostAsync(cluster.HttpOf(1, "/cluster/plan:join?node=n3"), null);
         using var committed = await _http.PostAsync(cluster.HttpOf(1, "/cluster/commit"), null);
         Assert.True(committed.IsSuccessStatusCode, await committed.Content.ReadAsStringAsync());
@@ -132,7 +132,7 @@ public sealed partial class StreamingTests : IDisposable
 
     private async Task VerifyAsync(ProcessCluster cluster)
     {
-        await Wait.UntilAsync(Limit, AreDoneAsync, "the partitions have moved", () => _http.GetStringAsync(cluster.HttpOf(1, "/cluster/moves")));
+        await Eventually.HoldsAsync(Limit, AreDoneAsync, "the partitions have moved", () => _http.GetStringAsync(cluster.HttpOf(1, "/cluster/moves")));
         await cluster.UntilReadyAsync(0, 1, 2, 3);
         // Compare the owners before any read can repair them.
         for (var key = 0; key < Keys; key++)
@@ -159,7 +159,7 @@ public sealed partial class StreamingTests : IDisposable
         Assert.Equal(ValueOf(key), found.RootElement.GetProperty("value").GetString());
     });
 
-    private Task UntilAsync(ProcessCluster cluster, int node, Func<MoveProgressInfo, bool> holds, string what) => Wait.UntilAsync(
+    private Task UntilAsync(ProcessCluster cluster, int node, Func<MoveProgressInfo, bool> holds, string what) => Eventually.HoldsAsync(
         Limit, async () => holds((await GetAsync<MovesResponse>(cluster, node, "/cluster/moves")).Progress!), what,
         () => _http.GetStringAsync(cluster.HttpOf(node, "/cluster/moves")));
 

@@ -174,7 +174,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
         await primary.CallAsync("HSET k f v", 6);
         await using var replica = await ValkeyServer.StartAsync("--replicaof", "127.0.0.1", $"{primary.Port}");
 
-        await Wait.UntilAsync(
+        await Eventually.HoldsAsync(
             TimeSpan.FromSeconds(60),
             async () => (await Cluster.RunAsync("import", "--redis", replica.Url)).ExitCode == ExitCode.Success,
             "the replica is in sync and is imported");

@@ -47,7 +47,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
         {
             await InjectFaultsAsync(cluster, Math.Max(2, TestSize.Number("AKKAKV_REDIS_FAULTS", 2)), clients);
             // On a busy machine, most calls so far may have timed out.
-            await Wait.UntilAsync(
+            await Eventually.HoldsAsync(
                 Limit, () => Outcomes.All(_coverage.ContainsKey) || clients.Exists(client => client.IsFaulted), "every outcome has occurred");
         }
         finally
@@ -112,7 +112,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
         Task ProgressAsync(int histories)
         {
             var target = _coverage.GetValueOrDefault("history") + histories;
-            return Wait.UntilAsync(
+            return Eventually.HoldsAsync(
                 Limit, () => _coverage.GetValueOrDefault("history") >= target || clients.Exists(client => client.IsFaulted), "the clients made progress");
         }
     }

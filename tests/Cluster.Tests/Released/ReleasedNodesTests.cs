@@ -97,7 +97,7 @@ public sealed class ReleasedNodesTests
             }
 
             Exception? denial = null;
-            await Wait.UntilAsync(
+            await Eventually.HoldsAsync(
                 Limit, async () => (denial = await Record.ExceptionAsync(() => client.GetAsync("released-0"))) is not null, "the read is denied");
             var error = release == ReleasedBuild.Third ? "Unauthorized" : "BadRequest";
             Assert.StartsWith($"{error}: This cluster requires a login.", denial!.Message, StringComparison.Ordinal);
@@ -154,7 +154,7 @@ public sealed class ReleasedNodesTests
 
         async Task WriteAsync(int door, string key, string value)
         {
-            await Wait.UntilAsync(Limit, async () =>
+            await Eventually.HoldsAsync(Limit, async () =>
             {
                 using var answer = await http.PutAsync(cluster.HttpOf(door, $"/kv/{key}?value={Uri.EscapeDataString(value)}"), null);
                 return answer.StatusCode == HttpStatusCode.NoContent;
@@ -167,7 +167,7 @@ public sealed class ReleasedNodesTests
             foreach (var (key, value) in written.Where(pair => isAsked is null || isAsked(pair.Key)))
             {
                 var door = cluster.HttpOf(key.Length % Nodes, $"/kv/{key}?r=all&strict=true");
-                await Wait.UntilAsync(Limit, async () =>
+                await Eventually.HoldsAsync(Limit, async () =>
                 {
                     using var answer = await http.GetAsync(door);
                     if (answer.StatusCode == HttpStatusCode.ServiceUnavailable) return false;
@@ -207,7 +207,7 @@ public sealed class ReleasedNodesTests
             Assert.Equal(HttpStatusCode.OK, plan.StatusCode);
             using var commit = await http.PostAsync(cluster.HttpOf(planner, "/cluster/commit"), null);
             Assert.True(commit.StatusCode == HttpStatusCode.OK, await commit.Content.ReadAsStringAsync());
-            await Wait.UntilAsync(
+            await Eventually.HoldsAsync(
                 Limit, () => RingMoves.AreDoneAsync(http, Enumerable.Range(0, Nodes).Select(cluster.AddressOf)), "the partitions have moved");
         }
     }

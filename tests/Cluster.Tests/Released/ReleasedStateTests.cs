@@ -34,7 +34,7 @@ public sealed class ReleasedStateTests
                 await released.WaitForLineAsync("n1 serves", Limit);
                 using var put = await http.PutAsync(new Uri(door + "/kv/akka-persistence%2Fjournal%2Fcart-7%2F1?value=mine&timeout=60000"), null);
                 Assert.Equal(HttpStatusCode.NoContent, put.StatusCode);
-                await Wait.UntilAsync(Limit, async () =>
+                await Eventually.HoldsAsync(Limit, async () =>
                 {
                     using var paused = await http.PostAsync(new Uri(door + "/cluster/repair:pause?partition=3"), null);
                     return paused.IsSuccessStatusCode && await StateAsync() == "paused";
@@ -46,7 +46,7 @@ public sealed class ReleasedStateTests
 
             await using var node = AkkaKvProcess.Start("node", "--config", configuration);
             await node.WaitForLineAsync("n1 serves", Limit);
-            await Wait.UntilAsync(Limit, async () => await StateAsync() == "paused", "the job is there again, paused as it was");
+            await Eventually.HoldsAsync(Limit, async () => await StateAsync() == "paused", "the job is there again, paused as it was");
             Assert.Equal(["akka-persistence/journal/cart-7/1"], await KeysAsync());
 
             async Task<string?> StateAsync()

@@ -87,7 +87,7 @@ public sealed class RollbackTests
                 Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
             }
 
-            await Wait.UntilAsync(Limit, () => RingMoves.AreDoneAsync(http, addresses), "the partitions have moved");
+            await Eventually.HoldsAsync(Limit, () => RingMoves.AreDoneAsync(http, addresses), "the partitions have moved");
         }
     }
 
@@ -98,7 +98,7 @@ public sealed class RollbackTests
         do
         {
             KeyPage? page = null;
-            await Wait.UntilAsync(Limit, async () => (page = await kv.SendAsync(list) as KeyPage) is not null, "all replicas list their keys");
+            await Eventually.HoldsAsync(Limit, async () => (page = await kv.SendAsync(list) as KeyPage) is not null, "all replicas list their keys");
             foreach (var (key, row) in page!.Rows)
                 rows.Add(Text(key), string.Join('|', row.Versions.Select(version => Text(version.Value)).Order(StringComparer.Ordinal)));
             list = list with { From = page.Next };

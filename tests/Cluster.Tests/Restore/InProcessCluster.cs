@@ -71,7 +71,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
         if (Interlocked.Exchange(ref _nodes[node], null) is { } running) await running.StopAsync();
     }
 
-    public Task UntilUpAsync(int nodes) => Wait.UntilAsync(
+    public Task UntilUpAsync(int nodes) => Eventually.HoldsAsync(
         Limit,
         async () => await RunAsync("status", "--json") is { Output.Length: > 0 } status
             && status.Json.GetProperty("members").EnumerateArray()

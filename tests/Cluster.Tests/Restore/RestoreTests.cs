@@ -36,7 +36,7 @@ public sealed class RestoreTests : IDisposable
         var written = new int[16];
         using var stop = new CancellationTokenSource();
         var load = Task.WhenAll(Enumerable.Range(0, written.Length).Select(WriteAsync));
-        await Wait.UntilAsync(Limit, () => load.IsCompleted || !written.Contains(0), "every writer has written");
+        await Eventually.HoldsAsync(Limit, () => load.IsCompleted || !written.Contains(0), "every writer has written");
         var acknowledged = written.ToArray();
 
         await source.JsonAsync("backup", "create", Target);
@@ -135,7 +135,7 @@ public sealed class RestoreTests : IDisposable
         if (recovers)
         {
             await source.JsonAsync("cluster", "recover", "--restored");
-            await Wait.UntilAsync(Limit, async () => await RevisionAsync(source) > int.MaxValue, "the recovery raises the revisions");
+            await Eventually.HoldsAsync(Limit, async () => await RevisionAsync(source) > int.MaxValue, "the recovery raises the revisions");
         }
 
         var issued = (await source.SendAsync<Acquired>(new Acquire("lock/later", Guid.NewGuid(), Hour))).FencingToken;

@@ -55,18 +55,18 @@ internal sealed class Container : IDisposable
     /// <summary>Sends a signal, such as TERM, to the container's process if it is running.</summary>
     public async Task SignalAsync(string signal)
     {
-        if (MainProcess() is { } id) await Programs.RunAsync(Programs.Start("kill", ["-s", signal, id]));
+        if (MainProcess() is { } id) await Command.TryRunAsync(Command.StartInfo("kill", ["-s", signal, id]));
     }
 
     /// <summary>Runs a command in the container, as <c>kubectl exec</c> does.</summary>
-    public Task<(int ExitCode, string Output, string Error)> ExecAsync(string[] command, string input) => Programs.RunAsync(
+    public Task<(int ExitCode, string Output, string Error)> ExecAsync(string[] command, string input) => Command.TryRunAsync(
         Start(["--target", MainProcess()!, "--net", "--uts", "--pid", "--mount", "--root", "--wd", .. AsUser(command)]), input);
 
     public void Dispose() => _launcher.Dispose();
 
     private ProcessStartInfo Start(string[] arguments)
     {
-        var start = Programs.Start("nsenter", arguments);
+        var start = Command.StartInfo("nsenter", arguments);
         start.Environment.Clear();
         start.Environment["PATH"] = "/dotnet:/app:/usr/sbin:/usr/bin";
         start.Environment["HOME"] = "/";

@@ -1,4 +1,3 @@
-using AkkaKv.Cluster.Tests;
 using AkkaKv.Testing;
 
 namespace AkkaKv.Deployment.Tests;

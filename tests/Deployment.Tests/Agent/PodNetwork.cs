@@ -1,5 +1,4 @@
 using System.Net.NetworkInformation;
-using AkkaKv.Cluster.Tests;
 
 namespace AkkaKv.Deployment.Tests;
 

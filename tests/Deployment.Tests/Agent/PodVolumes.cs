@@ -1,4 +1,3 @@
-using AkkaKv.Cluster.Tests;
 using k8s;
 using k8s.Models;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using AkkaKv.Cluster.Tests;
 
 namespace AkkaKv.Deployment.Tests;
 
@@ -26,7 +25,7 @@ internal sealed class Sandbox : IAsyncDisposable
     public static async Task<Sandbox> CreateAsync(string hostName)
     {
         const string Idle = """hostname "$0" && ip link set lo up && echo ready && exec cat""";
-        var holder = Process.Start(Programs.Start("unshare", ["--net", "--uts", "--pid", "--fork", "--kill-child", "sh", "-c", Idle, hostName]))!;
+        var holder = Process.Start(Command.StartInfo("unshare", ["--net", "--uts", "--pid", "--fork", "--kill-child", "sh", "-c", Idle, hostName]))!;
         if (await holder.StandardOutput.ReadLineAsync() == "ready") return new Sandbox(holder);
         using (holder) throw new InvalidOperationException($"Cannot create namespaces: {await holder.StandardError.ReadToEndAsync()}");
     }

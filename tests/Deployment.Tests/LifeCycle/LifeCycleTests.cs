@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.Net;
 using AkkaKv.Cluster.Tests;
+using AkkaKv.Testing;
 using k8s;
 using k8s.Autorest;
 using k8s.Models;
@@ -61,9 +62,18 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
         await installation.InstallAsync(selected?.Contains("upgrade") == false ? overlay : await ReleasedOverlayAsync(cluster));
         await cluster.ExecAsync(Pods[0], ["akkakv", "cluster", "rule", "strong/", "strong"]);
         await cluster.ExecAsync(Pods[0], ["akkakv", "cluster", "commit"]);
-        await using var load = new ServiceLoad(installation, LowRate);
-        await cluster.UntilAsync("the first writes are acknowledged", () => Task.FromResult(load.Writes >= 100));
-        cluster.Log.Write($"First start: {load.Check()}");
+        await using var load = new CheckedLoad(installation.Http, new(_ => installation.ServiceUrl("/"))
+        {
+            Clients = 6,
+            PerSecond = LowRate,
+            // Every write has a new key, so that no later write can hide a lost one.
+            KeyOf = (client, number) => $"{(client == 0 ? "strong" : "load")}/{client}-{number}",
+            ReadAfter = number => number % 2 == 0 ? number : number / 2,
+            RetryLimit = TimeSpan.FromSeconds(60),
+            RetriesUncertainRequests = true,
+        });
+        await cluster.UntilAsync("the first writes are acknowledged", () => Task.FromResult(load.Acknowledged.Count >= 100));
+        cluster.Log.Write($"First start: {load.Check().Summary}");
 
         var phases = new OrderedDictionary<string, Func<Task>>
         {
@@ -77,11 +87,11 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
         {
             Assert.True(phases.ContainsKey(name), $"{PhasesVariable} has '{name}', but the phases are {string.Join(", ", phases.Keys)}.");
             await phases[name]();
-            cluster.Log.Write($"Phase {name}: {load.Check()}");
+            cluster.Log.Write($"Phase {name}: {load.Check().Summary}");
         }
 
-        await load.StopAndVerifyAsync();
-        cluster.Log.Write($"All {load.Writes} acknowledged writes were read back");
+        await load.StopAndVerifyAsync("strict=true");
+        cluster.Log.Write($"All {load.Acknowledged.Count} acknowledged writes were read back");
         // The permanent nodes stop only when asked, and within the grace period.
         Assert.All(cluster.Context.Exits.Where(exit => Pods.Contains(exit.Pod)), exit => Assert.Equal((true, 0), (exit.WasDeleted, exit.Code)));
         // The others exit when they have left the ring. They are restarted, and may be deleted before they can handle SIGTERM.
@@ -163,7 +173,7 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
     }
 
     /// <summary>Grows twice, because the second time the new pods get the retained volumes of nodes that have left the ring.</summary>
-    private static async Task AutoscaleAsync(Installation installation, ServiceLoad load)
+    private static async Task AutoscaleAsync(Installation installation, CheckedLoad load)
     {
         foreach (var (rate, nodes) in new[] { (HighRate, 5), (LowRate, 3), (HighRate, 5) })
         {

@@ -64,7 +64,7 @@ internal sealed class ObjectStore(Sandbox sandbox, string address) : IAsyncDispo
             HOME=/tmp exec ./weed server -dir=/tmp -ip={address} -master.telemetry=false -master.volumeSizeLimitMB=16 -volume.max=32 \
               -s3 -s3.config=identities.json
             """;
-        _server = Process.Start(Programs.Start("nsenter", [.. sandbox.EnterOptions, "unshare", "--mount", "--propagation=private", "sh", "-c", script]));
+        _server = Process.Start(Command.StartInfo("nsenter", [.. sandbox.EnterOptions, "unshare", "--mount", "--propagation=private", "sh", "-c", script]));
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         await cluster.UntilAsync("the bucket exists", async () =>

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using AkkaKv.Cluster.Tests;
 using k8s;
 using k8s.Models;
 using Xunit.Abstractions;
@@ -75,7 +74,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Polls until a condition holds. A timeout reports the pods, the latest events and the end of each log.</summary>
     public async Task UntilAsync(string what, Func<Task<bool>> holds, Func<string>? describe = null)
     {
-        await Wait.UntilAsync(Limit, () =>
+        await Eventually.HoldsAsync(Limit, () =>
         {
             Agent.ThrowIfFailed();
             return holds();

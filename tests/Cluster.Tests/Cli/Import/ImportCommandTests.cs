@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using AkkaKv.Cluster.Tests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 
@@ -220,7 +219,7 @@ public sealed class ImportCommandTests : IDisposable
         using var importer = new Importer(client, writers: 1, TimeSpan.FromMinutes(1), default, TimeProvider.System);
 
         var import = importer.RunAsync(source, stop.Token);
-        await Wait.UntilAsync(TimeSpan.FromMinutes(1), () => importer.LinesRead >= InFlightQueuedAndInHand, "the queue is full");
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(1), () => importer.LinesRead >= InFlightQueuedAndInHand, "the queue is full");
         stop.Request();
         var failure = await Record.ExceptionAsync(() => import);
         response.SetResult(true);

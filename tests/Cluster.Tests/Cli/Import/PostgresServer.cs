@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using AkkaKv.Testing;
 
 namespace AkkaKv.Cli.Tests;
@@ -13,7 +11,7 @@ public sealed class PostgresServer : IAsyncLifetime, IDisposable
 
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = LoopbackPorts.Reserve();
-    private Process? _server;
+    private ChildProcess? _server;
 
     public static string? SkipReason => ExternalPrograms.SkipReason(Locate("initdb"), Locate("postgres"), Locate("pg_ctl"))
         ?? (Environment.IsPrivilegedProcess ? ExternalPrograms.SkipReason("chown", "setpriv") : null);
@@ -34,36 +32,23 @@ public sealed class PostgresServer : IAsyncLifetime, IDisposable
         if (Environment.IsPrivilegedProcess)
             await RunAsync("chown", "-R", "nobody", _folder.Path);
         string[] settings = ["--username=tester", $"--pwfile={password}", "--auth=scram-sha-256", "--no-sync", "--encoding=UTF8", "--locale=C"];
-        await RunAsync([.. Command("initdb"), "-D", Data, .. settings]);
-        _server = Start(
-            [.. Command("postgres"), "-D", Data, "-p", Port, "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=", "-c", "fsync=off"]);
-        var log = new StringBuilder();
-        while (await _server.StandardError.ReadLineAsync() is { } line)
-        {
-            log.AppendLine(line);
-            if (!line.Contains("ready to accept connections", StringComparison.Ordinal))
-                continue;
-            // Drain the log so that the server never blocks on it.
-            _ = _server.StandardError.ReadToEndAsync();
-            return;
-        }
-
-        throw new InvalidOperationException("PostgreSQL did not start:\n" + log);
+        await RunAsync([.. Unprivileged("initdb"), "-D", Data, .. settings]);
+        _server = new ChildProcess(
+            [.. Unprivileged("postgres"), "-D", Data, "-p", Port, "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=", "-c", "fsync=off"],
+            "/");
+        await _server.WaitForLineAsync("ready to accept connections", Eventually.Limit);
     }
 
     public async Task DisposeAsync()
     {
         if (_server is null)
             return;
-        await RunAsync([.. Command("pg_ctl"), "stop", "-D", Data, "-m", "immediate"]);
-        await _server.WaitForExitAsync();
+        await RunAsync([.. Unprivileged("pg_ctl"), "stop", "-D", Data, "-m", "immediate"]);
+        await _server.WaitForExitAsync(Eventually.Limit);
+        await _server.DisposeAsync();
     }
 
-    public void Dispose()
-    {
-        _server?.Dispose();
-        _folder.Dispose();
-    }
+    public void Dispose() => _folder.Dispose();
 
     /// <summary>Debian installs the server programs outside the PATH.</summary>
     private static string Locate(string name) => Directory.Exists("/usr/lib/postgresql")
@@ -71,24 +56,9 @@ public sealed class PostgresServer : IAsyncLifetime, IDisposable
         : name;
 
     /// <summary>PostgreSQL refuses to run as root.</summary>
-    private static string[] Command(string name) => Environment.IsPrivilegedProcess
+    private static string[] Unprivileged(string name) => Environment.IsPrivilegedProcess
         ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", Locate(name)]
         : [Locate(name)];
 
-    private static async Task RunAsync(params string[] command)
-    {
-        using var process = Start(command);
-        var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        if (process.ExitCode != 0)
-            throw new InvalidOperationException($"{string.Join(' ', command)} failed:\n{await output}{await error}");
-    }
-
-    private static Process Start(params string[] command)
-    {
-        var start = new ProcessStartInfo(command[0]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = "/" };
-        foreach (var word in command[1..])
-            start.ArgumentList.Add(word);
-        return Process.Start(start)!;
-    }
+    private static Task<string> RunAsync(params string[] command) => Command.RunAsync("/", command[0], command[1..]);
 }
