@@ -41,7 +41,7 @@ public sealed class CoordinatorTests
     private ReadOnlyMemory<byte> KeyBytes => Encoding.UTF8.GetBytes(_key);
 
     [Fact]
-    public void equal_vectors_different_siblings()
+    public void Records_with_equal_vectors_and_different_siblings_should_be_reconciled()
     {
         var vector = VersionVector.Of(new VectorEntry(new VersionActor(A, 1), 1), new VectorEntry(new VersionActor(B, 1), 1));
         var one = new Record(vector, [Version("v1", A)]);

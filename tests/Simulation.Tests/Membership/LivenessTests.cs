@@ -69,7 +69,7 @@ public sealed class LivenessTests
     });
 
     [Fact]
-    public void one_link_cut() => ForSeeds(seed =>
+    public void Single_failed_link_should_be_routed_around() => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, 3 + (seed % 3));
         world.RunFor(3000);
@@ -87,7 +87,7 @@ public sealed class LivenessTests
     });
 
     [Fact]
-    public void cut_off_alone() => ForSeeds(seed =>
+    public void Isolated_node_should_treat_its_peers_as_unreachable() => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, 5);
         world.RunFor(3000);

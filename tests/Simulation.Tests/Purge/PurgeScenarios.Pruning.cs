@@ -6,7 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 public sealed partial class PurgeScenarios
 {
     [Fact]
-    public void hot_key_keeps_its_size()
+    public void Hot_key_should_not_grow()
     {
         var longest = 0;
         for (var round = 0; round < 100; round++)
@@ -88,7 +88,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void retry_acknowledged_then_deleted()
+    public void Retried_write_should_stay_deleted()
     {
         // v1 timed out on A and was retried on B. A delete saw only B's copy, and the deduplication entry hides A's late copy.
         Sibling Copy(PurgeNode at, bool isRetry) => Tombstone(at, 1).Siblings[0] with

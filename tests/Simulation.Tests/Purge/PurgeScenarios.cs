@@ -20,7 +20,7 @@ public sealed partial class PurgeScenarios
     private PurgeNode D => _world.D;
 
     [Fact]
-    public void purge_ping_pong()
+    public void Purged_tombstone_should_not_return_from_another_owner()
     {
         PutAndDelete();
         var run = Begun(A);
@@ -45,7 +45,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void stale_copy_blocks_purge()
+    public void Stale_copy_should_block_a_purge()
     {
         // D holds V1, for example as a former replica, after a canceled move, or with a hint.
         C.IsUp = false;
@@ -68,7 +68,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void message_older_than_purge()
+    public void Message_from_before_a_purge_should_not_resurrect_the_key()
     {
         _world.Put(Key, A);
         _world.Settle();
@@ -88,7 +88,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void member_down_blocks_purge()
+    public void Down_member_should_block_a_purge()
     {
         PutAndDelete();
         D.IsUp = false;
@@ -101,7 +101,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void two_shard_coordinators()
+    public void Concurrent_purges_should_keep_live_keys()
     {
         var kept = _world.Put("b", A);
         PutAndDelete();
@@ -124,7 +124,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void owner_unreachable_during_raise()
+    public void Purge_should_keep_tombstones_if_an_owner_misses_the_new_purge_number()
     {
         _world.Put("b", A);
         PutAndDelete();
@@ -143,7 +143,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void joiner_takes_all_purge_numbers()
+    public void Joining_node_should_adopt_all_purge_numbers()
     {
         _world.Put(Key, A);
         _world.Settle();
@@ -164,7 +164,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void expired_uncovers_older()
+    public void Expiry_should_not_resurrect_an_older_value()
     {
         _world.Put(Key, A);
         _world.Settle();
@@ -186,7 +186,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void returned_copy_is_not_incremented()
+    public void Restored_copy_should_not_continue_its_old_counter()
     {
         var first = _world.Put(Key, A);
         _world.Settle();
@@ -207,7 +207,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void lost_dot_is_not_covered()
+    public void New_write_should_not_cover_a_lost_dot()
     {
         // A's delete is purged, and its next write is durable only on B and C when A crashes. A must not assign that dot again.
         PutAndDelete();
@@ -224,7 +224,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void equal_vectors_different_siblings()
+    public void Records_with_equal_vectors_and_different_siblings_should_be_reconciled()
     {
         // Each of two deletes exists only on its own replica. Then each replica gets a vector that covers both, without the other's
         // sibling.

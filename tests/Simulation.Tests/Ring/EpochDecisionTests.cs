@@ -35,7 +35,7 @@ public sealed class EpochDecisionTests
     });
 
     [Fact]
-    public void claimant_gone()
+    public void Lost_proposer_should_be_removable_from_the_ring()
     {
         // n1, the proposer so far, fails permanently with a move pending. n2 takes the next step and replaces n1.
         var first = RingChange.Apply(RingOf(4), [new JoinEdit(Card(5))]);

@@ -69,7 +69,7 @@ public sealed class RingDecisionTests
     }
 
     [Fact]
-    public void claimant_dies_mid_epoch()
+    public void Ring_decision_should_survive_a_proposer_crash()
     {
         // Acceptors 1 and 2 of five accepted the first proposer's ring before it died, and its message to another acceptor is still in
         // flight. A second proposer starts. Try every order of prepares, and every arrival time and recipient for the late message.
@@ -83,7 +83,7 @@ public sealed class RingDecisionTests
     }
 
     [Fact]
-    public void undecided_ring_is_not_used()
+    public void Undecided_ring_should_not_be_used()
     {
         var acceptors = Acceptors(3);
         var claimant = new RingProposer(new Ballot(1, 1), First, required: 3);

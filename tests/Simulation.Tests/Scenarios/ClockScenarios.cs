@@ -19,7 +19,7 @@ public sealed class ClockScenarios
     }
 
     [Fact]
-    public void clock_400ms_ahead()
+    public void Later_write_should_win_despite_a_clock_400_ms_ahead()
     {
         _cluster["A"].Time.Lead = TimeSpan.FromMilliseconds(400);
         _cluster.Network.Drops = (_, to, message) => to.Name == "C" && message is ReplicaStore;
@@ -65,7 +65,7 @@ public sealed class ClockScenarios
     }
 
     [Fact]
-    public void stamp_from_next_year()
+    public void Node_with_a_clock_a_year_ahead_should_reject_time_dependent_writes()
     {
         _cluster["A"].Time.Lead = Year;
         _cluster.Send<Written>("A", _cluster.Put(_last, "by another owner", w: 3));
@@ -91,7 +91,7 @@ public sealed class ClockScenarios
     }
 
     [Fact]
-    public void clock_a_year_ahead_sheds_nothing()
+    public void Clock_a_year_ahead_should_not_discard_unexpired_values()
     {
         _cluster.Send<Written>("A", Expiring("v1", TimeSpan.FromDays(10), w: 3));
         _cluster.Settle();
@@ -112,7 +112,7 @@ public sealed class ClockScenarios
     }
 
     [Fact]
-    public void expired_uncovers_older()
+    public void Expiry_should_not_resurrect_an_older_value()
     {
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1", w: 3));
         _cluster.Settle();

@@ -22,7 +22,7 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void hint_removed_for_another_version()
+    public void Hint_should_not_be_removed_by_the_delivery_of_another_version()
     {
         _cluster.CutOff("C");
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
@@ -44,14 +44,15 @@ public sealed class HintScenarios
 
     [Fact]
     public void Hint_removed_for_another_version_should_be_detected() =>
-        Assert.ThrowsAny<XunitException>(new HintScenarios(PlantedBug.HintRemovedForAnotherVersion).hint_removed_for_another_version);
+        Assert.ThrowsAny<XunitException>(
+            new HintScenarios(PlantedBug.HintRemovedForAnotherVersion).Hint_should_not_be_removed_by_the_delivery_of_another_version);
 
     /// <summary>
     /// B and C accepted v1 while A was down. After A restarts, and before B reports its hint, a blind put at A must not create a sibling of
     /// v1.
     /// </summary>
     [Fact]
-    public void blind_put_after_restart()
+    public void Blind_put_after_a_restart_should_not_create_a_sibling()
     {
         _cluster.Simulation.TellsHints = true;
         _cluster.TakeDown("A");
@@ -72,10 +73,11 @@ public sealed class HintScenarios
 
     [Fact]
     public void Node_that_catches_up_too_early_should_be_detected() =>
-        Assert.ThrowsAny<XunitException>(new HintScenarios(PlantedBug.CaughtUpTooEarly).blind_put_after_restart);
+        Assert.ThrowsAny<XunitException>(
+            new HintScenarios(PlantedBug.CaughtUpTooEarly).Blind_put_after_a_restart_should_not_create_a_sibling);
 
     [Fact]
-    public void two_hints_one_copy()
+    public void Copy_should_be_kept_until_both_of_its_hints_are_delivered()
     {
         _cluster.CutOff("B");
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
@@ -101,7 +103,7 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void hint_holder_becomes_owner()
+    public void Hint_holder_that_becomes_an_owner_should_keep_its_copy()
     {
         var hints = new HintIndex();
         var settle = new RemoveHintRequest(Encoding.UTF8.GetBytes(_key), _cluster["C"].Id, HintHash: 7, RecordHash: 8);
@@ -113,7 +115,7 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void three_nodes_no_fallback()
+    public void Owners_should_hold_the_hints_if_there_is_no_fallback()
     {
         var cluster = new ScriptedCluster();
         var keys = Enumerable.Range(0, 40).Select(number => $"key{number}").ToList();
@@ -133,7 +135,7 @@ public sealed class HintScenarios
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void late_owner_gets_a_hint(int nodes)
+    public void Owner_that_responds_late_should_get_a_hint(int nodes)
     {
         var cluster = new ScriptedCluster(nodes);
         var key = cluster.KeyOf("A", "B", "C");
@@ -148,7 +150,7 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void no_owner_reachable()
+    public void Fallbacks_should_accept_a_write_if_no_owner_is_reachable()
     {
         _cluster.CutOff("A", "B", "C");
         var written = _cluster.Send<Written>("D", _cluster.Put(_key, "v1"));
@@ -165,7 +167,7 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void forgotten_dot_is_not_reused()
+    public void Fallback_should_not_reuse_a_dot_after_handoff()
     {
         _cluster.CutOff("A", "B", "C");
         var first = _cluster.Send<Written>("D", _cluster.Put(_key, "v1"));
@@ -185,7 +187,7 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void floor_at_fallbacks()
+    public void Session_read_should_find_its_write_on_fallbacks()
     {
         _cluster.CutOff("A", "B", "C");
         var written = _cluster.Send<Written>("D", _cluster.Put(_key, "v1"));
@@ -203,7 +205,7 @@ public sealed class HintScenarios
     }
 
     [Fact]
-    public void one_link_cut()
+    public void Single_failed_link_should_be_routed_around()
     {
         _cluster.Cut("A", "B");
         var written = _cluster.Send<Written>("A", _cluster.Put(_key, "v1", w: 3));
@@ -288,7 +290,7 @@ public sealed class HintScenarios
     /// which survive restarts, and C receives every write.
     /// </summary>
     [Fact]
-    public void hints_beyond_bound()
+    public void Hints_over_the_limit_should_collapse_into_ranges()
     {
         _cluster.Simulation.HintLimitBytes = 500;
         var keys = Enumerable.Range(0, 60).Select(number => $"key{number}").ToList();
@@ -334,7 +336,8 @@ public sealed class HintScenarios
 
     [Fact]
     public void Hints_dropped_at_the_limit_should_be_detected() =>
-        Assert.ThrowsAny<XunitException>(new HintScenarios(PlantedBug.HintsDroppedWhenFull).hints_beyond_bound);
+        Assert.ThrowsAny<XunitException>(
+            new HintScenarios(PlantedBug.HintsDroppedWhenFull).Hints_over_the_limit_should_collapse_into_ranges);
 
     /// <summary>
     /// C has received some of D's hints when it is permanently lost and replaced by F. The remaining hints go to the current owners.

@@ -28,7 +28,7 @@ public sealed class MoveScenarios
     private int Partition => Simulation.Ring.PartitionOf(Simulation.TokenOf(_key));
 
     [Fact]
-    public void pending_owner_is_not_half_a_quorum()
+    public void Pending_owner_should_not_count_toward_the_old_quorum()
     {
         var context = PutAndRead("v0");
         Take(Next(MovePhase.Pending), "A", "B", "C", "D", "E");
@@ -44,7 +44,7 @@ public sealed class MoveScenarios
     }
 
     [Fact]
-    public void double_write_lost()
+    public void Write_should_need_a_quorum_of_the_new_owners_too()
     {
         var context = PutAndRead("v0");
         Take(Next(MovePhase.Pending), "A", "B", "C", "D", "E");
@@ -66,7 +66,7 @@ public sealed class MoveScenarios
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void pull_from_the_replaced_owner(bool isLost)
+    public void New_owner_should_pull_from_the_replaced_owner_unless_it_is_lost(bool isLost)
     {
         var context = PutAndRead("v0");
         _cluster.Network.Drops = (_, to, message) => to.Name == "A" && message is ReplicaStore;
@@ -91,7 +91,7 @@ public sealed class MoveScenarios
     }
 
     [Fact]
-    public void snapshot_before_pending()
+    public void Pull_should_wait_until_the_old_owners_know_of_the_move()
     {
         var context = PutAndRead("v0");
         var pending = Next(MovePhase.Pending);
@@ -120,10 +120,11 @@ public sealed class MoveScenarios
 
     [Fact]
     public void Streaming_before_the_fence_should_be_detected() =>
-        Assert.ThrowsAny<XunitException>(new MoveScenarios(PlantedBug.MovePulledBeforeFence).snapshot_before_pending);
+        Assert.ThrowsAny<XunitException>(
+            new MoveScenarios(PlantedBug.MovePulledBeforeFence).Pull_should_wait_until_the_old_owners_know_of_the_move);
 
     [Fact]
-    public void flip_seen_by_some()
+    public void Reads_should_see_writes_while_nodes_disagree_on_the_owners()
     {
         // Try every combination of nodes in the pending or moved phase, with every writer and reader.
         var acknowledged = 0;
@@ -143,7 +144,7 @@ public sealed class MoveScenarios
     }
 
     [Fact]
-    public void done_without_the_cut_off()
+    public void Move_should_complete_without_an_isolated_node()
     {
         var context = PutAndRead("v0");
         var pending = Next(MovePhase.Pending);
@@ -209,7 +210,7 @@ public sealed class MoveScenarios
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void hint_for_an_owner_that_leaves(bool knowsHolderOfTheMove)
+    public void Hint_for_a_leaving_owner_should_reach_its_successor(bool knowsHolderOfTheMove)
     {
         var context = PutAndRead("v0");
         _cluster.CutOff("C");
@@ -230,7 +231,7 @@ public sealed class MoveScenarios
         Assert.Equal(["v1"], TextsOf(_cluster["D"].Disk.RowOf(_key)!));
     }
 
-    /// <summary>One interleaving of <see cref="flip_seen_by_some"/>. True if the write was acknowledged; then it must be seen.</summary>
+    /// <summary>One interleaving of <see cref="Reads_should_see_writes_while_nodes_disagree_on_the_owners"/>. True if the write was acknowledged; then it must be seen.</summary>
     private bool IsSeen(int versions, string writer, string reader)
     {
         var context = PutAndRead("v0");

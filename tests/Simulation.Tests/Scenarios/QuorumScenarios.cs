@@ -12,7 +12,7 @@ public sealed class QuorumScenarios
     public QuorumScenarios() => _key = _cluster.KeyOf("A", "B", "C");
 
     [Fact]
-    public void delete_right_after_put()
+    public void Delete_immediately_after_a_put_should_remove_the_value()
     {
         _cluster.Cut("A", "B");
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
@@ -25,7 +25,7 @@ public sealed class QuorumScenarios
     }
 
     [Fact]
-    public void empty_fallback_is_no_answer()
+    public void Empty_fallback_should_not_count_toward_a_read_quorum()
     {
         _cluster.Network.Drops = (_, to, message) => to.Name == "C" && message is ReplicaStore;
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
@@ -61,7 +61,7 @@ public sealed class QuorumScenarios
     }
 
     [Fact]
-    public void blind_put_after_restart()
+    public void Blind_put_after_a_restart_should_not_create_a_sibling()
     {
         _cluster.Send<Written>("A", _cluster.Put(_key, "v0"));
         _cluster.Settle();
@@ -78,7 +78,7 @@ public sealed class QuorumScenarios
     }
 
     [Fact]
-    public void cut_off_alone()
+    public void Isolated_node_should_treat_its_peers_as_unreachable()
     {
         _cluster.CutOff("A");
         var begun = _cluster.Simulation.Events.Now;

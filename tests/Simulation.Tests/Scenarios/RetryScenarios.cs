@@ -11,7 +11,7 @@ public sealed class RetryScenarios
     public RetryScenarios() => _key = _cluster.KeyOf("A", "B", "C");
 
     [Fact]
-    public void retry_at_another_coordinator()
+    public void Retry_at_another_coordinator_should_not_create_a_sibling()
     {
         var (id, first) = TakesEffectAtAOnly("v1");
         Assert.IsType<RequestTimeout>(_cluster.Send("A", first));
@@ -41,7 +41,7 @@ public sealed class RetryScenarios
     }
 
     [Fact]
-    public void retry_acknowledged_then_deleted()
+    public void Retried_write_should_stay_deleted()
     {
         var (id, first) = TakesEffectAtAOnly("v1");
         Assert.IsType<RequestTimeout>(_cluster.Send("A", first));

@@ -48,7 +48,7 @@ public sealed class VersionScenarios
     }
 
     [Fact]
-    public void lost_dot_is_not_covered()
+    public void New_write_should_not_cover_a_lost_dot()
     {
         Written last = null!;
         for (var n = 1; n <= 7; n++) last = _cluster.Send<Written>("A", _cluster.Put(_key, $"v{n}"));
@@ -69,7 +69,7 @@ public sealed class VersionScenarios
     }
 
     [Fact]
-    public void returned_copy_is_not_incremented()
+    public void Restored_copy_should_not_continue_its_old_counter()
     {
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Settle();
@@ -92,7 +92,7 @@ public sealed class VersionScenarios
     }
 
     [Fact]
-    public void restarted_client_counts_anew()
+    public void Write_of_a_restarted_client_should_not_be_mistaken_for_a_retry()
     {
         var before = new WriteIdSource(new Guid(7, 0, 0, [0, 0, 0, 0, 0, 0, 0, 0])).Next();
         var after = new WriteIdSource(new Guid(8, 0, 0, [0, 0, 0, 0, 0, 0, 0, 0])).Next();
@@ -107,7 +107,7 @@ public sealed class VersionScenarios
     }
 
     [Fact]
-    public void context_of_another_key()
+    public void Context_of_another_key_should_be_rejected()
     {
         var first = _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         var other = _cluster.KeyOf("B", "C", "A");
@@ -120,7 +120,7 @@ public sealed class VersionScenarios
     }
 
     [Fact]
-    public void clock_falls_back()
+    public void Later_write_should_win_after_the_clock_moves_backward()
     {
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster["C"].Time.Lead = TimeSpan.FromSeconds(-5);
