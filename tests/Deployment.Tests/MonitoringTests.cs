@@ -94,7 +94,7 @@ public sealed class MonitoringTests
             using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
             while (!await HoldsAsync())
             {
-                Assert.True(watch.Elapsed < Limit && !server.HasExited, $"Prometheus has not got there within {Limit}.");
+                Assert.True(watch.Elapsed < Limit && !server.HasExited, $"Prometheus did not reach the expected state within {Limit}.");
                 await looks.WaitForNextTickAsync();
             }
 

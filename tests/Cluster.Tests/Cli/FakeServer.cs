@@ -78,7 +78,7 @@ internal sealed class FakeServer : IAsyncDisposable
         context.Response.StatusCode = status;
         if (retryAfterSeconds is { } seconds)
             context.Response.Headers.RetryAfter = seconds.ToString(System.Globalization.CultureInfo.InvariantCulture);
-        await context.Response.WriteAsync($$"""{"error":"{{error}}","message":"{{error}} says the server."}""");
+        await context.Response.WriteAsync($$"""{"error":"{{error}}","message":"{{error}} from the server."}""");
     };
 
     public async ValueTask DisposeAsync() => await _app.DisposeAsync();

@@ -11,24 +11,24 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Put_should_write_what_get_prints()
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        var put = await CliRun.Of("put", "na me/ü", "@john", "--server", door.Address.ToString());
-        var get = await CliRun.Of("get", "na me/ü", "--server", door.Address.ToString());
+        var put = await CliRun.Of("put", "na me/ü", "@john", "--server", server.Address.ToString());
+        var get = await CliRun.Of("get", "na me/ü", "--server", server.Address.ToString());
 
         Assert.Equal((ExitCode.Success, "OK  version [n1,1]\n"), (put.ExitCode, put.Text));
         Assert.Equal((ExitCode.Success, "@john\n"), (get.ExitCode, get.Text));
-        Assert.Equal("text/plain; charset=utf-8", door.Store.ContentTypeOf("na me/ü"));
+        Assert.Equal("text/plain; charset=utf-8", server.Store.ContentTypeOf("na me/ü"));
     }
 
     [Fact]
     public async Task Command_line_with_invalid_unicode_should_be_rejected()
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        Assert.Equal(ExitCode.Usage, (await RunAsync(door, "put", "u\uD800", "v")).ExitCode);
-        Assert.Equal(ExitCode.Usage, (await RunAsync(door, "put", "k", "v\uDC00")).ExitCode);
-        Assert.Empty(door.Seen);
+        Assert.Equal(ExitCode.Usage, (await RunAsync(server, "put", "u\uD800", "v")).ExitCode);
+        Assert.Equal(ExitCode.Usage, (await RunAsync(server, "put", "k", "v\uDC00")).ExitCode);
+        Assert.Empty(server.Seen);
 
         // Invalid UTF-8 becomes the replacement character, which the user may also have typed.
         Assert.Throws<CliException>(() => CommandLineText.Check(["put", "u\uFFFD"], () => [0x75, 0xff]));
@@ -38,12 +38,12 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Put_should_send_quorum_conditions_and_context()
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        await RunAsync(door, "put", "k", "v", "--w", "all", "--if-version", "[n1,1]", "--if-match", "\"e1\"", "--context", "token");
-        await RunAsync(door, "delete", "k", "-w", "2", "--if-absent");
+        await RunAsync(server, "put", "k", "v", "--w", "all", "--if-version", "[n1,1]", "--if-match", "\"e1\"", "--context", "token");
+        await RunAsync(server, "delete", "k", "-w", "2", "--if-absent");
 
-        var (put, delete) = (door.Seen.First(), door.Seen.Last());
+        var (put, delete) = (server.Seen.First(), server.Seen.Last());
         Assert.Equal(("all", "%5Bn1%2C1%5D"), (put.Parameter("w"), put.Parameter("version")));
         Assert.Equal(("\"e1\"", "token"), (put.Headers["If-Match"], put.Headers["X-AkkaKv-Context"]));
         Assert.Equal(("DELETE", "2", "*"), (delete.Method, delete.Parameter("w"), delete.Headers["If-None-Match"]));
@@ -55,27 +55,27 @@ public sealed class KeyCommandTests
     [InlineData("[n1,1]+[n3,2]")]
     public async Task Put_should_send_every_form_of_version_and_an_empty_context(string version)
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        await RunAsync(door, "put", "k", "v", "--if-version", version, "--context", "");
+        await RunAsync(server, "put", "k", "v", "--if-version", version, "--context", "");
 
-        var put = Assert.Single(door.Seen);
+        var put = Assert.Single(server.Seen);
         Assert.Equal((Uri.EscapeDataString(version), ""), (put.Parameter("version"), put.Headers["X-AkkaKv-Context"]));
     }
 
     [Fact]
     public async Task Get_should_print_the_context_of_a_missing_key_as_json()
     {
-        await using var door = await FakeServer.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
         {
             context.Response.Headers["X-AkkaKv-Context"] = "token";
             await FakeServer.Answer(404, "NotFound")(context);
             return true;
         };
 
-        var one = await RunAsync(door, "get", "a", "--json");
-        var several = await RunAsync(door, "get", "a", "b", "--json");
+        var one = await RunAsync(server, "get", "a", "--json");
+        var several = await RunAsync(server, "get", "a", "b", "--json");
 
         Assert.Equal((ExitCode.NotFound, ""), (one.ExitCode, one.Text));
         Assert.Contains("\"context\":\"token\"", one.Error, StringComparison.Ordinal);
@@ -88,20 +88,20 @@ public sealed class KeyCommandTests
     [InlineData("*", "*")]
     public async Task Etag_should_be_taken_with_and_without_its_quotes(string typed, string sent)
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        await RunAsync(door, "put", "lock", "me", "--if-match", typed);
+        await RunAsync(server, "put", "lock", "me", "--if-match", typed);
 
-        Assert.Equal(sent, door.Seen.Single().Headers["If-Match"]);
+        Assert.Equal(sent, server.Seen.Single().Headers["If-Match"]);
     }
 
     [Fact]
     public async Task Put_if_absent_should_report_an_existing_key()
     {
-        await using var door = await FakeServer.OpenAsync();
-        door.FailFirst(FakeServer.Answer(412, "PreconditionFailed"));
+        await using var server = await FakeServer.OpenAsync();
+        server.FailFirst(FakeServer.Answer(412, "PreconditionFailed"));
 
-        var run = await RunAsync(door, "put", "lock", "me", "--if-absent");
+        var run = await RunAsync(server, "put", "lock", "me", "--if-absent");
 
         Assert.Equal((ExitCode.ConditionFailed, "akkakv: The key already exists.\n"), (run.ExitCode, run.Error));
     }
@@ -113,30 +113,30 @@ public sealed class KeyCommandTests
     [InlineData("30d", "2592000")]
     public async Task Put_should_send_the_ttl_in_seconds(string typed, string seconds)
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        Assert.Equal(ExitCode.Success, (await RunAsync(door, "put", "k", "v", "--ttl", typed)).ExitCode);
+        Assert.Equal(ExitCode.Success, (await RunAsync(server, "put", "k", "v", "--ttl", typed)).ExitCode);
 
-        Assert.Equal(decimal.Parse(seconds, CultureInfo.InvariantCulture), decimal.Parse(door.Seen.Single().Parameter("ttl")!, CultureInfo.InvariantCulture));
-        Assert.NotEqual(ExitCode.Success, (await RunAsync(door, "put", "k", "v", "--ttl", "36501d")).ExitCode);
+        Assert.Equal(decimal.Parse(seconds, CultureInfo.InvariantCulture), decimal.Parse(server.Seen.Single().Parameter("ttl")!, CultureInfo.InvariantCulture));
+        Assert.NotEqual(ExitCode.Success, (await RunAsync(server, "put", "k", "v", "--ttl", "36501d")).ExitCode);
     }
 
     [Fact]
     public async Task Put_should_take_bytes_from_a_file_or_from_standard_input()
     {
         using var folder = new TemporaryFolder();
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         byte[] bytes = [0, 0xff, (byte)'\n'];
 
-        await RunAsync(door, "put", "file", "--file", folder.Write("value", bytes));
-        await CliRun.In(new() { Input = bytes }, "put", "input", "-", "--server", door.Address.ToString());
-        await RunAsync(door, "put", "empty", "");
-        await RunAsync(door, "put", "dash", "--", "-5");
+        await RunAsync(server, "put", "file", "--file", folder.Write("value", bytes));
+        await CliRun.In(new() { Input = bytes }, "put", "input", "-", "--server", server.Address.ToString());
+        await RunAsync(server, "put", "empty", "");
+        await RunAsync(server, "put", "dash", "--", "-5");
 
-        Assert.Equal(bytes, door.Store["file"]);
-        Assert.Equal(bytes, door.Store["input"]);
-        Assert.Empty(door.Store["empty"]!);
-        Assert.Equal("-5"u8.ToArray(), door.Store["dash"]);
+        Assert.Equal(bytes, server.Store["file"]);
+        Assert.Equal(bytes, server.Store["input"]);
+        Assert.Empty(server.Store["empty"]!);
+        Assert.Equal("-5"u8.ToArray(), server.Store["dash"]);
     }
 
     [Theory]
@@ -144,49 +144,49 @@ public sealed class KeyCommandTests
     [InlineData("mentioned")]
     public async Task Put_should_take_the_value_from_a_pipe_unless_it_is_empty(string piped)
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        var run = await CliRun.In(new() { Input = Encoding.UTF8.GetBytes(piped) }, "put", "k", "--server", door.Address.ToString());
+        var run = await CliRun.In(new() { Input = Encoding.UTF8.GetBytes(piped) }, "put", "k", "--server", server.Address.ToString());
 
         Assert.Equal(piped.Length > 0 ? ExitCode.Success : ExitCode.Usage, run.ExitCode);
-        Assert.Equal(piped.Length > 0 ? 1 : 0, door.Seen.Count);
+        Assert.Equal(piped.Length > 0 ? 1 : 0, server.Seen.Count);
     }
 
     [Fact]
     public async Task Put_should_reject_a_directory_and_an_oversized_value()
     {
         using var folder = new TemporaryFolder();
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        Assert.Contains("is a directory", (await RunAsync(door, "put", "k", "--file", folder.Path)).Error, StringComparison.Ordinal);
-        Assert.Contains("too large", (await RunAsync(door, "put", "k", "--file", folder.Write("big", new byte[(1024 * 1024) + 1]))).Error, StringComparison.Ordinal);
-        Assert.Empty(door.Seen);
+        Assert.Contains("is a directory", (await RunAsync(server, "put", "k", "--file", folder.Path)).Error, StringComparison.Ordinal);
+        Assert.Contains("too large", (await RunAsync(server, "put", "k", "--file", folder.Write("big", new byte[(1024 * 1024) + 1]))).Error, StringComparison.Ordinal);
+        Assert.Empty(server.Seen);
     }
 
     [Fact]
     public async Task Get_should_write_the_bytes_as_they_are_into_a_file()
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         byte[][] values = [[0xff, 0], "a\nb\n"u8.ToArray(), "\u001b[1mred"u8.ToArray()];
 
         foreach (var value in values)
         {
-            door.Store.Put([0, 1], value);
-            Assert.Equal(value, (await RunAsync(door, "get", "AAE=", "--key64")).Output);
+            server.Store.Put([0, 1], value);
+            Assert.Equal(value, (await RunAsync(server, "get", "AAE=", "--key64")).Output);
         }
 
-        door.Store.Put([0, 1], "john"u8.ToArray());
-        Assert.Equal("john\n", (await RunAsync(door, "get", "AAE=", "--key64")).Text);
-        Assert.Equal("john", (await RunAsync(door, "get", "AAE=", "--key64", "--raw")).Text);
+        server.Store.Put([0, 1], "john"u8.ToArray());
+        Assert.Equal("john\n", (await RunAsync(server, "get", "AAE=", "--key64")).Text);
+        Assert.Equal("john", (await RunAsync(server, "get", "AAE=", "--key64", "--raw")).Text);
     }
 
     [Fact]
     public async Task Get_should_show_binary_data_as_base64_on_a_terminal()
     {
-        await using var door = await FakeServer.OpenAsync();
-        door.Store.Put([0, 1], [0xff, 0]);
+        await using var server = await FakeServer.OpenAsync();
+        server.Store.Put([0, 1], [0xff, 0]);
 
-        var shown = await CliRun.In(new() { OutputIsTerminal = true }, "get", "AAE=", "--key64", "--server", door.Address.ToString());
+        var shown = await CliRun.In(new() { OutputIsTerminal = true }, "get", "AAE=", "--key64", "--server", server.Address.ToString());
 
         Assert.Equal("/wA=\n", shown.Text);
         Assert.Contains("--raw", shown.Error, StringComparison.Ordinal);
@@ -195,17 +195,17 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Get_and_delete_should_take_several_keys()
     {
-        await using var door = await FakeServer.OpenAsync();
-        await RunAsync(door, "put", "a", "1");
-        await RunAsync(door, "put", "c", "3");
+        await using var server = await FakeServer.OpenAsync();
+        await RunAsync(server, "put", "a", "1");
+        await RunAsync(server, "put", "c", "3");
 
-        var people = await RunAsync(door, "get", "a", "b", "c");
-        var programs = await RunAsync(door, "get", "a", "b", "--json");
-        var deleted = await RunAsync(door, "delete", "a", "c");
+        var people = await RunAsync(server, "get", "a", "b", "c");
+        var programs = await RunAsync(server, "get", "a", "b", "--json");
+        var deleted = await RunAsync(server, "delete", "a", "c");
 
         Assert.Equal((ExitCode.NotFound, "a\t1\nc\t3\n", "akkakv: 'b' does not exist.\n"), (people.ExitCode, people.Text, people.Error));
         Assert.StartsWith("""{"key":"b","error":"NotFound",""", programs.Text.Split('\n')[1], StringComparison.Ordinal);
-        Assert.Equal((ExitCode.Success, 0), (deleted.ExitCode, door.Store.Count));
+        Assert.Equal((ExitCode.Success, 0), (deleted.ExitCode, server.Store.Count));
         Assert.Matches(@"\Aa\tOK  version .+\nc\tOK  version .+\n\z", deleted.Text);
     }
 
@@ -216,19 +216,19 @@ public sealed class KeyCommandTests
     [InlineData("delete", "a", "b", "--if-match", "e1")]
     public async Task Single_key_options_should_be_rejected_for_several_keys(params string[] args)
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        Assert.Equal(ExitCode.Usage, (await RunAsync(door, args)).ExitCode);
-        Assert.Empty(door.Seen);
+        Assert.Equal(ExitCode.Usage, (await RunAsync(server, args)).ExitCode);
+        Assert.Empty(server.Seen);
     }
 
     [Fact]
     public async Task Get_should_print_json_with_what_a_dependent_write_needs()
     {
-        await using var door = await FakeServer.OpenAsync();
-        door.Store.Put("k"u8.ToArray(), "ü"u8.ToArray(), "text/plain");
+        await using var server = await FakeServer.OpenAsync();
+        server.Store.Put("k"u8.ToArray(), "ü"u8.ToArray(), "text/plain");
 
-        var run = await RunAsync(door, "get", "k", "--json");
+        var run = await RunAsync(server, "get", "k", "--json");
 
         Assert.Equal(
             """{"key":"k","value":"ü","version":"[n1,1]","contentType":"text/plain","etag":"\"e2\"","context":"context-of-read"}"""
@@ -239,9 +239,9 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Put_should_print_json()
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        var run = await RunAsync(door, "put", "k", "v", "--json");
+        var run = await RunAsync(server, "put", "k", "v", "--json");
 
         Assert.Equal("""{"ok":true,"version":"[n1,1]","etag":"\"e1\"","context":"context-of-write"}""" + "\n", run.Text);
     }
@@ -249,10 +249,10 @@ public sealed class KeyCommandTests
     [Fact]
     public async Task Get_should_show_all_siblings_with_their_versions()
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
         const string Siblings =
             """{"key":"cart","siblings":[{"value":"a","version":"[n1,2],[n2,1]"},{"deleted":true,"version":"[n1,3]"}]}""";
-        door.Script = async (_, context) =>
+        server.Script = async (_, context) =>
         {
             context.Response.StatusCode = 300;
             context.Response.Headers["X-AkkaKv-Context"] = "merge-me";
@@ -260,12 +260,12 @@ public sealed class KeyCommandTests
             return true;
         };
 
-        var people = await RunAsync(door, "get", "cart");
-        var raw = await RunAsync(door, "get", "cart", "--raw");
-        var json = await RunAsync(door, "get", "cart", "--json");
+        var people = await RunAsync(server, "get", "cart");
+        var raw = await RunAsync(server, "get", "cart", "--raw");
+        var json = await RunAsync(server, "get", "cart", "--json");
 
         Assert.Equal((ExitCode.Siblings, "[n1,2],[n2,1]  a\n[n1,3]         (deleted)\n"), (people.ExitCode, people.Text));
-        Assert.EndsWith($"Write the merged value with: akkakv put cart VALUE --context merge-me --server {door.Address}\n", people.Error, StringComparison.Ordinal);
+        Assert.EndsWith($"Write the merged value with: akkakv put cart VALUE --context merge-me --server {server.Address}\n", people.Error, StringComparison.Ordinal);
         Assert.Equal((ExitCode.Siblings, ""), (raw.ExitCode, raw.Text));
         Assert.Equal(Siblings[..^1] + ",\"context\":\"merge-me\"}\n", json.Text);
     }
@@ -280,32 +280,32 @@ public sealed class KeyCommandTests
     [InlineData(400, "BadContext", 2)]
     public async Task Commands_should_map_error_responses_to_exit_codes(int status, string error, int exitCode)
     {
-        await using var door = await FakeServer.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
         {
             await FakeServer.Answer(status, error)(context);
             return true;
         };
 
-        var people = await RunAsync(door, "put", "k", "v");
-        var program = await RunAsync(door, "put", "k", "v", "--json");
+        var people = await RunAsync(server, "put", "k", "v");
+        var program = await RunAsync(server, "put", "k", "v", "--json");
 
-        Assert.Equal(((ExitCode)exitCode, "", $"akkakv: {error} says the server.\n"), (people.ExitCode, people.Text, people.Error));
-        Assert.Equal($$"""{"error":"{{error}}","message":"{{error}} says the server.","exitCode":{{exitCode}}}""" + "\n", program.Error);
+        Assert.Equal(((ExitCode)exitCode, "", $"akkakv: {error} from the server.\n"), (people.ExitCode, people.Text, people.Error));
+        Assert.Equal($$"""{"error":"{{error}}","message":"{{error}} from the server.","exitCode":{{exitCode}}}""" + "\n", program.Error);
     }
 
     [Fact]
     public async Task Not_found_from_another_kind_of_server_should_not_mean_a_missing_key()
     {
-        await using var door = await FakeServer.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
         {
             context.Response.StatusCode = 404;
             await context.Response.Body.WriteAsync("<html>"u8.ToArray());
             return true;
         };
 
-        var run = await RunAsync(door, "get", "k");
+        var run = await RunAsync(server, "get", "k");
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
         Assert.Contains("not an AkkaKv response", run.Error, StringComparison.Ordinal);
@@ -378,39 +378,39 @@ public sealed class KeyCommandTests
     [InlineData("-5", "-5")]
     public async Task Add_should_print_the_sum(string by, params string[] typed)
     {
-        await using var door = await FakeServer.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
         {
             await context.Response.WriteAsync("""{"key":"visits","value":"42","version":"7"}""");
             return true;
         };
 
-        var run = await RunAsync(door, ["add", "visits", .. typed]);
+        var run = await RunAsync(server, ["add", "visits", .. typed]);
 
         Assert.Equal((ExitCode.Success, "42\n"), (run.ExitCode, run.Text));
-        var seen = door.Seen.Single();
+        var seen = server.Seen.Single();
         Assert.Equal(("POST", by, "visits"), (seen.Method, seen.Parameter("by"), seen.Parameter("key")));
         Assert.Contains("X-AkkaKv-Write-Id", seen.Headers.Keys);
-        Assert.Equal("""{"key":"visits","value":"42","version":"7"}""" + "\n", (await RunAsync(door, "add", "visits", "--json")).Text);
+        Assert.Equal("""{"key":"visits","value":"42","version":"7"}""" + "\n", (await RunAsync(server, "add", "visits", "--json")).Text);
     }
 
     [Fact]
     public async Task Add_should_reject_a_non_integer_and_report_server_errors()
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        Assert.Equal(ExitCode.Usage, (await RunAsync(door, "add", "visits", "many")).ExitCode);
-        Assert.Empty(door.Seen);
+        Assert.Equal(ExitCode.Usage, (await RunAsync(server, "add", "visits", "many")).ExitCode);
+        Assert.Empty(server.Seen);
 
-        door.FailFirst(FakeServer.Answer(409, "UnfitValue"));
-        var refused = await RunAsync(door, "add", "visits");
-        Assert.Equal((ExitCode.Failed, "akkakv: UnfitValue says the server.\n"), (refused.ExitCode, refused.Error));
+        server.FailFirst(FakeServer.Answer(409, "UnfitValue"));
+        var refused = await RunAsync(server, "add", "visits");
+        Assert.Equal((ExitCode.Failed, "akkakv: UnfitValue from the server.\n"), (refused.ExitCode, refused.Error));
     }
 
-    private static Task<CliRun> RunAsync(FakeServer door, params string[] args)
+    private static Task<CliRun> RunAsync(FakeServer server, params string[] args)
     {
-        string[] server = ["--server", door.Address.ToString()];
+        string[] option = ["--server", server.Address.ToString()];
         var dashes = Array.IndexOf(args, "--");
-        return CliRun.Of(dashes < 0 ? [.. args, .. server] : [.. args[..dashes], .. server, .. args[dashes..]]);
+        return CliRun.Of(dashes < 0 ? [.. args, .. option] : [.. args[..dashes], .. option, .. args[dashes..]]);
     }
 }

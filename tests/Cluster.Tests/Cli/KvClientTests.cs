@@ -88,7 +88,7 @@ public sealed class KvClientTests
         var response = await SendAsync(PutOfK(), TimeProvider.System, server.Address);
 
         Assert.Equal((HttpStatusCode)status, response.Status);
-        Assert.Equal(("Refused", "Refused says the server."), response.Error);
+        Assert.Equal(("Refused", "Refused from the server."), response.Error);
     }
 
     [Fact]

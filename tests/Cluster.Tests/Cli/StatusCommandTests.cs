@@ -97,7 +97,7 @@ public sealed class StatusCommandTests
     {
         const string Findings =
             """
-            "allFindings":[{"kind":"node-waits","subject":"n4","what":"n4 waits outside of the ring.","since":"2026-01-31T12:00:00.000Z",
+            "allFindings":[{"kind":"node-waits","subject":"n4","what":"n4 is waiting to join.","since":"2026-01-31T12:00:00.000Z",
                             "nextStep":"Let it in, then commit the change.","command":"akkakv cluster join n4"},
                            {"kind":"copies","what":"Some keys have 2 of 3 copies: the others are being made."}],
             """;
@@ -108,7 +108,7 @@ public sealed class StatusCommandTests
         Assert.Contains(
             """
             W=2, R=2 by default
-            n4 waits outside of the ring. Since 2026-01-31 12:00:00 UTC.
+            n4 is waiting to join. Since 2026-01-31 12:00:00 UTC.
               Let it in, then commit the change.
               akkakv cluster join n4
             Some keys have 2 of 3 copies: the others are being made.

@@ -16,8 +16,8 @@ public sealed class FirstStartTests(ITestOutputHelper output)
 
     private static readonly int[] Sizes = [3, 5, 9];
     private static readonly int Starts = TestSize.Number("AKKAKV_FIRST_STARTS", Sizes.Length);
-    private static readonly TimeSpan ToHaveARing = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan ToBeWhole = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan RingLimit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RecoveryLimit = TimeSpan.FromMinutes(2);
 
     [NetworkFact("nft")]
     public async Task Nodes_should_form_one_cluster_despite_packet_loss()
@@ -28,7 +28,7 @@ public sealed class FirstStartTests(ITestOutputHelper output)
         {
             var nodes = Sizes[seed % Sizes.Length];
             var took = await StartAsync(seed, nodes);
-            output.WriteLine($"Seed {seed}: {nodes} nodes were one cluster {took.TotalSeconds:0.0} s after the last was started.");
+            output.WriteLine($"Seed {seed}: {nodes} nodes formed one cluster {took.TotalSeconds:0.0} s after the last was started.");
         });
     }
 
@@ -42,24 +42,24 @@ public sealed class FirstStartTests(ITestOutputHelper output)
         var early = random.Next(1, nodes);
         foreach (var node in order[..early]) cluster.Begin(node);
         // The first group is already looking for its peers when the second one starts.
-        await cluster[order[0]].WaitForLineAsync($"n{order[0]} started", ToHaveARing);
+        await cluster[order[0]].WaitForLineAsync($"n{order[0]} started", RingLimit);
         foreach (var node in order[early..]) cluster.Begin(node);
 
         var watch = Stopwatch.StartNew();
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         var ids = await Task.WhenAll(order.Select(node => ClusterIdAsync(cluster, http, node)));
         var took = watch.Elapsed;
-        Assert.True(ids.Distinct().Count() == 1, $"Seed {seed}: {nodes} nodes are the clusters {string.Join(", ", ids)}.");
+        Assert.True(ids.Distinct().Count() == 1, $"Seed {seed}: {nodes} nodes formed several clusters: {string.Join(", ", ids)}.");
         cluster.Network.LosePackets(0);
-        await cluster.UntilAllAreUpAsync(http, ToBeWhole);
+        await cluster.UntilAllAreUpAsync(http, RecoveryLimit);
         await Eventually.HoldsAsync(
-            ToBeWhole,
+            RecoveryLimit,
             async () =>
             {
                 using var put = await http.PutAsync(cluster.HttpOf(order[0], "/kv/first?w=all&value=x"), null);
                 return put.StatusCode == HttpStatusCode.NoContent;
             },
-            "all owners take a write");
+            "all owners accept a write");
         return took;
     }
 
@@ -67,7 +67,7 @@ public sealed class FirstStartTests(ITestOutputHelper output)
     private static async Task<string> ClusterIdAsync(NamespaceCluster cluster, HttpClient http, int node)
     {
         var id = "";
-        await Eventually.HoldsAsync(ToHaveARing, HasRingAsync, $"n{node} has a ring");
+        await Eventually.HoldsAsync(RingLimit, HasRingAsync, $"n{node} has a ring");
         return id;
 
         async Task<bool> HasRingAsync()

@@ -17,7 +17,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
 
     /// <summary>The time allowed for all owners to converge after the network heals.</summary>
-    private static readonly TimeSpan ToBeEqual = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ConvergenceLimit = TimeSpan.FromSeconds(60);
 
     [NetworkFact]
     public async Task Both_sides_of_a_two_three_split_should_write_at_w_2_and_converge()
@@ -120,23 +120,23 @@ public sealed class PartitionTests(ITestOutputHelper output)
     {
         cluster.Network.Heal();
         var healed = Stopwatch.StartNew();
-        await cluster.UntilAllAreUpAsync(http, ToBeEqual);
-        output.WriteLine($"All were up for all {healed.Elapsed.TotalSeconds:0.0} s after healing.");
+        await cluster.UntilAllAreUpAsync(http, ConvergenceLimit);
+        output.WriteLine($"All nodes were up {healed.Elapsed.TotalSeconds:0.0} s after healing.");
         // Owners may agree on one side's write while the other side's write is still held as a hint.
         for (var node = 0; node < cluster.Count; node++)
         {
             await Eventually.HoldsAsync(
-                ToBeEqual - healed.Elapsed,
+                ConvergenceLimit - healed.Elapsed,
                 async () =>
                 {
                     using var held = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(node, "/cluster/hints")));
                     return held.RootElement.GetProperty("targets").GetArrayLength() == 0;
                 },
-                $"n{node} has handed over what it held for others");
+                $"n{node} has delivered its hints");
         }
 
-        output.WriteLine($"Nothing was held for others any more {healed.Elapsed.TotalSeconds:0.0} s after healing.");
-        await ReplicaCheck.UntilOwnersAgreeAsync(http, cluster.HttpOf(0, "/"), keys, ToBeEqual - healed.Elapsed);
+        output.WriteLine($"All hints were delivered {healed.Elapsed.TotalSeconds:0.0} s after healing.");
+        await ReplicaCheck.UntilOwnersAgreeAsync(http, cluster.HttpOf(0, "/"), keys, ConvergenceLimit - healed.Elapsed);
     }
 
     /// <summary>

@@ -36,18 +36,18 @@ public sealed class RingChangeTests(ITestOutputHelper output)
         {
             var name = Name(node);
             await Eventually.HoldsAsync(
-                Limit, async () => (await PlanAsync(http, cluster, 1)).GetProperty("waiting").EnumerateArray().Any(item => item.GetString() == name), $"{name} waits outside of the ring");
+                Limit, async () => (await PlanAsync(http, cluster, 1)).GetProperty("waiting").EnumerateArray().Any(item => item.GetString() == name), $"{name} is waiting to join");
             await PostAsync(http, cluster, $"/cluster/plan:join?node={name}");
         }
 
         for (var node = 2; node < 5; node++) await PostAsync(http, cluster, $"/cluster/plan:leave?node={Name(node)}");
         var begun = await PostAsync(http, cluster, "/cluster/commit");
-        Say($"{begun.GetProperty("moves").GetInt32()} moves begin");
+        Log($"{begun.GetProperty("moves").GetInt32()} moves begin");
 
         // Kill the proposer before any partition has moved, and again after the first ones have.
         await RestartAsync(1);
         await Eventually.HoldsAsync(Limit, async () => await MovesAsync(0) is { Moved: > 0 } or { Pending: 0 }, "the first partitions have moved");
-        Assert.True(await MovesAsync(0) is { Pending: > 0 }, "Everything had moved before anything could go wrong.");
+        Assert.True(await MovesAsync(0) is { Pending: > 0 }, "All moves finished before the second kill.");
         await RestartAsync(1);
         await Eventually.HoldsAsync(Limit, async () => await MovesAsync(5) is { PulledBytes: > 0 }, "n5 pulls");
         await RestartAsync(5);
@@ -56,13 +56,13 @@ public sealed class RingChangeTests(ITestOutputHelper output)
         // Isolate a whole rack: a third of both the old and the new owners.
         cluster.Network.Separate([2, 5, 8], [0, 1, 3, 4, 6, 7, 9]);
         await load.WaitForRequestsAsync(Rate * (int)NetworkNamespaces.PartitionTime.TotalSeconds);
-        Say($"the network heals; {await MovesAsync(0)}");
+        Log($"the network heals; {await MovesAsync(0)}");
         cluster.Network.Heal();
 
         for (var node = 2; node < 5; node++) Assert.Equal(0, await cluster[node].WaitForExitAsync(Limit));
         int[] members = [0, 1, 5, 6, 7, 8, 9];
         await Eventually.HoldsAsync(Limit, () => RingMoves.AreDoneAsync(http, members.Select(node => cluster.HttpOf(node, "/"))), "every member holds its share");
-        Say("all have moved");
+        Log("all moves are complete");
         await load.StopAndVerifyAsync();
         foreach (var node in members) await HasDistinctOwnersAsync(http, cluster, node);
         for (var key = 0; key < Keys; key++)
@@ -71,7 +71,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
             Assert.Equal(ValueOf(key), found.RootElement.GetProperty("value").GetString());
         }
 
-        Say(load.Check().Summary);
+        Log(load.Check().Summary);
 
         Task<(int Pending, int Moved, long PulledBytes, bool HoldsOnlyItsOwn)?> MovesAsync(int node) => RingMoves.OfAsync(http, cluster.HttpOf(node, "/"));
 
@@ -80,10 +80,10 @@ public sealed class RingChangeTests(ITestOutputHelper output)
             await cluster[node].KillAsync();
             cluster.Begin(node);
             await cluster.IsServingAsync(node);
-            Say($"{Name(node)} was killed and is back; {await MovesAsync(0)}");
+            Log($"{Name(node)} was killed and is back; {await MovesAsync(0)}");
         }
 
-        void Say(string what) => output.WriteLine($"{running.Elapsed.TotalSeconds:0.0} s: {what}");
+        void Log(string what) => output.WriteLine($"{running.Elapsed.TotalSeconds:0.0} s: {what}");
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -36,7 +36,7 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
         var faults = InjectFaultsAsync(cluster, admin);
         await Task.WhenAll([.. Enumerable.Range(0, Keys).Select(_ => CheckKeysAsync(cluster, http, faults)), faults]);
         foreach (var (what, times) in _coverage.OrderBy(counter => counter.Key)) output.WriteLine($"{times,9:N0} {what}");
-        Assert.All((string[])["history", "Found", "Written", "killed", "paused", "cut off"], what => Assert.True(_coverage.ContainsKey(what), $"It never came to: {what}."));
+        Assert.All((string[])["history", "Found", "Written", "killed", "paused", "cut off"], what => Assert.True(_coverage.ContainsKey(what), $"Not covered: {what}."));
     }
 
     /// <summary>Runs operations on one key after another, and checks each history.</summary>

@@ -27,7 +27,7 @@ public sealed class AutoscaleTests
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-autoscale-");
         var (http, akka) = DevPorts.Find(5);
-        var door = new Uri($"http://127.0.0.1:{Text(http)}");
+        var address = new Uri($"http://127.0.0.1:{Text(http)}");
         await using (var dev = AkkaKvProcess.Start(
         [
             "dev", "--autoscale", "3..5", "--redis-port", "off",
@@ -41,20 +41,20 @@ public sealed class AutoscaleTests
             await using var load = new CheckedLoad(client, nodes with { PerSecond = 300 });
             await dev.WaitForLineAsync("n4: starting: ", Limit);
             await dev.WaitForLineAsync("n5: starting: ", Limit);
-            await Eventually.HoldsAsync(Limit, () => IsAtRestAsync(door, 5), "five nodes have their shares");
+            await Eventually.HoldsAsync(Limit, () => IsAtRestAsync(address, 5), "five nodes have their shares");
 
             load.SetRate(5);
             await dev.WaitForLineAsync("n5: stopped: n5 has left the ring", Limit);
             await dev.WaitForLineAsync("n4: stopped: n4 has left the ring", Limit);
-            await Eventually.HoldsAsync(Limit, () => IsAtRestAsync(door, 3), "three nodes have everything again");
+            await Eventually.HoldsAsync(Limit, () => IsAtRestAsync(address, 3), "three nodes own all partitions again");
 
             await load.StopAndVerifyAsync();
             Assert.True(Directory.Exists(Path.Combine(folder.FullName, "n5", "data-left-1")));
             Assert.False(Directory.Exists(Path.Combine(folder.FullName, "n4", "data")));
-            var said = Enumerable.Range(1, 5).SelectMany(node => File.ReadLines(Path.Combine(folder.FullName, $"n{Text(node)}", "node.log")))
+            var decisions = Enumerable.Range(1, 5).SelectMany(node => File.ReadLines(Path.Combine(folder.FullName, $"n{Text(node)}", "node.log")))
                 .Where(line => line.Contains("Autoscaler: ", StringComparison.Ordinal)).ToList();
-            Assert.Contains(said, line => Regex.IsMatch(line, "Scaling from 3 to [45] nodes: [0-9]+ requests/s per node is above 20, sustained for 00:00:02"));
-            Assert.Contains(said, line => Regex.IsMatch(line, "Removing n5 from the ring. 4 nodes would serve [0-9]+ requests/s each [(]threshold 8[)], sustained for 00:00:02"));
+            Assert.Contains(decisions, line => Regex.IsMatch(line, "Scaling from 3 to [45] nodes: [0-9]+ requests/s per node is above 20, sustained for 00:00:02"));
+            Assert.Contains(decisions, line => Regex.IsMatch(line, "Removing n5 from the ring. 4 nodes would serve [0-9]+ requests/s each [(]threshold 8[)], sustained for 00:00:02"));
             dev.Interrupt();
             Assert.Equal(0, await dev.WaitForExitAsync(Limit));
         }
@@ -64,9 +64,9 @@ public sealed class AutoscaleTests
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static async Task<bool> IsAtRestAsync(Uri door, int members)
+    private static async Task<bool> IsAtRestAsync(Uri address, int members)
     {
-        using var http = new HttpClient { BaseAddress = door };
+        using var http = new HttpClient { BaseAddress = address };
         using var status = JsonDocument.Parse(await http.GetStringAsync("/cluster/status"));
         using var moves = JsonDocument.Parse(await http.GetStringAsync("/cluster/moves"));
         return status.RootElement.GetProperty("members").GetArrayLength() == members

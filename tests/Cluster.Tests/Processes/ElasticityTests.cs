@@ -32,7 +32,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         await FillAsync(http, cluster);
         await using var load = StartLoad(http, cluster, 0, 1, 2);
-        Say("the keys are there");
+        Log("the keys are loaded");
         await load.WaitForRequestsAsync(300);
         var baseline = load.Check();
 
@@ -42,7 +42,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
             await JoinAsync(http, cluster, node);
             moves.Add(await CommitAsync(http, cluster));
             await UntilAtRestAsync(http, cluster, $"n{Text(node)} has its share", [.. Enumerable.Range(0, node + 1)]);
-            Say($"n{Text(node)} has its share");
+            Log($"n{Text(node)} has its share");
         }
 
         var pulled = await PulledAsync(http, cluster, 3, 4);
@@ -51,13 +51,13 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         moves.Add(await CommitAsync(http, cluster));
         await cluster[3].WaitForExitAsync(Limit);
         await cluster[4].WaitForExitAsync(Limit);
-        await UntilAtRestAsync(http, cluster, "three nodes have everything again", 0, 1, 2);
+        await UntilAtRestAsync(http, cluster, "three nodes own all partitions again", 0, 1, 2);
         var moving = load.Check();
-        Say("n3 and n4 have left");
+        Log("n3 and n4 have left");
         pulled += await PulledAsync(http, cluster, 0, 1, 2);
 
         await load.StopAndVerifyAsync();
-        await AllAreThereAsync(http, cluster, 2);
+        await VerifyKeysAsync(http, cluster, 2);
         output.WriteLine($"moves {string.Join(", ", moves)}; {pulled} bytes pulled\nBefore: {baseline.Summary}\nDuring: {moving.Summary}");
 
         // The goal on an idle machine is at most twice the baseline p99. On a shared machine, only require that nothing stalls.
@@ -80,7 +80,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
 
         await JoinAsync(http, cluster, 3);
         await CommitAsync(http, cluster);
-        await Eventually.HoldsAsync(Limit, async () => await PulledAsync(http, cluster, 3) > 100_000, "n3 is in the middle of its pulls");
+        await Eventually.HoldsAsync(Limit, async () => await PulledAsync(http, cluster, 3) > 100_000, "n3 has streamed part of its data");
         await cluster.KillAsync(3);
         await cluster.StartAsync(3);
         await UntilAtRestAsync(http, cluster, "n3 has its share", 0, 1, 2, 3);
@@ -90,7 +90,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         Assert.Equal(0, await cluster[0].WaitForExitAsync(Limit));
         await UntilAtRestAsync(http, cluster, "n0 is gone and the others have its share", 1, 2, 3);
         await load.StopAndVerifyAsync();
-        await AllAreThereAsync(http, cluster, 3);
+        await VerifyKeysAsync(http, cluster, 3);
         Assert.True(load.Count > 100, $"Only {Text(load.Count)} requests were answered.");
     }
 
@@ -110,7 +110,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
             using var answer = await http.PutAsync(cluster.HttpOf(row % 3, $"/kv/row-{Text(row)}"), new ByteArrayContent(value), stop);
             Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync(stop));
         });
-        Say($"{rows} rows are there");
+        Log($"{rows} rows are loaded");
 
         await JoinAsync(http, cluster, 3);
         await CommitAsync(http, cluster);
@@ -123,7 +123,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         await ReplicaCheck.UntilOwnersAgreeAsync(http, cluster.AddressOf(3), sample, Eventually.Limit);
     }
 
-    private void Say(string what) => output.WriteLine($"{_running.Elapsed.TotalSeconds:0.0} s: {what}");
+    private void Log(string what) => output.WriteLine($"{_running.Elapsed.TotalSeconds:0.0} s: {what}");
 
     [GeneratedRegex(@"^akkakv_transfer_pulled_bytes_total\S* ([0-9]+)", RegexOptions.Multiline)]
     private static partial Regex Pulled();
@@ -159,7 +159,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         });
     }
 
-    private static Task AllAreThereAsync(HttpClient http, ProcessCluster cluster, int node) => Parallel.ForAsync(0, Keys, async (key, stop) =>
+    private static Task VerifyKeysAsync(HttpClient http, ProcessCluster cluster, int node) => Parallel.ForAsync(0, Keys, async (key, stop) =>
     {
         using var answer = await http.GetAsync(cluster.HttpOf(node, $"/kv/key-{Text(key)}?r=all"), stop);
         Assert.True(answer.IsSuccessStatusCode, $"key-{Text(key)}: {answer.StatusCode}");
@@ -175,7 +175,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
         {
             using var answer = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(1, "/cluster/plan")));
             return answer.RootElement.GetProperty("waiting").EnumerateArray().Any(item => item.GetString() == $"n{Text(node)}");
-        }, $"n{Text(node)} waits outside of the ring");
+        }, $"n{Text(node)} is waiting to join");
         await CommandAsync(cluster, "join", $"n{Text(node)}");
     }
 

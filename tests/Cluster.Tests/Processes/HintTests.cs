@@ -29,7 +29,7 @@ public sealed class HintTests(ITestOutputHelper output)
 
         Assert.True(await HintsAsync(cluster, http, 0) + await HintsAsync(cluster, http, 1) >= Keys / 2);
         await cluster.StartAsync(2);
-        await AllAreHandedOverAsync(cluster, http);
+        await UntilHintsAreDeliveredAsync(cluster, http);
         for (var key = 0; key < Keys; key++)
         {
             var answer = await http.GetStringAsync(cluster.HttpOf(2, $"/kv/key-{key}?r=1&strict=true"));
@@ -59,14 +59,14 @@ public sealed class HintTests(ITestOutputHelper output)
         Assert.True(await HintsAsync(cluster, http, 0) + await HintsAsync(cluster, http, 1) > 0, "No hints were stored.");
 
         await cluster.StartAsync(2);
-        await AllAreHandedOverAsync(cluster, http);
+        await UntilHintsAreDeliveredAsync(cluster, http);
         await load.StopAsync();
         output.WriteLine($"Catching up: {load.Check().Summary}");
         await ReplicaCheck.UntilOwnersAgreeAsync(http, cluster.AddressOf(2), load.Acknowledged.Keys, Limit);
         await load.StopAndVerifyAsync();
     }
 
-    private static Task AllAreHandedOverAsync(ProcessCluster cluster, HttpClient http) => Eventually.HoldsAsync(Limit, async () =>
+    private static Task UntilHintsAreDeliveredAsync(ProcessCluster cluster, HttpClient http) => Eventually.HoldsAsync(Limit, async () =>
     {
         for (var node = 0; node < 3; node++)
         {
@@ -74,7 +74,7 @@ public sealed class HintTests(ITestOutputHelper output)
         }
 
         return true;
-    }, "all hints are handed over");
+    }, "all hints are delivered");
 
     private static async Task PutAsync(ProcessCluster cluster, HttpClient http, int key)
     {

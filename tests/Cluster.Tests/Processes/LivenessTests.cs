@@ -78,7 +78,7 @@ public sealed class LivenessTests
             var members = status.RootElement.GetProperty("members").Clone().EnumerateArray()
                 .OrderBy(member => member.GetProperty("name").GetString(), StringComparer.Ordinal).ToList();
             if (members.Select(member => member.GetProperty("state").GetString()!).SequenceEqual(expected)) return members;
-            Assert.True(watch.Elapsed < Limit, $"n{node} does not come to {string.Join(' ', expected)}: {status.RootElement}\n{cluster[node].Log}");
+            Assert.True(watch.Elapsed < Limit, $"n{node} did not report {string.Join(' ', expected)}: {status.RootElement}\n{cluster[node].Log}");
             await polls.WaitForNextTickAsync();
         }
     }

@@ -7,21 +7,21 @@ internal static class RingMoves
 {
     /// <summary>True if no moves are in progress and each node holds exactly the data that it owns.</summary>
     /// <param name="http">A client with admin access.</param>
-    /// <param name="doors">The nodes' HTTP addresses.</param>
-    public static async Task<bool> AreDoneAsync(HttpClient http, IEnumerable<Uri> doors)
+    /// <param name="nodes">The nodes' HTTP addresses.</param>
+    public static async Task<bool> AreDoneAsync(HttpClient http, IEnumerable<Uri> nodes)
     {
-        foreach (var door in doors)
+        foreach (var node in nodes)
         {
-            if (await OfAsync(http, door) is not { } moves || moves.Pending + moves.Moved > 0 || !moves.HoldsOnlyItsOwn) return false;
+            if (await OfAsync(http, node) is not { } moves || moves.Pending + moves.Moved > 0 || !moves.HoldsOnlyItsOwn) return false;
         }
 
         return true;
     }
 
     /// <summary>A node's progress, or null if it does not respond.</summary>
-    public static async Task<(int Pending, int Moved, long PulledBytes, bool HoldsOnlyItsOwn)?> OfAsync(HttpClient http, Uri door)
+    public static async Task<(int Pending, int Moved, long PulledBytes, bool HoldsOnlyItsOwn)?> OfAsync(HttpClient http, Uri node)
     {
-        using var answer = await http.GetAsync(new Uri(door, "/cluster/moves"));
+        using var answer = await http.GetAsync(new Uri(node, "/cluster/moves"));
         if (!answer.IsSuccessStatusCode) return null;
         using var moves = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
         var shown = moves.RootElement;

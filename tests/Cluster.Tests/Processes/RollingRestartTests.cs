@@ -54,7 +54,7 @@ public sealed class RollingRestartTests
     private sealed class Probes : IDisposable
     {
         private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(1) };
-        private readonly string?[] _missing = [.. Enumerable.Repeat("not asked yet", Nodes)];
+        private readonly string?[] _missing = [.. Enumerable.Repeat("not probed yet", Nodes)];
 
         public Probes(ProcessCluster cluster, CancellationToken stop) =>
             Ended = Task.WhenAll(Enumerable.Range(0, Nodes).Select(node => Task.Run(() => WatchAsync(cluster, node, stop), CancellationToken.None)));

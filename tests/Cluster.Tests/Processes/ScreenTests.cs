@@ -166,7 +166,7 @@ public sealed partial class ScreenTests
             using var status = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(0, "/cluster/status")));
             var members = status.RootElement.GetProperty("members").EnumerateArray().ToDictionary(member => member.GetProperty("name").GetString()!);
             if (members["n1"].GetProperty("state").GetString() == "up" && members["n2"].GetProperty("state").GetString() == ofThird) return;
-            Assert.True(watch.Elapsed < Limit, $"n2 does not come to be {ofThird}: {status.RootElement}");
+            Assert.True(watch.Elapsed < Limit, $"n2 did not become {ofThird}: {status.RootElement}");
             await timer.WaitForNextTickAsync();
         }
     }

@@ -48,7 +48,7 @@ public sealed class ReleasedNodesTests
         await WriteEverywhereAsync("released-one-away", 0, 1);
         await cluster.StartAsync(2);
         await cluster.UntilReadyAsync(0, 1, 2);
-        await AllAreThereAsync();
+        await VerifyKeysAsync();
         await WeighAsync(planner: 0, "n1", 2);
         if (release == ReleasedBuild.First)
         {
@@ -68,13 +68,13 @@ public sealed class ReleasedNodesTests
         await cluster.UntilReadyAsync(0, 1, 2);
         await WeighAsync(planner: 2, "n1", 1);
         await WriteEverywhereAsync("moved-by-released");
-        await AllAreThereAsync();
+        await VerifyKeysAsync();
 
         await cluster.UpgradeAsync(2);
         await cluster.UntilReadyAsync(0, 1, 2);
-        await AllAreThereAsync();
+        await VerifyKeysAsync();
         await ChangeAsync(planner: 1, "replicas?count=2");
-        await AllAreThereAsync();
+        await VerifyKeysAsync();
         using (var siblings = await http.GetAsync(cluster.HttpOf(1, "/kv/siblings?r=all")))
             Assert.Equal(HttpStatusCode.MultipleChoices, siblings.StatusCode);
 
@@ -142,37 +142,37 @@ public sealed class ReleasedNodesTests
         }
 
         // Each of these nodes coordinates a write, and every node reads it from all owners.
-        async Task WriteEverywhereAsync(string name, params int[] doors)
+        async Task WriteEverywhereAsync(string name, params int[] coordinators)
         {
-            foreach (var door in doors.Length == 0 ? Enumerable.Range(0, Nodes) : doors)
+            foreach (var coordinator in coordinators.Length == 0 ? Enumerable.Range(0, Nodes) : coordinators)
             {
-                for (var key = 0; key < 4; key++) await WriteAsync(door, key == 0 ? $"{name}-{door}" : $"{name}-{door}-{key}", $"{name} from n{door}");
+                for (var key = 0; key < 4; key++) await WriteAsync(coordinator, key == 0 ? $"{name}-{coordinator}" : $"{name}-{coordinator}-{key}", $"{name} from n{coordinator}");
             }
 
-            if (doors.Length == 0) await AllAreThereAsync(key => key.StartsWith(name, StringComparison.Ordinal));
+            if (coordinators.Length == 0) await VerifyKeysAsync(key => key.StartsWith(name, StringComparison.Ordinal));
         }
 
-        async Task WriteAsync(int door, string key, string value)
+        async Task WriteAsync(int coordinator, string key, string value)
         {
             await Eventually.HoldsAsync(Limit, async () =>
             {
-                using var answer = await http.PutAsync(cluster.HttpOf(door, $"/kv/{key}?value={Uri.EscapeDataString(value)}"), null);
+                using var answer = await http.PutAsync(cluster.HttpOf(coordinator, $"/kv/{key}?value={Uri.EscapeDataString(value)}"), null);
                 return answer.StatusCode == HttpStatusCode.NoContent;
-            }, $"n{door} takes {key}");
+            }, $"n{coordinator} accepts {key}");
             written[key] = value;
         }
 
-        async Task AllAreThereAsync(Func<string, bool>? isAsked = null)
+        async Task VerifyKeysAsync(Func<string, bool>? isAsked = null)
         {
             foreach (var (key, value) in written.Where(pair => isAsked is null || isAsked(pair.Key)))
             {
-                var door = cluster.HttpOf(key.Length % Nodes, $"/kv/{key}?r=all&strict=true");
+                var url = cluster.HttpOf(key.Length % Nodes, $"/kv/{key}?r=all&strict=true");
                 await Eventually.HoldsAsync(Limit, async () =>
                 {
-                    using var answer = await http.GetAsync(door);
+                    using var answer = await http.GetAsync(url);
                     if (answer.StatusCode == HttpStatusCode.ServiceUnavailable) return false;
                     using var found = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
-                    Assert.True(found.RootElement.TryGetProperty("value", out var read) && read.GetString() == value, $"{door}: '{found.RootElement}' instead of '{value}'");
+                    Assert.True(found.RootElement.TryGetProperty("value", out var read) && read.GetString() == value, $"{url}: '{found.RootElement}' instead of '{value}'");
                     return true;
                 }, $"all owners of {key}");
             }

@@ -16,7 +16,7 @@ public sealed class ReleasedStateTests
         try
         {
             var ports = ProcessCluster.FreePorts(2);
-            var door = FormattableString.Invariant($"http://127.0.0.1:{ports[0]}");
+            var address = FormattableString.Invariant($"http://127.0.0.1:{ports[0]}");
             var configuration = Path.Combine(folder.FullName, "node.conf");
             await File.WriteAllTextAsync(configuration, FormattableString.Invariant($$"""
                 akkakv {
@@ -32,11 +32,11 @@ public sealed class ReleasedStateTests
             await using (var released = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(ReleasedBuild.First), "node", "--config", configuration))
             {
                 await released.WaitForLineAsync("n1 serves", Limit);
-                using var put = await http.PutAsync(new Uri(door + "/kv/akka-persistence%2Fjournal%2Fcart-7%2F1?value=mine&timeout=60000"), null);
+                using var put = await http.PutAsync(new Uri(address + "/kv/akka-persistence%2Fjournal%2Fcart-7%2F1?value=mine&timeout=60000"), null);
                 Assert.Equal(HttpStatusCode.NoContent, put.StatusCode);
                 await Eventually.HoldsAsync(Limit, async () =>
                 {
-                    using var paused = await http.PostAsync(new Uri(door + "/cluster/repair:pause?partition=3"), null);
+                    using var paused = await http.PostAsync(new Uri(address + "/cluster/repair:pause?partition=3"), null);
                     return paused.IsSuccessStatusCode && await StateAsync() == "paused";
                 }, "the job is paused");
                 Assert.Contains(await KeysAsync(), key => key.Contains("akkakv-repair-3", StringComparison.Ordinal));
@@ -51,7 +51,7 @@ public sealed class ReleasedStateTests
 
             async Task<string?> StateAsync()
             {
-                using var answer = await http.GetAsync(new Uri(door + "/cluster/repair?partition=3"));
+                using var answer = await http.GetAsync(new Uri(address + "/cluster/repair?partition=3"));
                 if (!answer.IsSuccessStatusCode) return null;
                 using var repair = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
                 return repair.RootElement.GetProperty("jobs").EnumerateArray().Select(job => job.GetProperty("state").GetString()).FirstOrDefault();
@@ -62,7 +62,7 @@ public sealed class ReleasedStateTests
                 var keys = new List<string>();
                 for (string? cursor = ""; cursor is not null;)
                 {
-                    using var page = await http.GetAsync(new Uri(door + "/kv" + (cursor.Length == 0 ? "" : "?cursor=" + cursor)));
+                    using var page = await http.GetAsync(new Uri(address + "/kv" + (cursor.Length == 0 ? "" : "?cursor=" + cursor)));
                     foreach (var line in (await page.Content.ReadAsStringAsync()).Split('\n', StringSplitOptions.RemoveEmptyEntries))
                     {
                         using var row = JsonDocument.Parse(line);

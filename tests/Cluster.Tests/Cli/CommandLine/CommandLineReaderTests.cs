@@ -39,12 +39,12 @@ public sealed class CommandLineReaderTests
     [InlineData("Unexpected argument for put: world.", "put", "greeting", "hello", "world")]
     public async Task Typo_should_be_reported_with_a_suggestion(string message, params string[] args)
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        var run = await RunAsync(door, args);
+        var run = await RunAsync(server, args);
 
         Assert.Equal((ExitCode.Usage, "", "akkakv: " + message), (run.ExitCode, run.Text, run.Error.Split('\n')[0]));
-        Assert.Empty(door.Seen);
+        Assert.Empty(server.Seen);
     }
 
     [Theory]
@@ -74,33 +74,33 @@ public sealed class CommandLineReaderTests
     [InlineData("-x", "-w2", "--", "-x")]
     public async Task Value_should_be_stored_unchanged(string written, params string[] args)
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        var run = await RunAsync(door, ["put", "k", .. args.Contains("--json") ? args.Reverse() : args]);
+        var run = await RunAsync(server, ["put", "k", .. args.Contains("--json") ? args.Reverse() : args]);
 
         Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
-        Assert.StartsWith(written, System.Text.Encoding.UTF8.GetString(door.Store["k"]!), StringComparison.Ordinal);
+        Assert.StartsWith(written, System.Text.Encoding.UTF8.GetString(server.Store["k"]!), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Value_of_an_option_may_begin_with_a_dash()
     {
-        await using var door = await FakeServer.OpenAsync();
+        await using var server = await FakeServer.OpenAsync();
 
-        await RunAsync(door, "get", "k", "--context", "-rAQx7Zt1mP0-_k");
-        await RunAsync(door, "get", "k", "--context=--json");
+        await RunAsync(server, "get", "k", "--context", "-rAQx7Zt1mP0-_k");
+        await RunAsync(server, "get", "k", "--context=--json");
 
-        Assert.Equal(["-rAQx7Zt1mP0-_k", "--json"], door.Seen.Select(seen => seen.Headers["X-AkkaKv-Context"]));
+        Assert.Equal(["-rAQx7Zt1mP0-_k", "--json"], server.Seen.Select(seen => seen.Headers["X-AkkaKv-Context"]));
     }
 
     [Fact]
     public async Task Options_may_precede_the_command()
     {
-        await using var door = await FakeServer.OpenAsync();
-        var server = door.Address.Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
+        await using var server = await FakeServer.OpenAsync();
+        var port = server.Address.Port.ToString(System.Globalization.CultureInfo.InvariantCulture);
 
-        var put = await CliRun.Of("-s", server, "put", "k", "v");
-        var get = await CliRun.Of("--json", $"--server={server}", "get", "k");
+        var put = await CliRun.Of("-s", port, "put", "k", "v");
+        var get = await CliRun.Of("--json", $"--server={port}", "get", "k");
 
         Assert.Equal((ExitCode.Success, "v"), (put.ExitCode, get.Json.GetProperty("value").GetString()));
     }
@@ -122,19 +122,19 @@ public sealed class CommandLineReaderTests
     [Fact]
     public async Task Commands_in_messages_should_go_to_the_servers_of_the_command_line()
     {
-        await using var door = await FakeServer.OpenAsync();
-        door.Script = async (_, context) =>
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
         {
             await FakeServer.Answer(503, "NotEnoughReplicas")(context);
             return true;
         };
 
         // The clock stands still, so the only attempt cannot time out before the response arrives.
-        var run = await CliRun.In(new() { Time = new FakeTimeProvider() }, "put", "k", "v", "--timeout", "1ms", "-s", door.Address.Authority);
+        var run = await CliRun.In(new() { Time = new FakeTimeProvider() }, "put", "k", "v", "--timeout", "1ms", "-s", server.Address.Authority);
 
-        Assert.Contains($"`akkakv status -s {door.Address.Authority}` to see which nodes are down", run.Error, StringComparison.Ordinal);
+        Assert.Contains($"`akkakv status -s {server.Address.Authority}` to see which nodes are down", run.Error, StringComparison.Ordinal);
     }
 
-    private static Task<CliRun> RunAsync(FakeServer door, params string[] args) =>
-        CliRun.In(new() { Environment = { [ServerSet.EnvironmentVariable] = door.Address.ToString() }, InputIsTerminal = true }, args);
+    private static Task<CliRun> RunAsync(FakeServer server, params string[] args) =>
+        CliRun.In(new() { Environment = { [ServerSet.EnvironmentVariable] = server.Address.ToString() }, InputIsTerminal = true }, args);
 }

@@ -155,7 +155,7 @@ public sealed class ImportCommandTests : IDisposable
         var run = await RunAsync([server], _folder.Write("f.txt", "a\t1\nbig\t2\nb\t3\n"));
 
         Assert.Equal((ExitCode.Failed, 2), (run.ExitCode, server.Store.Count));
-        Assert.Contains("f.txt:2: ValueTooLarge says the server.", run.Error, StringComparison.Ordinal);
+        Assert.Contains("f.txt:2: ValueTooLarge from the server.", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -333,7 +333,7 @@ public sealed class ImportCommandTests : IDisposable
 
         Assert.Equal(ExitCode.Unavailable, run.ExitCode);
         Assert.Contains("complete through line 1;", run.Error, StringComparison.Ordinal);
-        Assert.Contains("akkakv: NotEnoughReplicas says the server.", run.Error, StringComparison.Ordinal);
+        Assert.Contains("akkakv: NotEnoughReplicas from the server.", run.Error, StringComparison.Ordinal);
         Assert.InRange(server.Seen.Count, 2, 3);
     }
 
