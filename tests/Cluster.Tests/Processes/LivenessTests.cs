@@ -35,7 +35,7 @@ public sealed class LivenessTests
 
     [Fact]
     [Trait("Category", "Soak")]
-    public async Task quarantined_after_long_partition()
+    public async Task Node_should_rejoin_after_a_long_pause()
     {
         // Simulate 20 minutes in 20 seconds: remove unreachable nodes after two seconds instead of ten minutes.
         await using var cluster = await ProcessCluster.StartAsync(

@@ -35,7 +35,7 @@ public class VersioningScenarioTests
 
     /// <summary>A issues [A,8], B and C have it, A dies before its own sync and comes back with [A,7].</summary>
     [Fact]
-    public void lost_dot_is_not_covered()
+    public void New_write_should_not_cover_a_lost_dot()
     {
         var seven = Enumerable.Range(1, 7).Aggregate((Record?)null, (held, i) => Put(held, Versions.Sx, $"v{i}"))!;
         var eight = Put(seven, Versions.Sx, "v8");
@@ -47,7 +47,7 @@ public class VersioningScenarioTests
 
     /// <summary>D coordinates as fallback, hands its copy off, deletes it, and coordinates again.</summary>
     [Fact]
-    public void forgotten_dot_is_not_reused()
+    public void Forgotten_dot_should_not_be_reused()
     {
         var handedOff = Put(null, Versions.Sx, "first");
         var again = Put(null, Versions.Sx, "second", epoch: 2);
@@ -58,7 +58,7 @@ public class VersioningScenarioTests
 
     /// <summary>A replica that lost a record gets an old copy back through repair, and then coordinates a write.</summary>
     [Fact]
-    public void returned_copy_is_not_incremented()
+    public void Restored_copy_should_not_continue_its_old_counter()
     {
         var one = Put(null, Versions.Sx, "v1");
         var two = Put(one, Versions.Sx, "v2");
@@ -73,7 +73,7 @@ public class VersioningScenarioTests
 
     /// <summary>A client restarts and numbers its writes from 1 again.</summary>
     [Fact]
-    public void restarted_client_counts_anew()
+    public void Write_of_a_restarted_client_should_not_be_mistaken_for_a_retry()
     {
         var before = Put(null, Versions.Sx, "same content", id: new WriteIdSource().Next());
         var after = Put(null, Versions.Sy, "same content", id: new WriteIdSource().Next());

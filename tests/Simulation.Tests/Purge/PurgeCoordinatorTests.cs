@@ -78,7 +78,7 @@ public sealed class PurgeCoordinatorTests
     }
 
     [Fact]
-    public void Session_read_of_a_purged_key_should_need_all_owners()
+    public void Session_read_should_accept_a_missing_key_only_after_a_purge()
     {
         var seen = Record("v1", A, isTombstone: false);
         var floor = Presenter.ContextOf(_ring, Token.Of(KeyBytes.Span), seen, purgeNumber: 4);

@@ -91,7 +91,7 @@ public sealed class MoveScenarios
     }
 
     [Fact]
-    public void Pull_should_wait_until_the_old_owners_know_of_the_move()
+    public void Pull_should_wait_until_the_source_knows_of_the_move()
     {
         var context = PutAndRead("v0");
         var pending = Next(MovePhase.Pending);
@@ -121,7 +121,7 @@ public sealed class MoveScenarios
     [Fact]
     public void Streaming_before_the_fence_should_be_detected() =>
         Assert.ThrowsAny<XunitException>(
-            new MoveScenarios(PlantedBug.MovePulledBeforeFence).Pull_should_wait_until_the_old_owners_know_of_the_move);
+            new MoveScenarios(PlantedBug.MovePulledBeforeFence).Pull_should_wait_until_the_source_knows_of_the_move);
 
     [Fact]
     public void Reads_should_see_writes_while_nodes_disagree_on_the_owners()
@@ -144,7 +144,7 @@ public sealed class MoveScenarios
     }
 
     [Fact]
-    public void Move_should_complete_without_an_isolated_node()
+    public void Move_should_not_complete_while_a_quorum_has_the_old_ring()
     {
         var context = PutAndRead("v0");
         var pending = Next(MovePhase.Pending);

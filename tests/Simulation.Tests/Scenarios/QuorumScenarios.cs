@@ -86,7 +86,7 @@ public sealed class QuorumScenarios
         Assert.IsType<NotEnoughReplicas>(_cluster.Send("A", _cluster.Put(_key, "v2")));
         Assert.IsType<Found>(_cluster.Send("A", ScriptedCluster.Get(_key, r: 1)));
         Assert.IsType<NotEnoughReplicas>(_cluster.Send("A", ScriptedCluster.Get(_key)));
-        Assert.True(_cluster.Simulation.Events.Now - begun < 50_000, "Timeouts were waited out.");
+        Assert.True(_cluster.Simulation.Events.Now - begun < 50_000, "A request waited for its timeout.");
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed class RejoinTests
 
     [Fact]
     [Trait("Category", "Soak")]
-    public async Task all_nodes_restart()
+    public async Task Cluster_should_recover_after_all_nodes_restart()
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.Http.PutAsync("/kv/before?w=all", "x");

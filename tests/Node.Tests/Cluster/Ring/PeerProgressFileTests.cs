@@ -19,7 +19,7 @@ public sealed class PeerProgressFileTests
         var peerProgress = Progress();
         peerProgress.Note(Hello(starts: 3, process: 7, (11, 500)));
 
-        // synced_sequence_only: a power loss discarded unsynced writes, but everything reported as synced is present.
+        // Power_loss_should_not_be_mistaken_for_a_restored_disk: a power loss discarded unsynced writes, but everything reported as synced is present.
         Assert.Equal(LaneVerdict.None, peerProgress.Judge(Hello(starts: 4, process: 8, (11, 500)), out _));
         Assert.Equal(LaneVerdict.None, peerProgress.Judge(Hello(starts: 4, process: 8, (11, 501)), out _));
         Assert.Equal(LaneVerdict.None, peerProgress.Judge(Hello(starts: 9, process: 8, (11, 500)), out _));

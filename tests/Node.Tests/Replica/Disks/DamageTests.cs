@@ -17,7 +17,7 @@ public sealed class DamageTests
     /// A's newest SSTable has [A,7] in a corrupt block, and an older one has [A,5]. A must never return [A,5] or "not found".
     /// </summary>
     [Fact]
-    public async Task corrupt_block_hides_row()
+    public async Task Corrupt_block_should_not_expose_an_older_value()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Bare);
         await FillAsync(cluster, "five");

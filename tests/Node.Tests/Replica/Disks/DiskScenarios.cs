@@ -17,7 +17,7 @@ public sealed class DiskScenarios
     [InlineData(3, "had previously synced up to")]
     // The same start count as the lost disk: only the peers can tell them apart.
     [InlineData(0, "a majority of its peers")]
-    public async Task restored_backup(int starts, string why)
+    public async Task Data_directory_restored_from_an_old_copy_should_be_detected(int starts, string why)
     {
         await using var cluster = await TestCluster.StartAsync();
         await FillAsync(cluster, "yesterday");
@@ -66,7 +66,7 @@ public sealed class DiskScenarios
 
     /// <summary>Two processes share a replica ID. One is rejected and the other keeps running.</summary>
     [Fact]
-    public async Task cloned_disk()
+    public async Task Node_with_a_cloned_disk_should_be_rejected()
     {
         await using var cluster = await TestCluster.StartAsync();
         await FillAsync(cluster, "here");
@@ -91,7 +91,7 @@ public sealed class DiskScenarios
     /// D is force-removed with V1 on disk and later restarts. Every peer rejects it with the reason, and V1 never reappears.
     /// </summary>
     [Fact]
-    public async Task removed_member_returns()
+    public async Task Removed_member_should_not_resurrect_deleted_keys()
     {
         await using var cluster = await TestCluster.StartAsync();
         await FillAsync(cluster, "V1");
@@ -122,7 +122,7 @@ public sealed class DiskScenarios
     /// A has reported 500 but synced only 480 when the whole cluster loses power. No disk is moved aside, and all data is served again.
     /// </summary>
     [Fact]
-    public async Task synced_sequence_only()
+    public async Task Power_loss_should_not_be_mistaken_for_a_restored_disk()
     {
         var disks = Enumerable.Range(0, 3).Select(seed => new FaultInjectionFileSystem(seed)).ToArray();
         await using var cluster = new TestCluster();

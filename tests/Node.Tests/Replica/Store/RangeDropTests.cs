@@ -26,7 +26,7 @@ public sealed class RangeDropTests : TestKit
 
     /// <summary>The old replica eventually drops its range, and a hinted write that lands there in the meantime survives.</summary>
     [Fact]
-    public async Task drop_after_move_under_load()
+    public async Task Range_should_not_be_dropped_while_it_has_new_writes_or_hints()
     {
         await StoreAsync("old", default);
         var exchange = new Exchange { Meanwhile = () => StoreAsync("hinted", Target) };
