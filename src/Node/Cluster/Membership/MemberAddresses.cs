@@ -17,7 +17,6 @@ internal readonly record struct NodeAddress(string Host, int Port)
 /// (<see cref="Corrected"/>).
 /// </summary>
 /// <remarks>Thread-safe. It stores one current address per known node, and up to <see cref="FormerLimit"/> former addresses.</remarks>
-/// <param name="self">This node's replica ID.</param>
 internal sealed class MemberAddresses(ReplicaId self)
 {
     private const int FormerLimit = 1024;

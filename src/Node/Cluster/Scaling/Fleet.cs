@@ -16,11 +16,9 @@ internal abstract record FleetStep
     internal sealed record Wait(string Reason) : FleetStep;
 
     /// <summary>Add started nodes that are waiting to join the ring.</summary>
-    /// <param name="Cards">The nodes.</param>
     internal sealed record Join(ImmutableArray<MemberCard> Cards) : FleetStep;
 
     /// <summary>Stop the node with the highest number, which has left the ring.</summary>
-    /// <param name="Name">The node's name.</param>
     internal sealed record Stop(string Name) : FleetStep;
 }
 

@@ -13,7 +13,6 @@ internal readonly record struct HotKey(ReadOnlyMemory<byte> Key, double PerSecon
 /// Uses the Space-Saving algorithm (Metwally, Agrawal and El Abbadi, 2005). A new key evicts the key with the lowest count and inherits
 /// that count as its error bound. With k counters, any key that gets more than 1/k of the samples is guaranteed to be tracked.
 /// </remarks>
-/// <param name="time">The clock.</param>
 internal sealed class HotKeys(TimeProvider time)
 {
     public const int SampledOneIn = 16;

@@ -35,8 +35,6 @@ internal sealed class KvRequest
     private readonly RequestTarget _target;
 
     /// <summary>Parses the request target and rejects parameters that the operation does not support.</summary>
-    /// <param name="http">The request.</param>
-    /// <param name="path">The path of the route.</param>
     public KvRequest(HttpRequest http, string path = "/kv")
     {
         _http = http;

@@ -14,7 +14,6 @@ internal sealed record RepairStamp(
     ReplicaId Peer, DateTimeOffset EndedAt, ExchangeReport Report, DateTimeOffset? WholeAt, ImmutableHashSet<ReplicaId> ComparedWith);
 
 /// <summary>Each partition's latest exchange, and totals since the node started. Thread-safe.</summary>
-/// <param name="time">The clock.</param>
 internal sealed class RepairLog(TimeProvider time)
 {
     private readonly ConcurrentDictionary<int, RepairStamp> _stamps = new();
@@ -58,8 +57,6 @@ internal sealed class RepairLog(TimeProvider time)
     public bool IsComparedSince(long ringEpoch) => Interlocked.Read(ref _countsFrom) >= ringEpoch && !_owned.Any(Lacks);
 
     /// <summary>Switches to a new ring. While keys are becoming strong, all partitions must be compared again.</summary>
-    /// <param name="ring">The ring.</param>
-    /// <param name="self">This node's replica.</param>
     public void Use(Ring ring, ReplicaId self)
     {
         if (ring.Document.Partitions.Length != _ring?.Document.Partitions.Length || ring.Conflicts.HasBecoming)

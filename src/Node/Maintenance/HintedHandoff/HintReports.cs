@@ -10,7 +10,6 @@ namespace AkkaKv.Node;
 /// <para>To avoid resending it, a report is assumed delivered unless it is known to have failed. Holds one entry per member. Not
 /// thread-safe.</para>
 /// </remarks>
-/// <param name="hints">The node's hints.</param>
 internal sealed class HintReports(HintIndex hints)
 {
     /// <summary>The last report sent to each member, and the hint index version that it reflects.</summary>

@@ -8,8 +8,6 @@ namespace AkkaKv.Node;
 /// An estimate scans the memtables and may read table metadata from disk. It therefore runs on the thread pool, only on demand, and stays
 /// cached long enough to use about 1% of a core however often it is requested.
 /// </remarks>
-/// <param name="stores">The node's stores.</param>
-/// <param name="time">The clock.</param>
 internal sealed class SpaceMonitor(ImmutableArray<IStorageEngine> stores, TimeProvider time)
 {
     private const long MinimumCacheMilliseconds = 1000;

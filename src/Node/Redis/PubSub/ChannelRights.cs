@@ -6,7 +6,6 @@ namespace AkkaKv.Node;
 /// Checks access to a channel as if it were a key under the channel prefix. Subscribing needs the read right, and publishing the write
 /// right. Like a listing, a pattern must lie within one granted prefix.
 /// </summary>
-/// <param name="prefix">The channel prefix.</param>
 internal sealed class ChannelRights(ReadOnlyMemory<byte> prefix)
 {
     /// <summary>

@@ -13,7 +13,6 @@ internal readonly record struct Receiver(Subscriber Subscriber, ReadOnlyMemory<b
 /// Every message is matched against every distinct pattern. The worst case of that work is charged when a client subscribes, so that no
 /// message ever has to be dropped for being too expensive. One connection may use a quarter of each limit.
 /// </remarks>
-/// <param name="bytesLimit">The maximum memory for subscriptions.</param>
 internal sealed class SubscriptionTable(long bytesLimit)
 {
     /// <summary>The maximum length of a channel or pattern.</summary>

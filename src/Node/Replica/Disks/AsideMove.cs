@@ -14,8 +14,6 @@ namespace AkkaKv.Node;
 /// finds the marker resumes the move. A store's <c>CURRENT</c> file is moved before its other files, so a partly moved store can never be
 /// opened.</para>
 /// </remarks>
-/// <param name="files">The file system.</param>
-/// <param name="path">The data directory.</param>
 internal sealed class AsideMove(IFileSystem files, string path)
 {
     private const string Marker = "retired";

@@ -3,8 +3,6 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>Detects when a store has stopped because the disk is full, and when space is available again.</summary>
-/// <param name="files">The file system.</param>
-/// <param name="directory">The data directory.</param>
 internal sealed class DiskSpace(IFileSystem files, string directory)
 {
     /// <summary>The probe file, which is written and immediately deleted.</summary>

@@ -15,8 +15,6 @@ namespace AkkaKv.Node;
 /// <para>On a full disk, each file is overwritten in place, so that the node can start and serve reads. Only one file is written at a time,
 /// so the others are always intact.</para>
 /// </remarks>
-/// <param name="files">The file system.</param>
-/// <param name="path">The data directory.</param>
 internal sealed class IdentityFiles(IFileSystem files, string path)
 {
     /// <summary>The name of the main file and of each copy.</summary>

@@ -6,7 +6,6 @@ namespace AkkaKv.Node;
 /// Asks a local store to rewrite a row unchanged, so that the row is newer than a pending drop of the surrounding range. The response is
 /// <see cref="ReplicaStored"/> or <see cref="ReplicaRefusal"/>. Never leaves the process.
 /// </summary>
-/// <param name="RowKey">The key of the row.</param>
 internal sealed record RewriteRequest(ReadOnlyMemory<byte> RowKey) : ReplicaRequest
 {
     /// <inheritdoc/>

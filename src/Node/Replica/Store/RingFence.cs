@@ -76,7 +76,6 @@ internal sealed class RingFence
 /// Tracks the latest ring that all of a node's stores have adopted. No write routed by an older ring can still bypass the fence.
 /// Thread-safe.
 /// </summary>
-/// <param name="stores">The number of stores.</param>
 internal sealed class AppliedRing(int stores)
 {
     private readonly long[] _epochs = new long[stores];

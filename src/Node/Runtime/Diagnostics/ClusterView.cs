@@ -4,8 +4,6 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>A snapshot of one node's view of itself and the cluster. It is the only input to <see cref="Findings"/>.</summary>
-/// <param name="Name">The node's name.</param>
-/// <param name="Ring">The node's current ring.</param>
 internal sealed record ClusterView(string Name, Ring Ring)
 {
     /// <summary>The nodes waiting to join the ring.</summary>

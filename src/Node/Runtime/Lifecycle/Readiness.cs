@@ -22,8 +22,6 @@ namespace AkkaKv.Node;
 /// as it has been removed, so load balancers must stop using it before then.</para>
 /// <para>Polled once per interval by <see cref="LivenessActor"/>, and by the HTTP API. Thread-safe.</para>
 /// </remarks>
-/// <param name="node">This node.</param>
-/// <param name="peers">The other nodes.</param>
 internal sealed class Readiness(NodeContext node, PeerTable peers)
 {
     /// <summary>After this time, a node becomes ready even if it cannot reach some members, and serves what it can.</summary>
@@ -34,7 +32,6 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
     private long? _servesSince;
 
     /// <summary>Describes why the node is not ready; null once it is.</summary>
-    /// <param name="phase">The node's lifecycle phase.</param>
     public string? Missing(NodePhase phase)
     {
         if (node.Ring?.MemberOf(node.Self) is { State: RingMemberState.Leaving }) return "it is leaving the ring";

@@ -9,14 +9,9 @@ namespace AkkaKv.Node;
 internal sealed record PlannedShare(RingMember Member, int Before, int After);
 
 /// <summary>The partitions that one member streams from another.</summary>
-/// <param name="Source">The sender.</param>
-/// <param name="Target">The receiver.</param>
-/// <param name="Partitions">The number of partitions.</param>
 internal sealed record PlannedStream(RingMember Source, RingMember Target, int Partitions);
 
 /// <summary>The effects of a ring change, for an operator to review before committing it. Pure.</summary>
-/// <param name="Before">The current ring.</param>
-/// <param name="After">The resulting ring.</param>
 internal sealed record RingPlan(RingDocument Before, RingDocument After)
 {
     /// <summary>Why the plan cannot be committed until more edits are staged; null if it can.</summary>

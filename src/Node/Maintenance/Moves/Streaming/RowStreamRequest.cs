@@ -15,7 +15,6 @@ internal enum RowFilter
 }
 
 /// <summary>Requests a partition's records from one of its owners, in row key order.</summary>
-/// <param name="Partition">The partition.</param>
 internal sealed record RowStreamRequest(RepairRange Partition)
 {
     /// <summary>Large enough to amortize the cost of a frame, and small enough to stay in the CPU cache while it is processed.</summary>
