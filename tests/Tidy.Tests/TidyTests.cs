@@ -78,6 +78,8 @@ public partial class TidyTests
     {
         var sleeps = Repository.Files("tests", ".cs")
             .Where(path => !path.EndsWith("TidyTests.cs", StringComparison.Ordinal))
+            // Benchmarks measure over fixed periods.
+            .Where(path => !Repository.Relative(path).StartsWith("tests/Benchmarks/", StringComparison.Ordinal))
             .SelectMany(path => Sleep().Matches(File.ReadAllText(path)).Select(match => $"{Repository.Relative(path)}: {match.Value}"));
         Violations.AssertNone(sleeps);
     }

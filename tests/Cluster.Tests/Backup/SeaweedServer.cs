@@ -1,5 +1,4 @@
 using System.Globalization;
-using AkkaKv.Cluster.Tests;
 using AkkaKv.Testing;
 using Amazon.Runtime;
 using Amazon.S3;
