@@ -1,4 +1,3 @@
-using AkkaKv.Cluster.Tests;
 using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;

@@ -39,9 +39,9 @@ public sealed class WriteRetriesTests
         }
     }
 
-    private static Task PutInBulkAsync(IAkkaKvClient client) => client.PutManyAsync(new Dictionary<string, string> { ["key"] = "v" });
+    private static Task<long> PutInBulkAsync(IAkkaKvClient client) => client.PutManyAsync(new Dictionary<string, string> { ["key"] = "v" });
 
-    private static Task PutRowAsync(IAkkaKvClient client)
+    private static Task<bool> PutRowAsync(IAkkaKvClient client)
     {
         var requests = new PersistenceRequests(new ClientStore(client), new(), new WriteIdSource(), client.Options.TimeProvider, () => 0);
         return requests.PutAsync([1], default, default, requests.Begin());
