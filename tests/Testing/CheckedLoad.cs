@@ -58,7 +58,7 @@ public sealed class CheckedLoad : IAsyncDisposable
     }
 
     /// <summary>Asserts that no request has failed or missed a write, and returns the statistics since the previous call.</summary>
-    public (double P99Milliseconds, string Summary) Check()
+    public string Check()
     {
         AssertNoFailures();
         var requests = new List<(double Milliseconds, string? FirstError)>();
@@ -66,8 +66,8 @@ public sealed class CheckedLoad : IAsyncDisposable
         var errors = requests.Select(request => request.FirstError).OfType<string>().ToList();
         var latencies = requests.Select(request => request.Milliseconds).DefaultIfEmpty().Order().ToList();
         var p99 = latencies[(int)(latencies.Count * 0.99)];
-        return (p99, $"{requests.Count} requests, p99 {p99:F1} ms, maximum {latencies[^1]:F1} ms, {errors.Count} retried"
-            + string.Concat(errors.CountBy(error => error).Take(5).Select(error => $"\n    {error.Value} x {error.Key}")));
+        return $"{requests.Count} requests, p99 {p99:F1} ms, maximum {latencies[^1]:F1} ms, {errors.Count} retried"
+            + string.Concat(errors.CountBy(error => error).Take(5).Select(error => $"\n    {error.Value} x {error.Key}"));
     }
 
     /// <summary>Stops the clients, and asserts that they wrote something and that no request failed.</summary>

@@ -71,7 +71,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
             Assert.Equal(ValueOf(key), found.RootElement.GetProperty("value").GetString());
         }
 
-        Log(load.Check().Summary);
+        Log(load.Check());
 
         Task<(int Pending, int Moved, long PulledBytes, bool HoldsOnlyItsOwn)?> MovesAsync(int node) => RingMoves.OfAsync(http, cluster.HttpOf(node, "/"));
 

@@ -51,17 +51,17 @@ public sealed class HintTests(ITestOutputHelper output)
             KeyOf = (client, number) => $"client-{client}-{(number % 10 == 0 ? number : number % 100)}",
         });
         await load.WaitForRequestsAsync(8_000);
-        output.WriteLine($"All nodes up: {load.Check().Summary}");
+        output.WriteLine($"All nodes up: {load.Check()}");
 
         await cluster.KillAsync(2);
         await load.WaitForRequestsAsync(Rate * TestSize.Number("AKKAKV_AWAY_SECONDS", 10));
-        output.WriteLine($"One node down: {load.Check().Summary}");
+        output.WriteLine($"One node down: {load.Check()}");
         Assert.True(await HintsAsync(cluster, http, 0) + await HintsAsync(cluster, http, 1) > 0, "No hints were stored.");
 
         await cluster.StartAsync(2);
         await UntilHintsAreDeliveredAsync(cluster, http);
         await load.StopAsync();
-        output.WriteLine($"Catching up: {load.Check().Summary}");
+        output.WriteLine($"Catching up: {load.Check()}");
         await ReplicaCheck.UntilOwnersAgreeAsync(http, cluster.AddressOf(2), load.Acknowledged.Keys, Limit);
         await load.StopAndVerifyAsync();
     }

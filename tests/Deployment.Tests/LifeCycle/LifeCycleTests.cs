@@ -73,7 +73,7 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
             RetriesUncertainRequests = true,
         });
         await cluster.UntilAsync("the first writes are acknowledged", () => Task.FromResult(load.Acknowledged.Count >= 100));
-        cluster.Log.Write($"First start: {load.Check().Summary}");
+        cluster.Log.Write($"First start: {load.Check()}");
 
         var phases = new OrderedDictionary<string, Func<Task>>
         {
@@ -87,7 +87,7 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
         {
             Assert.True(phases.ContainsKey(name), $"{PhasesVariable} has '{name}', but the phases are {string.Join(", ", phases.Keys)}.");
             await phases[name]();
-            cluster.Log.Write($"Phase {name}: {load.Check().Summary}");
+            cluster.Log.Write($"Phase {name}: {load.Check()}");
         }
 
         await load.StopAndVerifyAsync("strict=true");

@@ -29,7 +29,7 @@ public sealed class WriteRetriesTests
     [InlineData("unavailable", "timeout", nameof(RequestTimeout))]
     public async Task Write_should_be_reported_as_rejected_only_if_no_attempt_can_take_effect(string first, string second, string? expected)
     {
-        foreach (var put in new[] { PutInBulkAsync, PutRowAsync })
+        foreach (var put in new Func<IAkkaKvClient, Task>[] { PutInBulkAsync, PutRowAsync })
         {
             await using var client = new ScriptedClient(Replies[first], Replies[second]);
             var error = (AkkaKvException?)await Xunit.Record.ExceptionAsync(() => put(client));

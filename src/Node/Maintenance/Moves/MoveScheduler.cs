@@ -8,16 +8,16 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <para>A partition is handed off only when its move is done, and every store rejects the writes that older rings route here.</para>
-/// <para>A range is never pulled and handed off at the same time. A pull skips rows that this node already has, so the handoff would not
-/// notice it and would drop them. A canceled pull counts until its result arrives.</para>
+/// <para>A range is not pulled and handed off at the same time, because a pull skips rows that this node already has. A canceled pull
+/// counts until its result arrives. If a drop times out and runs later, <see cref="TableLoad"/> detects it.</para>
 /// </remarks>
 /// <param name="self">This node.</param>
 /// <param name="parallelPulls">The limit on concurrent pulls. There is at most one scan and one handoff.</param>
-/// <param name="retryMilliseconds">The pause before a retry. It doubles with each consecutive failure of a handoff.</param>
+/// <param name="retryMilliseconds">The pause before a retry. It doubles while a handoff or the local disk keeps failing.</param>
 /// <param name="isPulled">True for a move whose pull is complete, possibly since before a restart.</param>
 internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retryMilliseconds, Func<(int, long), bool> isPulled)
 {
-    public const int MaximumDoublings = 9;
+    public const int MaximumDoublings = 6;
 
     /// <summary>The first retries do not pause, because a source often gets the ring or opens its lane a moment after this node.</summary>
     private const int QuickRetries = 3;
@@ -98,7 +98,7 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
                 Invariant.Assert(_pulling.Remove(move));
                 if (!Arriving.Contains(move)) _needsScan = true;
                 else if (result.Failure is null) _failedPulls.Remove(move);
-                else _failedPulls[move] = new Retry(failures + 1, now + (failures < QuickRetries ? 0 : retryMilliseconds));
+                else _failedPulls[move] = new Retry(failures + 1, now + PauseAfterPull(result.Failure, failures));
                 break;
             case ScanStep scan:
                 _stray = [.. partitions == _scanned.Partitions ? result.Stray.Except(_droppedDuringScan) : result.Stray];
@@ -148,6 +148,11 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
 
         return null;
     }
+
+    /// <summary>An attempt to reach a source is cheap, but one that this node's disk rejects may have streamed a whole chunk.</summary>
+    private long PauseAfterPull(Exception failure, int failures) => failures < QuickRetries ? 0
+        : failure is RefusalException { Refusal.Reason: RefusalReason.ReadOnly } ? _backoff.Milliseconds(failures - QuickRetries)
+        : retryMilliseconds;
 
     private void OnDropped(int partition)
     {

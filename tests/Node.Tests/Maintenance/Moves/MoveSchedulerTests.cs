@@ -48,6 +48,24 @@ public sealed class MoveSchedulerTests
         Assert.IsType<PullStep>(Assert.Single(Start<MoveStep>()));
     }
 
+    [Theory]
+    [InlineData(RefusalReason.Unreachable, 1_000)]
+    [InlineData(RefusalReason.ReadOnly, 4_000)]
+    public void Pull_should_back_off_only_if_the_disk_rejects_it(RefusalReason reason, int sixthPause)
+    {
+        UseRing(arriving: 1);
+        for (var attempt = 0; attempt < 6; attempt++)
+        {
+            _now += 60_000;
+            _scheduler.Complete(new MoveResult(Assert.Single(Start<PullStep>())) { Failure = new RefusalException(new(reason, "")) }, _now);
+        }
+
+        _now += sixthPause - 1;
+        Assert.Empty(Start<PullStep>());
+        _now++;
+        Assert.Single(Start<PullStep>());
+    }
+
     [Fact]
     public void Failed_handoff_should_back_off()
     {
