@@ -23,10 +23,10 @@ public sealed class MovingTests(ITestOutputHelper output)
         "pull failed", "pull resumed", "row ingested", "handoff failed", "partition dropped", "promised and seen");
 
     [Theory]
-    [InlineData(nameof(PlantedBug.RangeDroppedEarly))]
-    [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow))]
-    public void Client_responses_should_reveal(string bug) =>
-        Seeds.Find(output, bug, (1, 2_000), seed => Simulation.RunStreaming(seed, Enum.Parse<PlantedBug>(bug)));
+    [InlineData(nameof(PlantedBug.RangeDroppedEarly), 80)]
+    [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow), 1)]
+    public void Client_responses_should_reveal(string bug, int likelySeed) =>
+        Seeds.Find(output, bug, (likelySeed, 2_000), seed => Simulation.RunStreaming(seed, Enum.Parse<PlantedBug>(bug)));
 
     /// <summary>The checker rejects any timeout in a run without faults.</summary>
     [Fact]

@@ -28,6 +28,7 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
     private readonly RecordMerge _merge;
     private readonly StoreReplica _replica;
     private readonly LoadBug _bug;
+    private uint _epoch = 1;
 
     public LoadProcess(IFileSystem files, PurgeTable purges, LoadBug bug = LoadBug.None)
     {
@@ -37,7 +38,7 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
         Index = new KeyIndex(new LsmKeyIndexStore(files, LsmKeyIndexStore.DirectoryOf(Directory), indexOptions, TimeProvider.System), storeId: 1);
         Store = LsmStore.Open(Directory, Options with { NoteKeeper = new StoreNotes(Leaves, Index) }, files);
         Index.Start(Store.TakeSnapshot);
-        _merge = new RecordMerge(Self, new WholeEpoch(1, () => 1), new HybridLogicalClock(TimeProvider.System)) { Purges = purges };
+        _merge = new RecordMerge(Self, new WholeEpoch(1, () => ++_epoch), new HybridLogicalClock(TimeProvider.System)) { Purges = purges };
         _replica = new StoreReplica(this, Store, _merge, TimeProvider.System, keepsLeaves: true, keepsKeys: true);
     }
 

@@ -79,7 +79,7 @@ internal enum PlantedBug
     /// </summary>
     CaughtUpTooEarly,
 
-    /// <summary>Replicas accept requests that were routed under an older ring.</summary>
+    /// <summary>Replicas accept requests that were routed under an older ring. Covered by <see cref="MoveScenarios"/>.</summary>
     MoveFenceIgnored,
 
     /// <summary>

@@ -7,9 +7,6 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int SeedLimit = 2_000;
 
-    /// <summary>Earlier seeds take a minute and do not expose the partition move bug.</summary>
-    private const int FirstMovingSeed = 1_700;
-
     public static TheoryData<string> Bugs =>
         [.. Enum.GetValues<PlantedBug>().Where(IsMetByChance).Select(bug => bug.ToString())];
 
@@ -34,23 +31,8 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     [Trait("Category", "Soak")]
     public void Client_responses_and_final_state_should_reveal(string bug) => Find(bug, looksInside: false);
 
-    [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
-    public void Checker_should_find_while_partitions_move() => Find(nameof(PlantedBug.MoveFenceIgnored), looksInside: true);
-
     private static bool IsMetByChance(PlantedBug bug) => bug is not (PlantedBug.None or PlantedBug.CaughtUpTooEarly) && bug < PlantedBug.MoveFenceIgnored;
 
-    private static bool IsOfMoves(PlantedBug bug) => bug >= PlantedBug.MoveFenceIgnored;
-
-    private void Find(string bug, bool looksInside)
-    {
-        var planted = Enum.Parse<PlantedBug>(bug);
-        var seeds = IsOfMoves(planted) ? 3 * SeedLimit : SeedLimit;
-        Seeds.Find(output, bug, (IsOfMoves(planted) ? FirstMovingSeed : 1, seeds), seed =>
-        {
-            if (IsOfMoves(planted)) Simulation.RunMoving(seed, planted);
-            else Simulation.Run(seed, planted, looksInside: looksInside);
-        });
-    }
+    private void Find(string bug, bool looksInside) =>
+        Seeds.Find(output, bug, (1, SeedLimit), seed => Simulation.Run(seed, Enum.Parse<PlantedBug>(bug), looksInside: looksInside));
 }

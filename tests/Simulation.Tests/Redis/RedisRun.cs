@@ -107,7 +107,7 @@ internal sealed class RedisRun
         HasReservations = Chance.Seed % 5 != 0,
         ChangeRequest = request => (_bug, request) switch
         {
-            (RedisBug.ConditionDropped, WriteRequest write) => write with { Condition = default },
+            (RedisBug.ConditionDropped, WriteRequest write) when write.Condition != WriteCondition.Never => write with { Condition = default },
             (RedisBug.RetryAsNewWrite, WriteRequest { WriteId: { IsRetry: true } id } write) =>
                 write with { WriteId = id with { Source = Chance.Guid() } },
             _ => request,

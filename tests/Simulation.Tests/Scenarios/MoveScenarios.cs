@@ -118,10 +118,12 @@ public sealed class MoveScenarios
         Assert.Contains("v2", TextsOf(_cluster["D"].Disk.RowOf(_key)!));
     }
 
-    [Fact]
-    public void Streaming_before_the_fence_should_be_detected() =>
+    [Theory]
+    [InlineData(nameof(PlantedBug.MovePulledBeforeFence))]
+    [InlineData(nameof(PlantedBug.MoveFenceIgnored))]
+    public void Missing_fence_should_be_detected(string bug) =>
         Assert.ThrowsAny<XunitException>(
-            new MoveScenarios(PlantedBug.MovePulledBeforeFence).Pull_should_wait_until_the_source_knows_of_the_move);
+            new MoveScenarios(Enum.Parse<PlantedBug>(bug)).Pull_should_wait_until_the_source_knows_of_the_move);
 
     [Fact]
     public void Reads_should_see_writes_while_nodes_disagree_on_the_owners()

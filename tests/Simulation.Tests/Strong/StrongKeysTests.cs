@@ -13,11 +13,16 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     /// <summary>The seeds that last exposed the less frequent bugs. An outdated seed only makes the search longer.</summary>
     private static readonly Dictionary<StrongBug, int> LikelySeeds = new()
     {
-        [StrongBug.OldOwnersDecide] = 195,
-        [StrongBug.PulledBeforeFence] = 1_337,
-        [StrongBug.PurgedBesideStrayCopy] = 200,
+        [StrongBug.ConsentToldBeforeSync] = 416,
+        [StrongBug.MovedUnsettled] = 55,
+        [StrongBug.OldOwnersDecide] = 1_126,
+        [StrongBug.PulledBeforeFence] = 1_812,
+        [StrongBug.PurgedBesideStrayCopy] = 472,
+        [StrongBug.RecoveredWithoutGathering] = 799,
+        [StrongBug.RecoveredWithoutRevisionFloor] = 69,
         [StrongBug.RepairIgnoresPromises] = 253,
-        [StrongBug.ShorterListNotPulled] = 526,
+        [StrongBug.RestoredCopyKeepsRows] = 167,
+        [StrongBug.ShorterListNotPulled] = 539,
         [StrongBug.ShownBeforeSync] = 299,
     };
 

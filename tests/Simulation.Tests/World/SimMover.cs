@@ -105,9 +105,13 @@ internal sealed class SimMover
     private bool IsEmptyAndBoundToFail(PullStep pull)
     {
         var (sources, range) = (pull.Sources.Select(Simulation.NodeOf).ToList(), pull.Ring.RangeOf(pull.Partition));
-        return sources.Any(source => !source.IsUp || source.IsPaused || source.Replica.TakenEpoch < pull.Move.Epoch
+        return sources.Any(source => !source.IsUp || source.IsPaused || Rejects(source)
                 || Simulation.Network.IsCut(_node, source) || Simulation.Network.IsCut(source, _node))
             && !sources.Any(source => source.Disk.All.Any(row => range.Contains(RowKey.TokenOf(row.Key))));
+
+        // The shipped check decides, so that the delay cannot hide a missing fence.
+        bool Rejects(SimNode source) => source.Replica.TakenEpoch < pull.Move.Epoch && source.Mover.Repair.RefusalOf(
+            SimRepair.Shape.RepairRangeOf(SimRepair.Shape.RangeOf(pull.Partition, pull.Ring.Document.Partitions.Length)), pull.Move.Epoch) is not null;
     }
 
     private void OnCompleted(MoveResult result)

@@ -18,7 +18,7 @@ internal sealed class SimRepair : IPartitionExchange, IReplicaRows, IRecordWrite
         Server = new RepairServer(tree: null, this, this, this) { Purges = node.Replica.Purges, Settler = Settler };
     }
 
-    public static LeafShape Shape { get; } = new(16);
+    public static LeafShape Shape { get; } = new(12);
 
     public IRegisterSettler Settler { get; }
 

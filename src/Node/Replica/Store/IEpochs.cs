@@ -27,23 +27,3 @@ internal interface IEpochs
     /// <summary>Closes the epochs of a range that is about to be dropped. The range need not match a current partition.</summary>
     void AdvanceRangeEpochs(TokenRange range);
 }
-
-/// <summary>One epoch for all keys of a replica that has no partitions, as in tests.</summary>
-/// <param name="epoch">The current epoch.</param>
-/// <param name="raise">Makes the next epoch durable and returns it.</param>
-internal sealed class WholeEpoch(uint epoch, Func<uint> raise) : IEpochs
-{
-    private uint _epoch = epoch;
-
-    /// <inheritdoc/>
-    public uint Of(Token token) => _epoch;
-
-    /// <inheritdoc/>
-    public void AdvanceAllEpochs() => _epoch = raise();
-
-    /// <inheritdoc/>
-    public void AdvancePartitionEpoch(Token token) => AdvanceAllEpochs();
-
-    /// <inheritdoc/>
-    public void AdvanceRangeEpochs(TokenRange range) => AdvanceAllEpochs();
-}
