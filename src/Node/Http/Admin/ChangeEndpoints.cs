@@ -268,7 +268,9 @@ internal static class ChangeEndpoints
         var waiting = node.Peers.Waiting.Outside(node.Context.Ring);
         if (waiting.LastOrDefault(candidate => candidate.Name == name)?.Card is { } card) return card;
         var names = waiting.Length == 0 ? "none" : string.Join(", ", waiting.Select(candidate => candidate.Name));
-        throw new RingChangeException(
-            $"No node named '{name}' is waiting to join (waiting nodes: {names}). Start it with this cluster's seed nodes.");
+        throw new RingChangeException($"No node named '{name}' is waiting to join (waiting nodes: {names}). "
+            + (node.RequireRing().Members.FirstOrDefault(member => member.Name == name) is { } joined
+                ? $"It is already a member. To resume a canceled join, run 'akkakv cluster weight {name} {joined.Weight}' and commit."
+                : "Start it with this cluster's seed nodes."));
     }
 }

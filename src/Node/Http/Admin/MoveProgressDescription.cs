@@ -27,6 +27,8 @@ internal static class MoveProgressDescription
         var pending = ring.Partitions.Where(partition => partition.Phase == MovePhase.Pending)
             .SelectMany(partition => RingMoves.PullersOf(ring, partition)).CountBy(index => index).ToDictionary();
         var partitionBytes = (long)(reports.Values.Select(report => report.PartitionBytes).Where(bytes => bytes > 0).Average() ?? 0);
+        // A member that is down holds up the moves even if it has nothing left to receive.
+        var isBusy = pending.Count > 0 || reports.Values.Any(report => report.ToHandOff > 0);
         List<MemberMovesInfo> members =
         [
             .. ring.Members
@@ -34,9 +36,10 @@ internal static class MoveProgressDescription
                     ? Describe(member.Name, pending.GetValueOrDefault(index), reports.GetValueOrDefault(member.ReplicaId), partitionBytes)
                     : null)
                 .OfType<MemberMovesInfo>()
-                .Where(member => member.PartitionsDone + member.PartitionsLeft + member.ToHandOff > 0),
+                .Where(member => member.PartitionsDone + member.PartitionsLeft + member.ToHandOff > 0
+                    || (isBusy && member.Error is not null)),
         ];
-        var receiving = members.FindAll(member => member.PartitionsLeft > 0);
+        var isStalled = members.Exists(member => member is { SecondsLeft: null } or { ToHandOff: > 0, Error: not null });
         return new MoveProgressInfo
         {
             PartitionsDone = members.Sum(member => member.PartitionsDone),
@@ -44,7 +47,7 @@ internal static class MoveProgressDescription
             BytesDone = members.Sum(member => member.BytesDone),
             BytesLeft = members.Sum(member => member.BytesLeft),
             BytesPerSecond = members.Sum(member => member.BytesPerSecond),
-            SecondsLeft = receiving.Exists(member => member.SecondsLeft is null) ? null : receiving.Max(member => member.SecondsLeft) ?? 0,
+            SecondsLeft = isStalled ? null : members.Max(member => member.SecondsLeft) ?? 0,
             ToHandOff = members.Sum(member => member.ToHandOff),
             Members = members,
         };

@@ -82,7 +82,7 @@ internal static class SelfReport
             PartialBytes = progress.PartialBytes,
             BytesPerSecond = progress.BytesPerSecond,
             PartitionBytes = progress.PartitionBytes > 0 ? progress.PartitionBytes : null,
-            Error = progress.Error,
+            Error = progress.Error ?? node.Disk.WhyReadOnly,
         };
     }
 

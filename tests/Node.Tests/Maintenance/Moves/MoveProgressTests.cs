@@ -42,6 +42,17 @@ public sealed class MoveProgressTests
     }
 
     [Fact]
+    public void Stalled_handoff_should_list_the_member_that_is_down_and_estimate_no_time()
+    {
+        var reports = new Dictionary<ReplicaId, MovingInfo> { [N1] = new() { ToHandOff = 1, Error = "unreachable" }, [new(3)] = new() };
+        var progress = MoveProgressDescription.Of(Before, reports);
+        Assert.Equal(["n1", "n2"], progress.Members.Select(member => member.Name));
+        Assert.Null(progress.SecondsLeft);
+        reports[N1] = new();
+        Assert.Empty(MoveProgressDescription.Of(Before, reports).Members);
+    }
+
+    [Fact]
     public void Estimate_should_use_the_lowest_rate()
     {
         var size = new PartitionSize(100_000_000, 100_000);
@@ -79,7 +90,7 @@ public sealed class MoveProgressTests
 
     private static MoveProgressInfo Describe(MovingInfo? receiver)
     {
-        var reports = new Dictionary<ReplicaId, MovingInfo> { [N1] = new() { PartitionBytes = 700, ToHandOff = 1 } };
+        var reports = new Dictionary<ReplicaId, MovingInfo> { [N1] = new() { PartitionBytes = 700, ToHandOff = 1 }, [new(2)] = new(), [new(3)] = new() };
         if (receiver is not null) reports[N4] = receiver;
         return MoveProgressDescription.Of(Join.After, reports);
     }

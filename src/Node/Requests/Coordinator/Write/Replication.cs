@@ -111,8 +111,12 @@ internal sealed class Replication
 
     /// <summary>The response once <see cref="CannotReachQuorum"/>. Other owners may have the write, so its outcome is unknown.</summary>
     public RequestTimeout Shortfall() => _rejection is var (owner, refusal)
-        ? TimedOut() with { Cause = $"Too few replicas can store the write. {_ring.NameOf(owner)} cannot: {refusal.Detail.TrimEnd('.')}." }
+        ? TimedOut() with { Cause = $"Too few replicas can store the write. {_ring.NameOf(owner)} cannot: {ReasonOf(refusal)}." }
         : TimedOut();
+
+    /// <summary>The details of a disk failure contain paths, which are only for operators.</summary>
+    private static string ReasonOf(ReplicaRefusal refusal) =>
+        refusal.Reason == RefusalReason.ReadOnly ? "it is read-only ('akkakv status' shows why)" : refusal.Detail.TrimEnd('.');
 
     /// <summary>The names of the nodes that have synced the write and count toward W.</summary>
     public ImmutableArray<string> DurableNames() => Presenter.Names(_ring, _tally.Durable);
