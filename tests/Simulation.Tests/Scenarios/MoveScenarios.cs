@@ -118,12 +118,17 @@ public sealed class MoveScenarios
         Assert.Contains("v2", TextsOf(_cluster["D"].Disk.RowOf(_key)!));
     }
 
-    [Theory]
-    [InlineData(nameof(PlantedBug.MovePulledBeforeFence))]
-    [InlineData(nameof(PlantedBug.MoveFenceIgnored))]
-    public void Missing_fence_should_be_detected(string bug) =>
+    [Fact]
+    public void Late_write_under_the_old_ring_should_not_land_behind_the_stream() => Assert.Equal(["v0"], LateWriteAtSource());
+
+    [Fact]
+    public void Ignored_fence_should_leave_a_write_behind_the_stream() =>
+        Assert.Equal(["v1"], new MoveScenarios(PlantedBug.MoveFenceIgnored).LateWriteAtSource());
+
+    [Fact]
+    public void Streaming_before_the_fence_should_be_detected() =>
         Assert.ThrowsAny<XunitException>(
-            new MoveScenarios(Enum.Parse<PlantedBug>(bug)).Pull_should_wait_until_the_source_knows_of_the_move);
+            new MoveScenarios(PlantedBug.MovePulledBeforeFence).Pull_should_wait_until_the_source_knows_of_the_move);
 
     [Fact]
     public void Reads_should_see_writes_while_nodes_disagree_on_the_owners()
@@ -259,6 +264,23 @@ public sealed class MoveScenarios
         var partition = before with { ChangedInEpoch = document.Epoch + 1, Phase = phase, Next = phase == MovePhase.Pending ? [.. to ?? [0, 1, 3]] : before.Next };
         Simulation.Ring = new Ring(document with { Epoch = document.Epoch + 1, Partitions = document.Partitions.SetItem(Partition, partition) });
         return Simulation.Ring;
+    }
+
+    /// <summary>B does not know of the move, and its write reaches C after D has streamed C's rows. Returns what C then holds.</summary>
+    private IEnumerable<string> LateWriteAtSource()
+    {
+        var context = PutAndRead("v0");
+        Take(Next(MovePhase.Pending), "C", "D");
+        _cluster.Settle();
+        foreach (var uninformed in (string[])["A", "B", "E"])
+        {
+            foreach (var informed in (string[])["C", "D"]) _cluster.Network.Cut(_cluster[informed], _cluster[uninformed]);
+        }
+
+        _cluster.Send<Written>("B", ScriptedCluster.Strict(_cluster.Put(_key, "v1", context)));
+        Simulation.Wait(20);
+        Assert.Equal(["v0"], TextsOf(_cluster["D"].Disk.RowOf(_key)!));
+        return TextsOf(_cluster["C"].Disk.RowOf(_key)!);
     }
 
     private void Take(Ring ring, params string[] nodes)
