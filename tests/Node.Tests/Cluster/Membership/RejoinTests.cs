@@ -103,10 +103,10 @@ public sealed class RejoinTests
         var router = await host.Services.GetRequiredService<IRequiredActor<KvRouter>>().GetAsync();
         await Eventually.HoldsAsync(
             async () => await router.Ask<ClientReply>(new Get("k"), Eventually.Limit) is not NotReady, "the node serves");
-        Assert.False(membership.WhenDowned.IsCompleted);
+        Assert.False(membership.WhenShutOut.IsCompleted);
 
         Cluster.Get(system).Down(Cluster.Get(system).SelfAddress);
-        Assert.Contains("removed", await Eventually.CompletesAsync(membership.WhenDowned, "the host is told"), StringComparison.Ordinal);
+        Assert.Contains("removed", await Eventually.CompletesAsync(membership.WhenShutOut, "the host is told"), StringComparison.Ordinal);
         Assert.IsType<Written>(await router.Ask<ClientReply>(new Put("k", "v"), Eventually.Limit));
         Assert.False(system.WhenTerminated.IsCompleted);
         await host.StopAsync();
