@@ -5,11 +5,9 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- cluster --faults [--quick] [--rounds N] [--seconds N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- large [--rows N] [--value-bytes N] [--release PATH] [--phases A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--json FILE]
-// dotnet run -c Release --project tests/Benchmarks -- steady [--minutes N] [--quick] [--rows N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- watch [--watchers N] [--only WORKLOAD] [--systems A,B] [--quick] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- redis [--rounds N] [--seconds N] [--only PART] [--json FILE]
-// dotnet run -c Release --project tests/Benchmarks -- planner [--quick]
 return args switch
 {
     [not "large", .., "--help"] => Usage(),
@@ -18,11 +16,9 @@ return args switch
     ["cluster", .. var rest] => await RunClusterAsync(ClusterOptions.Parse(rest)),
     ["large", .. var rest] => await LargeSuite.RunAsync(rest),
     ["backup", .. var rest] => await BackupSuite.RunAsync(rest),
-    ["steady", .. var rest] => await SteadyRun.RunAsync(SteadyOptions.Parse(rest)),
     ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
     ["watch", .. var rest] => await WatchSuite.RunAsync(WatchOptions.Parse(rest)),
     ["redis", .. var rest] => await RespSuite.RunAsync(RespOptions.Parse(rest)),
-    ["planner", .. var rest] => PlannerSuite.Run(rest),
     _ => Usage(),
 };
 
@@ -44,10 +40,8 @@ static int Usage()
     Console.Error.WriteLine(ClusterOptions.Usage);
     Console.Error.WriteLine(LargeOptions.Usage);
     Console.Error.WriteLine(BackupOptions.Usage);
-    Console.Error.WriteLine(SteadyOptions.Usage);
     Console.Error.WriteLine(IdleOptions.Usage);
     Console.Error.WriteLine(WatchOptions.Usage);
     Console.Error.WriteLine(RespOptions.Usage);
-    Console.Error.WriteLine(PlannerSuite.Usage);
     return 2;
 }

@@ -6,20 +6,18 @@ namespace AkkaKv.Benchmarks;
 internal sealed record ClusterOptions
 {
     public const string Usage = """
-        cluster [--peers | --faults] [--quick] [--matrix] [--rounds N] [--only WORKLOAD[@A,B]] [--systems A,B]
+        cluster [--peers | --faults] [--quick] [--rounds N] [--only WORKLOAD[@A,B]] [--systems A,B]
                 [--release PATH] [--program PATH] [--keep-running] [--concurrency N,M] [--clients N] [--rows N] [--rate N] [--warm-up N]
                 [--ramp-up N] [--seconds N] [--server-cpus LIST] [--json FILE] [--directory DIR]
           --peers        Also run AkkaKv strong and, if they are on PATH, etcd, Valkey and Redis Cluster
           --faults       Measure writes at a fixed rate while a server hangs, crashes, recovers or joins (default systems: AkkaKv, etcd)
           --quick        Smoke test: 20,000 rows, one round, one second per workload
-          --matrix       Run N/W/R = 3/1/1, 3/2/2 and 3/3/1 with values of 10 B, 100 B, 1 KiB and 10 KiB
           --rounds       Number of rounds (default 3; 1 with --quick or --faults)
           --only         Run only the workloads whose names contain this text, in which * matches anything; can be repeated.
                          "YCSB*64 in@AkkaKv,Valkey" limits the matching workloads to those systems
-          --systems      Comma-separated columns to run, such as "AkkaKv,AkkaKv strong,etcd,Redis";
-                         "AkkaKv,AkkaKv no repair,AkkaKv fast repair" shows the cost of anti-entropy
+          --systems      Comma-separated columns to run, such as "AkkaKv,AkkaKv strong,etcd,Redis"
           --release      Add the column "AkkaKv release": nodes of another build (akkakv.dll or akkakv) with the current client.
-                         --systems can select "AkkaKv release HTTP" and "AkkaKv release strong" as well, or instead
+                         --systems can also select "AkkaKv release HTTP", "AkkaKv release TLS" and "AkkaKv release strong"
           --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, in the other AkkaKv columns (default: this build)
           --keep-running Start, load and warm up every system once, and let them take turns (default: one at a time, restarted in each round)
           --concurrency  Comma-separated numbers of requests in flight (default 64,1024)
@@ -35,18 +33,16 @@ internal sealed record ClusterOptions
           --directory    Data directory, on the disk to be measured (default: the temporary directory)
         """;
 
-    private static readonly RowSet[] Standard = [new(200_000, 100)];
-    private static readonly RowSet[] Sizes = [new(200_000, 10), new(200_000, 100), new(200_000, 1024), new(20_000, 10_240)];
-
     /// <summary>The pairs that are comparable with each other, but not with the first column.</summary>
     private static readonly (string Numerator, string Denominator)[] EqualGuarantees =
-        [("AkkaKv strong", "etcd"), ("AkkaKv strong", "AkkaKv release strong"), ("AkkaKv HTTP", "AkkaKv release HTTP")];
+    [
+        ("AkkaKv strong", "etcd"), ("AkkaKv strong", "AkkaKv release strong"), ("AkkaKv HTTP", "AkkaKv release HTTP"),
+        ("AkkaKv TLS", "AkkaKv release TLS"),
+    ];
 
     public bool WithPeers { get; init; }
 
     public bool IsQuick { get; init; }
-
-    public bool IsMatrix { get; init; }
 
     /// <summary>Runs the fault suite instead of the standard workloads.</summary>
     public bool IsFaults { get; init; }
@@ -64,8 +60,7 @@ internal sealed record ClusterOptions
     /// <summary>The CPUs to pin the servers to, or empty for all.</summary>
     public string ServerCpus { get; init; } = "";
 
-    /// <summary>Overrides the row count of every data set.</summary>
-    public int? Rows { get; init; }
+    public int Rows { get; init; } = 200_000;
 
     /// <summary>The full path of another build's node program, to be measured as an additional column.</summary>
     public string? ReleaseProgram { get; init; }
@@ -95,11 +90,10 @@ internal sealed record ClusterOptions
     /// <summary>The time for which a mixed workload runs after the rows are loaded, so that the JIT optimizes the request path.</summary>
     public double WarmUpSeconds { get => field > 0 ? field : Math.Min(30, RampUpSeconds + Seconds); init; }
 
-    public IReadOnlyList<RowSet> RowSets => [.. (IsMatrix ? Sizes : Standard).Select(set => set with { Rows = Rows ?? set.Rows })];
+    public RowSet RowSet => new(Rows, 100);
 
     public IReadOnlyList<ClusterWorkload> Workloads =>
-        [.. (IsMatrix ? ClusterWorkloads.Matrix(Concurrencies[^1]) : ClusterWorkloads.Standard(Concurrencies))
-            .Where(workload => Only.Count == 0 || Only.Any(filter => filter.Matches(workload)))];
+        [.. ClusterWorkloads.Standard(Concurrencies).Where(workload => Only.Count == 0 || Only.Any(filter => filter.Matches(workload)))];
 
     /// <summary>The selected systems, including those whose programs are not installed.</summary>
     public IReadOnlyList<ClusterSystem> Systems
@@ -139,7 +133,6 @@ internal sealed record ClusterOptions
                 "--rate" => options with { Rate = Number(Next()) },
                 "--warm-up" => options with { WarmUpSeconds = Positive(Next()) },
                 "--ramp-up" => options with { RampUpSeconds = Positive(Next()) },
-                "--matrix" => options with { IsMatrix = true },
                 "--rounds" => options with { Rounds = Number(Next()) },
                 "--seconds" => options with { Seconds = Positive(Next()) },
                 "--concurrency" => options with { Concurrencies = [.. Next().Split(',').Select(Number).Order()] },
@@ -190,7 +183,7 @@ internal sealed record ClusterOptions
     /// <param name="systems">The name and description of each column.</param>
     /// <param name="hasRatios">Whether the columns are comparable.</param>
     public ReportHead HeadFor(IReadOnlyDictionary<string, string> systems, bool hasRatios) => new(
-        [.. RowSets.Select(rows => rows.Name)],
+        [RowSet.Name],
         [.. systems.Keys],
         Rounds,
         new

@@ -22,8 +22,6 @@ internal sealed class ClusterSuite
     /// <summary>The rates of the half-load workloads. They are set on first use, so that later rounds repeat them.</summary>
     private readonly Dictionary<(ClusterSystem, RequestMix), double> _rates = [];
 
-    private string _table = "";
-
     private ClusterSuite(ClusterOptions options)
     {
         _options = options;
@@ -33,6 +31,8 @@ internal sealed class ClusterSuite
         foreach (var note in options.SkippedNotes)
             _report.AddNote(note);
     }
+
+    private string Table => _options.RowSet.Name;
 
     public static Task<int> RunAsync(ClusterOptions options)
     {
@@ -44,21 +44,17 @@ internal sealed class ClusterSuite
     {
         var products = _systems.Select(system => system.Servers).Distinct().ToList();
         var rounds = Enumerable.Range(0, _options.Rounds).ToList();
-        foreach (var rowSet in _options.RowSets)
+        var rows = new LoadRows(_options.RowSet);
+        if (_options.KeepsRunning)
         {
-            _table = rowSet.Name;
-            var rows = new LoadRows(rowSet);
-            if (_options.KeepsRunning)
-            {
-                await RunProductsAsync(products, rounds, rows, stop);
-                continue;
-            }
+            await RunProductsAsync(products, rounds, rows, stop);
+            return;
+        }
 
-            foreach (var round in rounds)
-            {
-                foreach (var product in Rotated(products, round))
-                    await RunProductsAsync([product], [round], rows, stop);
-            }
+        foreach (var round in rounds)
+        {
+            foreach (var product in Rotated(products, round))
+                await RunProductsAsync([product], [round], rows, stop);
         }
     }
 
@@ -93,7 +89,7 @@ internal sealed class ClusterSuite
         async Task DescribeAsync(RunningProduct product)
         {
             if (await product.Servers.DescribeAsync(stop) is { Length: > 0 } summary)
-                _report.AddNote($"{_table}, after round {rounds[^1] + 1}, {product.Name}: {summary}");
+                _report.AddNote($"{Table}, after round {rounds[^1] + 1}, {product.Name}: {summary}");
         }
     }
 
@@ -108,7 +104,7 @@ internal sealed class ClusterSuite
         catch (Exception failure) when (!stop.IsCancellationRequested)
         {
             foreach (var system in systems)
-                _report.AddFailure(_table, system.Name, "startup", failure.Message);
+                _report.AddFailure(Table, system.Name, "startup", failure.Message);
         }
     }
 
@@ -124,7 +120,7 @@ internal sealed class ClusterSuite
         catch (Exception failure) when (!stop.IsCancellationRequested)
         {
             foreach (var affected in product.Systems)
-                _report.AddFailure(_table, affected.Name, "remaining workloads", failure.Message);
+                _report.AddFailure(Table, affected.Name, "remaining workloads", failure.Message);
             if (_running.Remove(product))
                 await product.DisposeAsync();
         }
@@ -138,17 +134,17 @@ internal sealed class ClusterSuite
             ? await product.LoadOf(system).RunPacedAsync(workload, perSecond, Length(), stop)
             : await RunClosedAsync(product, system, workload, stop);
         foreach (var figure in result.FiguresOf(workload, rate))
-            _report.Add(_table, system.Name, figure);
+            _report.Add(Table, system.Name, figure);
         if (_running.Count > 1)
         {
             var cores = Math.Max(0, OtherCpuSeconds(product) - othersBefore) / (_clock.Elapsed - begin).TotalSeconds;
-            _report.Add(_table, system.Name, new Figure($"{workload.Name}: CPU of the idle systems", cores, "cores", false));
+            _report.Add(Table, system.Name, new Figure($"{workload.Name}: CPU of the idle systems", cores, "cores", false));
         }
 
         var p99 = result.Steady.Latencies.MillisecondsAt(0.99);
         Progress($"{workload.Name}, {system.Name}: {Report.Text(result.Steady.DonePerSecond)} ops/s, p99 {Report.Text(p99)} ms");
         if (result.Failures is { } failures)
-            _report.AddFailure(_table, system.Name, workload.Name, failures);
+            _report.AddFailure(Table, system.Name, workload.Name, failures);
     }
 
     private async Task<LoadResult> RunClosedAsync(
@@ -189,7 +185,7 @@ internal sealed class ClusterSuite
     private LoadLength Length() => new(
         TimeSpan.FromSeconds(_options.RampUpSeconds), TimeSpan.FromSeconds(_options.Seconds), _options.OperationsLimit);
 
-    private void Progress(string text) => Console.Error.WriteLine($@"{_clock.Elapsed:hh\:mm\:ss} {_table}: {text}");
+    private void Progress(string text) => Console.Error.WriteLine($@"{_clock.Elapsed:hh\:mm\:ss} {Table}: {text}");
 
     private static IEnumerable<T> Rotated<T>(List<T> items, int round) => items.Select((_, turn) => items[(turn + round) % items.Count]);
 }

@@ -51,15 +51,6 @@ internal static class ClusterWorkloads
         new ClusterWorkload("quorum reads at half load", 0, Quorum, Quorum, concurrencies[^1], TakesFewer: true, IsAtHalfLoad: true),
     ];
 
-    /// <summary>N/W/R = 3/1/1, 3/2/2 and 3/3/1.</summary>
-    public static IReadOnlyList<ClusterWorkload> Matrix(int concurrency) =>
-    [
-        .. Enumerable.Range(1, 3).Select(w => new ClusterWorkload($"writes W={Text(w)}", 1, w, Quorum, concurrency, TakesFewer: true)),
-        .. Enumerable.Range(1, 2).Select(r => new ClusterWorkload($"reads R={Text(r)}", 0, Quorum, r, concurrency, TakesFewer: true)),
-        .. new[] { (W: 1, R: 1), (W: 2, R: 2), (W: 3, R: 1) }.Select(quorums =>
-            new ClusterWorkload($"mixed 50/50, N/W/R 3/{Text(quorums.W)}/{Text(quorums.R)}", 0.5, quorums.W, quorums.R, concurrency, TakesFewer: true)),
-    ];
-
     /// <summary>The request mix and key distribution of a YCSB core workload. An update replaces the whole value.</summary>
     private static ClusterWorkload Ycsb(char letter, double writeShare, int concurrency) =>
         new($"YCSB {letter}, {Text(concurrency)} in flight", writeShare, Quorum, Quorum, concurrency, IsSkewed: true);

@@ -14,12 +14,6 @@ internal sealed record ServerKind(
 
     public static ServerKind AkkaKv { get; } = Nodes("AkkaKv", "");
 
-    /// <summary>Maintains no Merkle trees. Compare with <see cref="AkkaKv"/> to see their cost.</summary>
-    public static ServerKind AkkaKvWithoutRepair { get; } = Nodes("AkkaKv without repair", "repair.enabled = off");
-
-    /// <summary>Runs anti-entropy 120 times as often as the default.</summary>
-    public static ServerKind AkkaKvWithFastRepair { get; } = Nodes("AkkaKv with fast repair", "repair.interval = 5s");
-
     public static ServerKind AkkaKvWithTwoLoops { get; } = Nodes("AkkaKv with two loops", "loops = 2");
 
     public static ServerKind AkkaKvWithTls { get; } = Nodes("AkkaKv with TLS", "", usesTls: true);
@@ -29,6 +23,8 @@ internal sealed record ServerKind(
     public static ServerKind AkkaKvStrong { get; } = Nodes("AkkaKv strong", StrongKeys);
 
     public static ServerKind Release { get; } = Nodes("AkkaKv release", "", isRelease: true);
+
+    public static ServerKind ReleaseWithTls { get; } = Nodes("AkkaKv release with TLS", "", isRelease: true, usesTls: true);
 
     public static ServerKind ReleaseStrong { get; } = Nodes("AkkaKv release strong", StrongKeys, isRelease: true);
 

@@ -6,11 +6,12 @@ namespace AkkaKv.Benchmarks;
 internal sealed record RespOptions
 {
     public const string Usage = """
-        redis [--rounds N] [--seconds N] [--warm-up N] [--only throughput|memory] [--json FILE] [--directory DIR]
+        redis [--rounds N] [--seconds N] [--warm-up N] [--only throughput|memory] [--release PATH] [--json FILE] [--directory DIR]
           --rounds     Number of rounds; each system runs each command once per round (default 3)
           --seconds    Measurement time (default 10)
           --warm-up    Seconds of load on AkkaKv before the first round (default 20)
           --only       Run one part: the comparison with Valkey, or the memory with 5,000 connections
+          --release    Also measure the throughput of another build (akkakv.dll or akkakv)
           --json       Also write the results to a JSON file
           --directory  Data directory (default: the temporary directory)
         """;
@@ -24,6 +25,8 @@ internal sealed record RespOptions
     public bool MeasuresThroughput { get; init; } = true;
 
     public bool MeasuresMemory { get; init; } = true;
+
+    public string? ReleaseProgram { get; init; }
 
     public string? JsonFile { get; init; }
 
@@ -41,6 +44,7 @@ internal sealed record RespOptions
                 ("--warm-up", { } text) => options with { WarmUpSeconds = Number(text) },
                 ("--only", "throughput") => options with { MeasuresMemory = false },
                 ("--only", "memory") => options with { MeasuresThroughput = false },
+                ("--release", { } path) => options with { ReleaseProgram = ClusterOptions.ExistingFile(path) },
                 ("--json", { } file) => options with { JsonFile = file },
                 ("--directory", { } directory) => options with { Directory = directory },
                 _ => throw new ArgumentException($"Unknown or incomplete option {args[at]}.\n{Usage}"),

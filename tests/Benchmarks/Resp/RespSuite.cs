@@ -6,12 +6,13 @@ internal static class RespSuite
     private const int Connections = 64;
     private const int ManyConnections = 5_000;
     private const int BudgetMebibytes = 512;
-    private const string AkkaKv = "AkkaKv", Valkey = "Valkey";
+    private const string AkkaKv = "AkkaKv", Release = "AkkaKv release", Valkey = "Valkey";
     private const string Throughput = "64 connections", Memory = "5,000 connections";
 
     public static async Task<int> RunAsync(RespOptions options)
     {
-        var report = new Report(new ReportHead([Throughput, Memory], [AkkaKv, Valkey], options.Rounds, options));
+        string[] systems = options.ReleaseProgram is null ? [AkkaKv, Valkey] : [AkkaKv, Release, Valkey];
+        var report = new Report(new ReportHead([Throughput, Memory], systems, options.Rounds, options));
         report.AddNote("Each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
         using var stop = new CancellationTokenSource();
         Console.CancelKeyPress += (_, press) =>
@@ -37,24 +38,30 @@ internal static class RespSuite
 
     private static async Task CompareAsync(Report report, RespOptions options, string folder, CancellationToken stop)
     {
-        await using var nodes = await StartNodesAsync("", folder, stop);
+        await using var nodes = await StartNodesAsync(new NodeLaunch(null, ""), folder, stop);
+        await using var release = options.ReleaseProgram is null ? null
+            : await StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
-        var port = nodes.Nodes[0].RedisPort!.Value;
-        await ValkeyBenchmark.LoadAsync(port, stop);
         await ValkeyBenchmark.LoadAsync(valkey.Primary.Port, stop);
-        foreach (var command in new[] { ValkeyBenchmark.Get, ValkeyBenchmark.Set })
-            await ValkeyBenchmark.RunAsync(port, Connections, (options.WarmUpSeconds + 1) / 2, command, stop);
-
-        (string System, ServerGroup Servers, int Port, string[] Commands)[] runs =
+        List<(string System, ServerGroup Servers, int Port, string[] Commands)> runs =
         [
-            (AkkaKv, nodes, port, ValkeyBenchmark.Set),
             (Valkey, valkey, valkey.Primary.Port, ValkeyBenchmark.DurableSet),
-            (AkkaKv, nodes, port, ValkeyBenchmark.Get),
             (Valkey, valkey, valkey.Primary.Port, ValkeyBenchmark.Get),
         ];
+        foreach (var (system, servers) in new[] { (AkkaKv, nodes), (Release, release) })
+        {
+            if (servers?.Nodes[0].RedisPort is not { } port) continue;
+            await ValkeyBenchmark.LoadAsync(port, stop);
+            foreach (var command in new[] { ValkeyBenchmark.Set, ValkeyBenchmark.Get })
+            {
+                await ValkeyBenchmark.RunAsync(port, Connections, (options.WarmUpSeconds + 1) / 2, command, stop);
+                runs.Add((system, servers, port, command));
+            }
+        }
+
         for (var round = 0; round < options.Rounds; round++)
         {
-            foreach (var (system, servers, target, commands) in runs.Skip(round % runs.Length).Concat(runs.Take(round % runs.Length)))
+            foreach (var (system, servers, target, commands) in runs.Skip(round % runs.Count).Concat(runs.Take(round % runs.Count)))
             {
                 var cpuBefore = servers.CpuSeconds;
                 var rate = await ValkeyBenchmark.RunAsync(target, Connections, options.Seconds, commands, stop);
@@ -69,7 +76,7 @@ internal static class RespSuite
     /// <summary>Uses a small budget, because the default on a large machine would leave room for anything.</summary>
     private static async Task MeasureMemoryAsync(Report report, RespOptions options, string folder, CancellationToken stop)
     {
-        await using var nodes = await StartNodesAsync($"memory = {BudgetMebibytes}MiB", folder, stop);
+        await using var nodes = await StartNodesAsync(new NodeLaunch(null, $"memory = {BudgetMebibytes}MiB"), folder, stop);
         var (port, process) = (nodes.Nodes[0].RedisPort!.Value, nodes.ProcessOf(nodes.Nodes[0]));
         await ValkeyBenchmark.LoadAsync(port, stop);
         AddMebibytes("peak while loading over 16 connections", process.PeakMemoryBytes);
@@ -86,9 +93,9 @@ internal static class RespSuite
         void AddMebibytes(string name, long bytes) => report.Add(Memory, AkkaKv, new Figure(name, bytes >> 20, "MiB", MoreIsBetter: false));
     }
 
-    private static async Task<AkkaKvServers> StartNodesAsync(string settings, string folder, CancellationToken stop)
+    private static async Task<AkkaKvServers> StartNodesAsync(NodeLaunch launch, string folder, CancellationToken stop)
     {
-        var nodes = await AkkaKvServers.StartAsync(new NodeLaunch(null, settings) { HasRedis = true }, folder, stop);
+        var nodes = await AkkaKvServers.StartAsync(launch with { HasRedis = true }, folder, stop);
         await nodes.WaitUntilHealthyAsync(stop);
         return nodes;
     }

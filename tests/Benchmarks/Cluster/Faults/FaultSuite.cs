@@ -32,17 +32,14 @@ internal sealed class FaultSuite
 
     private async Task RunRoundsAsync(CancellationToken stop)
     {
-        foreach (var rowSet in _options.RowSets)
+        var (rows, table) = (new LoadRows(_options.RowSet), _options.RowSet.Name);
+        for (var round = 0; round < _options.Rounds; round++)
         {
-            var rows = new LoadRows(rowSet);
-            for (var round = 0; round < _options.Rounds; round++)
+            for (var turn = 0; turn < _systems.Count; turn++)
             {
-                for (var turn = 0; turn < _systems.Count; turn++)
-                {
-                    var system = _systems[(turn + round) % _systems.Count];
-                    await Console.Error.WriteLineAsync($"{rowSet.Name}, round {round + 1} of {_options.Rounds}: {system.Name}");
-                    await RunSystemAsync(system, rowSet.Name, rows, stop);
-                }
+                var system = _systems[(turn + round) % _systems.Count];
+                await Console.Error.WriteLineAsync($"{table}, round {round + 1} of {_options.Rounds}: {system.Name}");
+                await RunSystemAsync(system, table, rows, stop);
             }
         }
     }

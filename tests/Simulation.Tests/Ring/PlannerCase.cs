@@ -4,7 +4,7 @@ using System.Numerics;
 using AkkaKv.Node;
 using AkkaKv.Protocol;
 
-namespace AkkaKv.Benchmarks;
+namespace AkkaKv.Simulation.Tests;
 
 /// <summary>One ring change: a node joins or leaves.</summary>
 /// <param name="Nodes">The node count before the change.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace AkkaKv.Benchmarks;
+namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
 /// Computes the minimum number of replica moves from one assignment to any assignment with the same node loads and rack spread as a second

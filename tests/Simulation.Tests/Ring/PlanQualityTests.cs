@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 
-namespace AkkaKv.Benchmarks.Tests;
+namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A sample of what `planner` prints, against the goals.</summary>
-public class PlannerTests
+public class PlanQualityTests
 {
     private const double LoadGoal = 1.05;
     private const double MovesGoal = 1.1;
@@ -11,9 +10,17 @@ public class PlannerTests
     private static readonly int[] Nodes = [3, 4, 5, 6, 7, 9, 10, 15, 16];
 
     [Fact]
-    public void Load_should_be_within_a_twentieth_of_the_best_and_moves_within_a_tenth_of_the_least()
+    public void Load_should_be_within_5_percent_of_the_optimum_and_moves_within_10_percent()
     {
-        foreach (var shape in PlannerSuite.Cases(Nodes))
+        bool[] choices = [false, true];
+        var cases =
+            from hasWeights in choices
+            from racks in Enumerable.Range(1, 5)
+            from isJoin in choices
+            from count in Nodes
+            where isJoin || count > 3
+            select new PlannerCase(count, racks, hasWeights, isJoin);
+        foreach (var shape in cases)
         {
             var figures = shape.Run();
             Assert.True(figures.LoadByBest <= LoadGoal, $"{shape}: {figures}");
@@ -32,7 +39,7 @@ public class PlannerTests
         Assert.Equal(0, LeastMoves.Between(before, [[1, 3], [0, 2], [1, 2], [0, 3]], rackOf, replicas: 2));
         // Node 3 gives its two to node 2, which has the other two.
         Assert.Equal(2, LeastMoves.Between(before, [[0, 2], [1, 2], [0, 2], [1, 2]], rackOf, replicas: 2));
-        // On one rack each may stand beside each.
+        // With one rack, any two nodes can share a partition.
         Assert.Equal(1, LeastMoves.Between([[0, 1], [0, 1], [2, 3]], [[0, 1], [0, 2], [2, 3]], [0, 0, 0, 0], replicas: 2));
     }
 }
