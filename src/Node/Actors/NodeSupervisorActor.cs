@@ -22,7 +22,7 @@ namespace AkkaKv.Node;
 ///   coordinator-1 ...          CoordinatorActor     coordinates requests for keys that this node owns
 ///   questions                  ReplicaClientActor   sends replica requests for background tasks
 ///   watches                    WatchActor           serves watches, and publishes this node's changes to other nodes
-///   repair                     AntiEntropyActor          runs anti-entropy and verifies the Merkle trees
+///   repair                     AntiEntropyActor     runs anti-entropy and verifies the Merkle trees
 ///   handoff                    HandoffActor         replays hints to their target nodes
 ///   lane-{replica id} ...      PeerLaneActor        one per other ring member
 ///   clients                    ClientGateActor      accepts lanes from clients outside the cluster
@@ -100,7 +100,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         OpenListener(clients, streams, Context.GetLogger());
         var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, parts.RingChanges), "ring");
         _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper) { Channels = parts.Channels };
-        parts.Channels.Lanes = replicaClient.Within(ChannelLink.Timeout).AskAsync;
+        parts.Channels.Lanes.Attach(replicaClient.Within(ChannelLink.Timeout));
         LivenessActor.Start(Context, node, peers, life, path);
         Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");
         Context.ActorOf(LoadReporterActor.Props(parts), "load");

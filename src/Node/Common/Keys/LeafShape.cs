@@ -57,6 +57,8 @@ internal readonly record struct LeafShape(int LeafBits)
     /// <summary>A range of leaves in the form that messages between nodes use.</summary>
     public RepairRange RepairRangeOf(LeafRange leaves) => new((uint)leaves.From, (uint)leaves.Until, (uint)LeafBits);
 
+    public RepairRange RepairRangeOf(int partition, int partitions) => RepairRangeOf(RangeOf(partition, partitions));
+
     /// <summary>The highest nodes that cover exactly a range: one node, or two if the range's size is not a power of four.</summary>
     public static (int Level, uint[] Nodes) TopOf(LeafRange range)
     {

@@ -165,7 +165,8 @@ internal static class ChangeEndpoints
     private static string StateOfMoves(NodeParts node, Ring ring, MoveReport report) =>
         Findings.RecoveryNeeded(ring.Document) is { } needed ? $"blocked: strong keys are waiting for '{needed.Command}'"
         : ring.IsMoving ? (node.Moves.IsPaused ? "paused" : "moving")
-        : report.HoldsOnlyItsOwn ? "done: every partition is where it belongs"
+        : report.HoldsOnlyItsOwn && ring.StateOf(node.Context.Self) != RingMemberState.Leaving
+            ? "done: every partition is where it belongs"
         : "nearly done: this node still has data to hand off or delete";
 
     /// <summary>Lists the conflict policy of each key prefix. The empty prefix is the default and is always listed.</summary>

@@ -67,12 +67,8 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, RepairLog lo
     }
 
     /// <summary>The Merkle tree leaves that cover a partition.</summary>
-    public static RepairRange RangeOf(NodeContext node, Ring ring, int partition)
-    {
-        var shape = new LeafShape(node.Settings.Repair.LeafBits);
-        var leaves = shape.RangeOf(partition, ring.Document.Partitions.Length);
-        return shape.RepairRangeOf(leaves);
-    }
+    public static RepairRange RangeOf(NodeContext node, Ring ring, int partition) =>
+        new LeafShape(node.Settings.Repair.LeafBits).RepairRangeOf(partition, ring.Document.Partitions.Length);
 
     private static ExchangeReport Failed(RefusalReason reason, string detail) =>
         new() { Outcome = ExchangeOutcome.Failed, Refusal = reason, Detail = detail };

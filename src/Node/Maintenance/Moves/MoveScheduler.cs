@@ -95,7 +95,8 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
         switch (result.Step)
         {
             case PullStep { Move: var move }:
-                Invariant.Assert(_pulling.Remove(move));
+                var wasRunning = _pulling.Remove(move);
+                Invariant.Assert(wasRunning);
                 if (!Arriving.Contains(move)) _needsScan = true;
                 else if (result.Failure is null) _failedPulls.Remove(move);
                 else _failedPulls[move] = new Retry(failures + 1, now + PauseAfterPull(result.Failure, failures));

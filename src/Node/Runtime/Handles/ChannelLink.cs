@@ -16,8 +16,8 @@ internal sealed class ChannelLink(NodeContext node, PeerTable peers)
     /// <summary>Handles a request. It is called in the order of arrival, and must not block or throw. Set by the broker.</summary>
     public Func<ChannelRequest, Task<ReplicaReply>>? Broker { get; set; }
 
-    /// <summary>Sends a request to a peer. Set by each actor system.</summary>
-    public Func<ReplicaId, ReplicaRequest, CancellationToken, Task<ReplicaReply>>? Lanes { get; set; }
+    /// <summary>Sends requests to peers, with this type's timeout.</summary>
+    public ReplicaLink Lanes { get; } = new();
 
     public ReplicaId Self => node.Self;
 
@@ -41,5 +41,5 @@ internal sealed class ChannelLink(NodeContext node, PeerTable peers)
 
     /// <summary>Sends a request to the broker of any node. Completes on any thread, with the response or a rejection.</summary>
     public Task<ReplicaReply> AskAsync(ReplicaId broker, ChannelRequest request) =>
-        (broker == Self ? Broker?.Invoke(request) : Lanes?.Invoke(broker, request, CancellationToken.None)) ?? _unavailable;
+        broker == Self ? Broker?.Invoke(request) ?? _unavailable : Lanes.AskAsync(broker, request, CancellationToken.None);
 }

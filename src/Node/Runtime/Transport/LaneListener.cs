@@ -102,24 +102,10 @@ internal sealed class LaneListener : IDisposable
 
     private async Task AcceptAsync()
     {
-        while (!_closing.IsCancellationRequested)
+        while (await Listeners.AcceptAsync(_listener, accepted => accepted).ConfigureAwait(false) is { } socket)
         {
-            try
-            {
-                var socket = await _listener.AcceptAsync(_closing.Token).ConfigureAwait(false);
-                if (Interlocked.Increment(ref _handshakes) <= HandshakeLimit && _descriptors.AllowPeer) _ = OpenAsync(socket);
-                else Reject(socket);
-            }
-            catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
-            {
-                return;
-            }
-            catch (SocketException e)
-            {
-                // The other side may have given up, or the process is out of file descriptors. Later connections may succeed.
-                _log.Warning("Failed to accept a lane connection: {0}", e.Message);
-                await Task.WhenAny(Task.Delay(100), Task.Delay(Timeout.Infinite, _closing.Token)).ConfigureAwait(false);
-            }
+            if (Interlocked.Increment(ref _handshakes) <= HandshakeLimit && _descriptors.AllowPeer) _ = OpenAsync(socket);
+            else Reject(socket);
         }
     }
 

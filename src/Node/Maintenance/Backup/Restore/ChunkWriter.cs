@@ -44,7 +44,7 @@ internal sealed class ChunkWriter(
 
         async Task SendAsync(ReplicaId owner, int partition)
         {
-            var load = new RestoreLoad(RestoreId: 1, new(shape.RepairRangeOf(shape.RangeOf(partition, partitions)))
+            var load = new RestoreLoad(RestoreId: 1, new(shape.RepairRangeOf(partition, partitions))
             {
                 From = RowKey.First(ring.StartOf(partition)),
                 Until = RowKey.EndOf(ring.StartOf(partition)),

@@ -60,9 +60,10 @@ internal static class StreamCodec
         return bytes;
     }
 
-    public static RowStreamRequest ReadRequest(ReadOnlyMemory<byte> body)
+    public static RowStreamRequest ReadRequest(ReadOnlyMemory<byte> body) => ReadRequest(body, out _);
+
+    private static RowStreamRequest ReadRequest(ReadOnlyMemory<byte> body, out Wire.RowStreamRequest wire)
     {
-        Wire.RowStreamRequest wire;
         try
         {
             wire = Wire.RowStreamRequest.Parser.ParseFrom(body.Span);
@@ -94,9 +95,9 @@ internal static class StreamCodec
     public static RestoreLoad ReadLoad(ReadOnlyMemory<byte> body)
     {
         var restoreId = BinaryPrimitives.ReadUInt32LittleEndian(Take(ref body, sizeof(uint)).Span);
-        var rows = ReadRequest(body);
+        var rows = ReadRequest(body, out var wire);
         return restoreId != 0 && rows is { FenceEpoch: not null, From.Length: RowKey.TokenBytes, Until.Length: >= RowKey.TokenBytes }
-            ? new RestoreLoad(restoreId, rows) { KeepsValues = Wire.RowStreamRequest.Parser.ParseFrom(body.Span).KeepsValues }
+            ? new RestoreLoad(restoreId, rows) { KeepsValues = wire.KeepsValues }
             : throw new InvalidDataException("the load does not specify a restore, a ring and a range of rows");
     }
 
