@@ -20,6 +20,7 @@ internal sealed partial class EpollPoller : ISocketPoller
     private readonly Dictionary<long, SocketPump> _sockets = [];
     private readonly Dictionary<SocketPump, long> _keys = [];
     private readonly byte[] _events = new byte[EventLimit * EventBytes];
+    private int _eventCount;
     private long _lastKey;
 
     /// <summary>Creates a poller with no sockets.</summary>
@@ -58,11 +59,13 @@ internal sealed partial class EpollPoller : ISocketPoller
     }
 
     /// <inheritdoc/>
-    public void Wait(int milliseconds)
+    public void Wait(int milliseconds) => _eventCount = WaitFor(_epoll, ref _events[0], EventLimit, milliseconds);
+
+    /// <inheritdoc/>
+    public void Dispatch()
     {
-        var count = WaitFor(_epoll, ref _events[0], EventLimit, milliseconds);
         // The count is negative if a signal interrupted the wait.
-        for (var i = 0; i < count; i++)
+        for (var i = 0; i < _eventCount; i++)
         {
             var one = _events.AsSpan(i * EventBytes, EventBytes);
             var (events, key) = (MemoryMarshal.Read<uint>(one), MemoryMarshal.Read<long>(one[KeyOffset..]));

@@ -42,6 +42,7 @@ internal sealed class EventLoop : IDisposable
     private readonly PriorityQueue<Item, long> _later = new();
     private readonly List<SocketPump> _toFlush = [];
     private readonly ISocketPoller _poller;
+    private long _busyTicks;
     private int _isAsleep;
     private volatile bool _isEnding;
 
@@ -66,6 +67,9 @@ internal sealed class EventLoop : IDisposable
 
     /// <summary>True on the loop's thread.</summary>
     public bool IsHere => _current == this;
+
+    /// <summary>The total duration of the completed iterations, without their waits for work. Thread-safe.</summary>
+    public TimeSpan BusyTime => Stopwatch.GetElapsedTime(0, Volatile.Read(ref _busyTicks));
 
     /// <summary>The time for the current work item; see <see cref="LoopClock"/>.</summary>
     public LoopClock.Reading Time { get; } = new();
@@ -138,12 +142,16 @@ internal sealed class EventLoop : IDisposable
     private void Run()
     {
         _current = this;
+        var wokeAt = Stopwatch.GetTimestamp();
         while (true)
         {
+            Volatile.Write(ref _busyTicks, _busyTicks + Stopwatch.GetTimestamp() - wokeAt);
             var sleeps = MaySleep();
-            Time.Expire();
             _poller.Wait(sleeps ? TimeToNext() : 0);
             if (sleeps) Interlocked.Exchange(ref _isAsleep, 0);
+            wokeAt = Stopwatch.GetTimestamp();
+            Time.Expire();
+            _poller.Dispatch();
             while (_later.Count > 0 && TimeToNext() == 0) _next.Enqueue(_later.Dequeue());
             RunItems();
             foreach (var socket in _toFlush) socket.EndIteration();

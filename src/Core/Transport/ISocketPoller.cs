@@ -14,9 +14,12 @@ internal interface ISocketPoller : IDisposable
     /// <remarks>A connection that has failed may be reported as readable even if it is not watched for incoming data.</remarks>
     void Watch(SocketPump socket, bool wantsRead, bool wantsWrite);
 
-    /// <summary>Waits, then calls <see cref="SocketPump.Ready"/> on each socket that is ready.</summary>
+    /// <summary>Waits until a socket is ready.</summary>
     /// <param name="milliseconds">How long to wait for a socket or for <see cref="Wake"/>; -1 for no limit.</param>
     void Wait(int milliseconds);
+
+    /// <summary>Calls <see cref="SocketPump.Ready"/> on each socket that the last wait found ready.</summary>
+    void Dispatch();
 
     /// <summary>Interrupts the current or next wait. Thread-safe; does nothing once the poller is disposed.</summary>
     void Wake();

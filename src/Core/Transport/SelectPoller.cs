@@ -54,9 +54,14 @@ internal sealed class SelectPoller : ISocketPoller
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
             // Another thread has closed a socket. It has also posted the step that removes the socket from this poller.
-            return;
+            _toRead.Clear();
+            _toSend.Clear();
         }
+    }
 
+    /// <inheritdoc/>
+    public void Dispatch()
+    {
         foreach (var socket in _toSend) Tell(socket, canRead: false);
         foreach (var socket in _toRead)
         {
