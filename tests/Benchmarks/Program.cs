@@ -4,6 +4,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- cluster --peers [--quick] [--rounds N] [--only WORKLOAD] [--systems A,B] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- cluster --faults [--quick] [--rounds N] [--seconds N] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- large [--rows N] [--value-bytes N] [--release PATH] [--phases A,B] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- scale [--value-bytes N] [--release PATH] [--only PART] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- watch [--watchers N] [--only WORKLOAD] [--systems A,B] [--quick] [--json FILE]
@@ -15,6 +16,7 @@ return args switch
     [ChildRequest.Verb, .. var rest] => await StorageChild.RunAsync(ChildRequest.Parse(rest)),
     ["cluster", .. var rest] => await RunClusterAsync(ClusterOptions.Parse(rest)),
     ["large", .. var rest] => await LargeSuite.RunAsync(rest),
+    ["scale", .. var rest] => await ScaleSuite.RunAsync(ScaleOptions.Parse(rest)),
     ["backup", .. var rest] => await BackupSuite.RunAsync(rest),
     ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
     ["watch", .. var rest] => await WatchSuite.RunAsync(WatchOptions.Parse(rest)),
@@ -39,6 +41,7 @@ static int Usage()
     Console.Error.WriteLine(SuiteOptions.Usage);
     Console.Error.WriteLine(ClusterOptions.Usage);
     Console.Error.WriteLine(LargeOptions.Usage);
+    Console.Error.WriteLine(ScaleOptions.Usage);
     Console.Error.WriteLine(BackupOptions.Usage);
     Console.Error.WriteLine(IdleOptions.Usage);
     Console.Error.WriteLine(WatchOptions.Usage);

@@ -12,7 +12,6 @@ internal enum LargePhase
     Steady,
     Restart,
     Join,
-    Move,
     Rebuild,
     Delete,
     Expiry,
@@ -46,8 +45,7 @@ internal sealed record LargeOptions
           --sizes        Percentages of the rows at which the growing cluster is measured; 100 is always included (default 1,10,100)
           --phases       Comma-separated phases to run (default: all). Time limits in seconds are in parentheses.
                            At each size: load (1,800; implied by the phases up to delete), read, overwrite, list (60)
-                           At full size: steady (overwrites for 120), restart (120), join (600), move (latency before and during a move; 60 each),
-                                         rebuild (600), delete (90% of the keys; 900)
+                           At full size: steady (overwrites for 120), restart (120), join (600), rebuild (600), delete (90% of the keys; 900)
                            In a new cluster: expiry (90% of the keys; 900), ttl (steady writes with a TTL for 300)
           --limit        Time limit for one step, as in join=120, or for all of them. A step that reaches its limit reports partial
                          figures. The steps are the phases that have a limit, and also settle (wait for compaction; 120), verify (read
@@ -65,7 +63,7 @@ internal sealed record LargeOptions
           --expiry-rows  Number of rows in the expiry phase (default: a tenth of the rows)
           --expiry-delay Seconds for which this build keeps expired values, in the expiry and ttl phases (default 10). The reported time
                          includes it. A release keeps them for an hour.
-          --single-node  Use one node instead of three, to measure a node's memory and disk use sooner. Skips join, move and rebuild.
+          --single-node  Use one node instead of three, to measure a node's memory and disk use sooner. Skips join and rebuild.
           --quick        Smoke test: 20,000 rows, one second per measurement, and limits of at most 20 seconds
           --json         Also write the results to a JSON file, which is updated after each figure
           --directory    Data directory, on the disk to be measured (default: the temporary directory)
@@ -97,7 +95,6 @@ internal sealed record LargeOptions
         [LargePhase.Steady] = 120,
         [LargePhase.Restart] = 120,
         [LargePhase.Join] = 600,
-        [LargePhase.Move] = 60,
         [LargePhase.Rebuild] = 600,
         [LargePhase.Delete] = 900,
         [LargePhase.Expiry] = 900,
@@ -165,15 +162,14 @@ internal sealed record LargeOptions
     {
         get
         {
-            var copies = (Nodes * 1.3) + (Runs(LargePhase.Steady) ? 1 : 0)
-                + (Runs(LargePhase.Join) || Runs(LargePhase.Move) ? 1 : 0);
+            var copies = (Nodes * 1.3) + (Runs(LargePhase.Steady) ? 1 : 0) + (Runs(LargePhase.Join) ? 1 : 0);
             var rows = new[] { LoadsFullSize ? Rows : 0, Runs(LargePhase.Expiry) ? ExpiryRows : 0, Runs(LargePhase.Ttl) ? TtlRows : 0 };
             return (long)(copies * rows.Max() * (LargeRows.KeyBytes + ValueBytes + RowOverheadBytes)) + (2L << 30);
         }
     }
 
     public bool Runs(LargePhase phase) =>
-        Phases.Contains(phase) && (Nodes > 1 || phase is not (LargePhase.Join or LargePhase.Move or LargePhase.Rebuild));
+        Phases.Contains(phase) && (Nodes > 1 || phase is not (LargePhase.Join or LargePhase.Rebuild));
 
     public TimeSpan LimitOf(LargePhase phase) => TimeSpan.FromSeconds(LimitSeconds[phase]);
 

@@ -101,7 +101,6 @@ internal sealed class LargeSuite(LargeOptions options, LargeSystem system, Figur
         await RunAsync(LargePhase.Steady, growth.SteadyAsync);
         await RunAsync(LargePhase.Restart, growth.RestartAsync);
         await RunAsync(LargePhase.Join, moves.JoinAsync);
-        await RunAsync(LargePhase.Move, moves.MoveUnderLoadAsync);
         await RunAsync(LargePhase.Rebuild, moves.RebuildAsync);
         await RunAsync(LargePhase.Delete, Reclaim(cluster).DeleteAsync);
     }

@@ -11,8 +11,6 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
 {
     private const long CopyLimitBytes = 1_000_000_000;
 
-    private static readonly ClusterWorkload Mixed = ClusterWorkloads.Mixed(ClusterWorkloads.PlainConnections);
-
     /// <summary>The node that receives the administrative requests. It is never restarted.</summary>
     private NodeSlot Admin => cluster.Servers.Nodes[0];
 
@@ -36,44 +34,6 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
         log.Cost("join: time over the plan's estimate", move.Seconds / move.Progress / estimate, "x", move.IsPartial);
         log.Cost("join: server CPU", cluster.Servers.CpuSeconds - cpuSeconds, "s", move.IsPartial);
         await FinishAsync("join", move, receiver, before);
-    }
-
-    /// <summary>
-    /// Measures client latency at half of the peak rate, before and during a move. The move joins the fourth node, or doubles its weight if
-    /// it has already joined.
-    /// </summary>
-    public async Task MoveUnderLoadAsync()
-    {
-        var hasJoined = cluster.Servers.Nodes.Count > cluster.Servers.Replicas;
-        var receiver = hasJoined ? cluster.Servers.Nodes[^1] : await StartFourthNodeAsync();
-        if (hasJoined && PartitionsOf(await cluster.Api.GetAsync(Admin, "cluster/plan"), receiver) == 0)
-        {
-            log.Note("Skipped the move phase, because the join did not move any partition within its time limit.");
-            return;
-        }
-
-        var duration = TimeSpan.FromSeconds(options.Seconds);
-        var length = new LoadLength(duration / 5, duration, int.MaxValue);
-        // The warm-up is longer, because the new node has not served any requests yet.
-        var peak = await cluster.MeasureAsync(
-            "move", cluster.Load.RunClosedAsync(Mixed, Mixed.Concurrency, length with { WarmUp = duration }, cluster.Stop));
-        var rate = Math.Max(2, peak.DonePerSecond / 2);
-        log.Rate("move: half load, 50% writes", rate, "ops/s");
-        // Both windows are equally long. A short baseline would miss the flushes and compactions, which determine the p99.
-        var limit = options.LimitOf(LargePhase.Move);
-        length = length with { Duration = limit };
-        var baseline = await cluster.MeasureAsync("move", cluster.Load.RunPacedAsync(Mixed, rate, length, cluster.Stop));
-        log.Cost("move: p99 before", baseline.Latencies.MillisecondsAt(0.99), "ms");
-
-        var change = hasJoined ? $"weight?node={receiver.Name}&weight=2" : $"join?node={receiver.Name}";
-        var moving = CommitAsync(await cluster.Api.PostAsync(Admin, $"cluster/plan:{change}"), limit);
-        length = new LoadLength(TimeSpan.Zero, limit, int.MaxValue) { Until = moving };
-        var during = await cluster.MeasureAsync("move", cluster.Load.RunPacedAsync(Mixed, rate, length, cluster.Stop));
-        var move = await moving;
-        log.Cost("move: p99 during", during.Latencies.MillisecondsAt(0.99), "ms");
-        log.Cost("move: p99 during over before", during.Latencies.MillisecondsAt(0.99) / baseline.Latencies.MillisecondsAt(0.99), "x");
-        Record("move", move, double.NaN);
-        await FinishAsync("move", move, receiver, writtenBefore: null);
     }
 
     /// <summary>Deletes the data directory of the node with the most partitions, and starts the node again.</summary>
@@ -160,7 +120,7 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
     }
 
     /// <summary>Cancels a partial move, waits until the previous owners have dropped their data, and verifies the rows.</summary>
-    private async Task FinishAsync(string phase, Move move, NodeSlot receiver, Dictionary<NodeSlot, long>? writtenBefore)
+    private async Task FinishAsync(string phase, Move move, NodeSlot receiver, Dictionary<NodeSlot, long> writtenBefore)
     {
         var clock = Stopwatch.StartNew();
         if (move.IsPartial)
@@ -174,15 +134,11 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
         var (settleSeconds, isUnsettled) = await cluster.SettleAsync(includesDeferred: phase == "join");
         var isPartial = move.IsPartial || !isDone || isUnsettled;
         log.Cost($"{phase}: cleanup and compaction afterward", doneSeconds + settleSeconds, "s", isPartial);
-        if (writtenBefore is not null)
-        {
-            var written = WrittenBytes().ToDictionary(node => node.Key, node => (double)node.Value - writtenBefore[node.Key]);
-            foreach (var (node, bytes) in written)
-                log.Cost($"{phase}: written by {(node == receiver ? "the receiver" : node.Name)}", bytes / 1e6, "MB", isPartial);
-            log.Cost($"{phase}: written by all nodes over moved bytes", written.Values.Sum() / move.Bytes, "x", isPartial);
-            log.Cost($"{phase}: receiver's tables", LargeCluster.FileBytes(receiver, "*.sst") / 1e6, "MB", isPartial);
-        }
-
+        var written = WrittenBytes().ToDictionary(node => node.Key, node => (double)node.Value - writtenBefore[node.Key]);
+        foreach (var (node, bytes) in written)
+            log.Cost($"{phase}: written by {(node == receiver ? "the receiver" : node.Name)}", bytes / 1e6, "MB", isPartial);
+        log.Cost($"{phase}: written by all nodes over moved bytes", written.Values.Sum() / move.Bytes, "x", isPartial);
+        log.Cost($"{phase}: receiver's tables", LargeCluster.FileBytes(receiver, "*.sst") / 1e6, "MB", isPartial);
         log.Cost($"{phase}: receiver's peak resident memory", cluster.Servers.ProcessOf(receiver).PeakMemoryBytes / 1e6, "MB");
         await cluster.VerifyAsync(phase, isSettled: isDone && !isUnsettled);
     }

@@ -102,7 +102,7 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
     {
         const string Metric = "dotnet_gc_heap_total_allocated_bytes_total";
         using var http = new HttpClient();
-        var texts = await Task.WhenAll(HttpAddresses.Select(node => http.GetStringAsync(new Uri(node, "metrics"), stop)));
+        var texts = await Task.WhenAll(HttpAddresses.Take(_launch.Nodes).Select(node => http.GetStringAsync(new Uri(node, "metrics"), stop)));
         return texts.Sum(text => text.Split('\n').Where(line => line.StartsWith(Metric, StringComparison.Ordinal))
             .Sum(line => (long)double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture)));
     }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -11,7 +12,7 @@ internal abstract class ServerGroup : IAsyncDisposable
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    private readonly List<ServerProcess> _processes = [];
+    private volatile ImmutableList<ServerProcess> _processes = [];
 
     public double CpuSeconds => _processes.Sum(process => process.CpuSeconds);
 
@@ -36,12 +37,12 @@ internal abstract class ServerGroup : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_processes.Select(process => process.DisposeAsync().AsTask()));
 
-    protected void Add(ServerProcess process) => _processes.Add(process);
+    protected void Add(ServerProcess process) => _processes = _processes.Add(process);
 
     /// <summary>Stops one process. Do not call this during a measurement.</summary>
     protected ValueTask StopAsync(ServerProcess process)
     {
-        _processes.Remove(process);
+        _processes = _processes.Remove(process);
         return process.DisposeAsync();
     }
 

@@ -1,0 +1,93 @@
+using System.Globalization;
+
+namespace AkkaKv.Benchmarks;
+
+/// <summary>The command-line options of the scale-out suite.</summary>
+internal sealed record ScaleOptions
+{
+    public const string Usage = """
+        scale [--rows N] [--value-bytes N] [--only idle|loaded] [--writes PERCENT] [--release PATH] [--program PATH] [--systems A,B]
+              [--set KEY=VALUE] [--warm-up N] [--limit N] [--cleanup N] [--keep DIR] [--port N] [--json FILE] [--directory DIR]
+          --rows         Number of rows on each of the three nodes (default: 1 GB of keys and values)
+          --value-bytes  Size of each random value (default 1,000)
+          --only         Run one part: the join of an idle cluster, which measures its CPU, or the join under saturating load
+          --writes       Percentage of writes in that load (default 0)
+          --release      Also measure another build (akkakv.dll or akkakv). It loads the rows, and every run starts from a copy of them
+          --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, instead of this build
+          --systems      current, release or both, in the order in which they run
+          --set          A setting under akkakv for all nodes; can be repeated
+          --warm-up      Seconds of load before the baseline is measured (default 20)
+          --limit        Seconds after which a join is reported as partial (default 900)
+          --cleanup      Seconds for which the idle cluster is observed after the join (default 60)
+          --keep         Keep the loaded rows in this directory, and reuse them in later runs. It must be on the disk of --directory
+          --port         The first of nine loopback ports (default 24000)
+          --json         Also write the results to a JSON file
+          --directory    Data directory, on the disk to be measured (default: the temporary directory)
+        """;
+
+    public int Rows { get => field > 0 ? field : 1_000_000_000 / (LargeRows.KeyBytes + ValueBytes); init; }
+
+    public int ValueBytes { get; init; } = 1_000;
+
+    public IReadOnlyList<string> Parts { get; init; } = ["idle", "loaded"];
+
+    public int WritePercent { get; init; }
+
+    public string? ReleaseProgram { get; init; }
+
+    public string? Program { get; init; }
+
+    public IReadOnlyList<string> Systems { get => field ?? (ReleaseProgram is null ? ["current"] : ["current", "release"]); init; }
+
+    public string Settings { get; init; } = "";
+
+    public TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(20);
+
+    public TimeSpan Limit { get; init; } = TimeSpan.FromSeconds(900);
+
+    public TimeSpan Cleanup { get; init; } = TimeSpan.FromSeconds(60);
+
+    public string? KeptDirectory { get; init; }
+
+    public int FirstPort { get; init; } = 24_000;
+
+    public string? JsonFile { get; init; }
+
+    public string Directory { get; init; } = Path.GetTempPath();
+
+    public static ScaleOptions Parse(IReadOnlyList<string> args)
+    {
+        var options = new ScaleOptions();
+        for (var at = 0; at < args.Count; at += 2)
+        {
+            options = (args[at], at + 1 < args.Count ? args[at + 1] : null) switch
+            {
+                ("--rows", { } text) => options with { Rows = Number(text, 1_000) },
+                ("--value-bytes", { } text) => options with { ValueBytes = Number(text, LargeRows.MinimumValueBytes) },
+                ("--only", ("idle" or "loaded") and var part) => options with { Parts = [part] },
+                ("--writes", { } text) => options with { WritePercent = Number(text, 0, 100) },
+                ("--release", { } path) => options with { ReleaseProgram = ClusterOptions.ExistingFile(path) },
+                ("--program", { } path) => options with { Program = ClusterOptions.ExistingFile(path) },
+                ("--systems", { } text) => options with { Systems = text.Split(',') },
+                ("--set", { } setting) => options with { Settings = $"{options.Settings}\n{setting}" },
+                ("--warm-up", { } text) => options with { WarmUp = TimeSpan.FromSeconds(Number(text)) },
+                ("--limit", { } text) => options with { Limit = TimeSpan.FromSeconds(Number(text)) },
+                ("--cleanup", { } text) => options with { Cleanup = TimeSpan.FromSeconds(Number(text)) },
+                ("--keep", { } directory) => options with { KeptDirectory = Path.GetFullPath(directory) },
+                ("--port", { } text) => options with { FirstPort = Number(text, 1_024, 65_527) },
+                ("--json", { } file) => options with { JsonFile = file },
+                ("--directory", { } directory) => options with { Directory = Path.GetFullPath(directory) },
+                _ => throw new ArgumentException($"Unknown or incomplete option {args[at]}.\n{Usage}"),
+            };
+        }
+
+        return options.Systems.All(system => system == "current" || (system == "release" && options.ReleaseProgram is not null))
+            ? options
+            : throw new ArgumentException("--systems accepts current and, with --release PATH, release.");
+    }
+
+    private static int Number(string text, int minimum = 1, int maximum = 1_000_000_000) =>
+        int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= minimum && number <= maximum
+            ? number
+            : throw new ArgumentException($"'{text}' must be an integer from {minimum} to {maximum}.");
+}
