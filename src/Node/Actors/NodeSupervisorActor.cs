@@ -122,7 +122,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         IActorRef handoff = ActorRefs.Nobody;
         var settler = new RegisterSettler(_path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
         var repair = new NodeRepair(
-            node, disk, _parts.Repairs, replicas, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
+            node, disk, _parts.Repairs, _parts.Background, replicas, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
         handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair.Exchange, replicas), "handoff");
         var antiEntropy = Context.ActorOf(AntiEntropyActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas), "repair");
         Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");
@@ -130,15 +130,17 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             new MemberActors(Context.System, peers.Addresses, ReclaimActor.Path, ReclaimActor.ResponseTimeout).AskAsync);
         Context.ActorOf(ReclaimActor.Props(node, disk, _parts.Reclaim, repair.Purge), "reclaim");
 
-        var streams = new NodeStreams(node, disk, peers, moves.Throttle, repair, replicas.AskAsync);
+        var streams = new NodeStreams(node, disk, peers, _parts.Background, repair, replicas.AskAsync);
         var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, _parts.Repairs), "changes");
         _parts.RingChanges.Attach(changes);
-        var transfers = Context.ActorOf(TransferActor.Props(node, disk, moves, repair.Exchange, streams, replicas, settler), "transfers");
+        var transfers = Context.ActorOf(
+            TransferActor.Props(node, disk, moves, repair.Exchange, streams, replicas, settler, _parts.Reports), "transfers");
         Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicas, settler, _parts.RingChanges), "disks");
         var restores = new RestoreCoordinator(
             node, disk, peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
             replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore);
-        _parts.Backups.Attach(new RangeExport(new NodeExportSource(_parts, _path, streams, replicas)), restores);
+        var export = new RangeExport(new NodeExportSource(_parts, _path, streams, replicas)) { Scheduler = _parts.Background };
+        _parts.Backups.Attach(export, restores);
         _ringSubscribers = [antiEntropy, changes, transfers];
         return (antiEntropy, handoff, streams.Server);
     }

@@ -15,15 +15,16 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     /// <param name="node">This node.</param>
     /// <param name="disk">Its stores and Merkle trees.</param>
     /// <param name="log">Records the results of exchanges.</param>
+    /// <param name="scheduler">Schedules the reads of exchanges.</param>
     /// <param name="replicaClient">Sends requests to this node's stores and to other nodes.</param>
     /// <param name="settler">Settles strong keys.</param>
     /// <param name="copiesFound">Called when a purge is blocked by stray copies on this node.</param>
     public NodeRepair(
-        NodeContext node, NodeDisk disk, RepairLog log, ReplicaClient replicaClient, IRegisterSettler settler,
-        Action<TokenRange> copiesFound)
+        NodeContext node, NodeDisk disk, RepairLog log, BackgroundScheduler scheduler, ReplicaClient replicaClient,
+        IRegisterSettler settler, Action<TokenRange> copiesFound)
     {
         (_node, _replicaClient) = (node, replicaClient);
-        Reads = new RepairRateLimiter(node.Settings.Repair.ReadBytesPerSecond, node.Time);
+        Reads = new ByteRateLimiter(node.Settings.Repair.ReadBytesPerSecond, node.Time);
         var rows = new StoreRows(disk.Stores);
         var merges = disk.Stores
             .Select((_, store) => new RecordMerge(node.Self, disk.Directory.Epochs.OfStore(store, node.PartitionAround), node.Clock))
@@ -37,6 +38,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         Server = new RepairServer(disk.Leaves.IsEmpty ? null : new MerkleTree(disk.Leaves), rows, this, Reads)
         {
             Purges = disk.Directory.Purges,
+            Scheduler = scheduler,
             Purger = purger,
             Settler = settler,
             ExpiredBy = () => node.Clocks.DropsBefore,
@@ -50,7 +52,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     }
 
     /// <summary>Limits the rate at which repair reads this node's disk.</summary>
-    public RepairRateLimiter Reads { get; }
+    public ByteRateLimiter Reads { get; }
 
     /// <summary>Serves exchange and purge requests.</summary>
     public RepairServer Server { get; }

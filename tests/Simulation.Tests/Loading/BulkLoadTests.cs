@@ -93,7 +93,7 @@ public sealed class BulkLoadTests : IDisposable
         Assert.Equal(LoadProcess.Shape.Blocks / 4, _process.Leaves.DoubtfulBlocks);
 
         var time = TimeProvider.System;
-        await new LeafScrub(_process.Leaves, _process.Store, new RepairRateLimiter(long.MaxValue, time), NodeMeters.Unobserved, time, TimeSpan.FromDays(7))
+        await new LeafScrub(_process.Leaves, _process.Store, new ByteRateLimiter(long.MaxValue, time), NodeMeters.Unobserved, time, TimeSpan.FromDays(7))
             .RunAsync(default);
         Assert.Equal((0, 0), (_process.Leaves.DoubtfulBlocks, leafWrites()));
     }

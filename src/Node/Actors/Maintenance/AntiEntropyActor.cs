@@ -57,7 +57,10 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
         _scrubs =
         [
             .. disk.Leaves.Select((leaves, index) =>
-                new LeafScrub(leaves, disk.Stores[index], repair.Reads, node.Meters, node.Time, node.Settings.Repair.ScrubInterval)),
+                new LeafScrub(leaves, disk.Stores[index], repair.Reads, node.Meters, node.Time, node.Settings.Repair.ScrubInterval)
+                {
+                    Scheduler = repair.Server.Scheduler,
+                }),
         ];
 
         Receive<ReplicaWork>(OnWork);

@@ -63,7 +63,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             disk.Hints,
             new StoredHints(disk.Stores, (settle, stop) => _replicaClient.AskAsync(node.Self, settle, stop)),
             _replicaClient.AskAsync,
-            new RepairRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time))
+            new ByteRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time))
         {
             Time = node.Time,
             NewestRing = () => node.Ring,

@@ -12,12 +12,13 @@ namespace AkkaKv.Node;
 /// RingChanged   cancels the pulls that the new ring does not need, and starts those that it adds
 /// Completed     a pull, a scan or a handoff has finished or failed
 /// Measured      the estimated size of a partition, for the progress report
-/// Tick          starts the retries that are due, and adjusts the streaming rate
+/// Tick          starts the retries that are due
 /// </code>
 /// </remarks>
 internal sealed class TransferActor : ReceiveActor, IWithTimers
 {
     private const long RetryMilliseconds = 1_000;
+    private const double LowFreeShare = 0.15;
 
     /// <summary>Log a warning about any failure once a pull has failed this many times in a row.</summary>
     private const int FailuresBeforeWarning = 60;
@@ -41,7 +42,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
 
     public TransferActor(
         NodeContext node, NodeDisk disk, NodeMoves moves, IPartitionExchange exchange, NodeStreams streams, ReplicaClient replicas,
-        IRegisterSettler settler)
+        IRegisterSettler settler, MemberReports reports)
     {
         (_node, _disk, _moves) = (node, disk, moves);
         var copy = streams.CreateCopy(node.Settings.Transfers.BytesPerSecond, bytes =>
@@ -50,7 +51,10 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
             _meter.Add(bytes);
         });
         var shape = new LeafShape(node.Settings.Repair.LeafBits);
-        _scheduler = new MoveScheduler(node.Self, node.Settings.Transfers.Parallel, RetryMilliseconds, moves.Log.IsComplete);
+        _scheduler = new MoveScheduler(node.Self, node.Settings.Transfers.Parallel, RetryMilliseconds, moves.Log.IsComplete)
+        {
+            IsShortOfSpace = member => reports.LastSpaceOf(member) is { } space && space.FreeBytes < LowFreeShare * space.CapacityBytes,
+        };
         _worker = new(node.Self, shape, new StoreRows(disk.Stores), moves.Log, copy, settler, exchange, replicas.QueryStoresAsync)
         {
             HasMerkleTrees = !disk.Leaves.IsEmpty,
@@ -58,11 +62,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
         Receive<RingChanged>(_ => StartDueSteps());
         Receive<Completed>(completed => OnCompleted(completed.Result));
         Receive<Measured>(measured => _progress = _progress with { PartitionBytes = measured.Partition.Bytes });
-        Receive<Tick>(_ =>
-        {
-            _moves.Throttle?.Sample(_wasMoving);
-            StartDueSteps();
-        });
+        Receive<Tick>(_ => StartDueSteps());
     }
 
     private sealed record Completed(MoveResult Result) : INoSerializationVerificationNeeded;
@@ -76,8 +76,8 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
 
     public static Props Props(
         NodeContext node, NodeDisk disk, NodeMoves moves, IPartitionExchange exchange, NodeStreams streams, ReplicaClient replicas,
-        IRegisterSettler settler) =>
-        Akka.Actor.Props.Create(() => new TransferActor(node, disk, moves, exchange, streams, replicas, settler));
+        IRegisterSettler settler, MemberReports reports) =>
+        Akka.Actor.Props.Create(() => new TransferActor(node, disk, moves, exchange, streams, replicas, settler, reports));
 
     /// <inheritdoc/>
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);

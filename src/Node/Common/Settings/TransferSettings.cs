@@ -6,7 +6,7 @@ public sealed record TransferSettings
     /// <summary>The rate limit, in bytes per second, for data streamed to the node; <see cref="long.MaxValue"/> for none.</summary>
     public required long BytesPerSecond { get; init; }
 
-    /// <summary>Whether the node slows down its incoming and outgoing streams to protect the latency of client requests.</summary>
+    /// <summary>Whether the node limits background work to a share of its time while it serves client requests.</summary>
     public bool IsAdaptive { get; init; } = true;
 
     /// <summary>The maximum number of partitions streamed to the node concurrently.</summary>

@@ -19,6 +19,9 @@ internal sealed class RecentLoad
 {
     private const int LookBackSeconds = 10;
 
+    /// <summary>A request also takes time to receive and to respond to, which its latency does not include.</summary>
+    private const double LeastMicroseconds = 100;
+
     private readonly TimeProvider _time;
     private ImmutableArray<Part> _parts = [];
 
@@ -46,12 +49,22 @@ internal sealed class RecentLoad
     /// <summary>Removes the part of a coordinator that has stopped, with its counts.</summary>
     public void Remove(Part part) => ImmutableInterlocked.Update(ref _parts, parts => parts.Remove(part));
 
-    /// <summary>The latency histogram of one recent second (<see cref="Part.SecondOf"/>).</summary>
-    public long[] CountsOf(long second, bool ofWrites)
+    /// <summary>Estimates the fraction of the last full second in which no request was in progress.</summary>
+    /// <remarks>
+    /// The sum of the latencies is the mean number of requests in progress (Little's law). For independent arrivals, that number has a
+    /// Poisson distribution.
+    /// </remarks>
+    public double IdleShare()
     {
         var counts = new long[Part.Buckets];
-        foreach (var part in _parts) part.AddTo(counts, ofWrites, second, second + 1);
-        return counts;
+        var now = Part.SecondOf(_time, _time.GetTimestamp());
+        foreach (var part in _parts)
+        {
+            part.AddTo(counts, ofWrites: false, now - 1, now);
+            part.AddTo(counts, ofWrites: true, now - 1, now);
+        }
+
+        return Math.Exp(-counts.Select((count, bucket) => count * Math.Max(Part.UpperBoundOf(bucket), LeastMicroseconds)).Sum() / 1e6);
     }
 
     /// <summary>The load of the last ten full seconds.</summary>

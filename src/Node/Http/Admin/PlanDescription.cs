@@ -7,8 +7,8 @@ internal static class PlanDescription
     {
         var ring = node.Context.Ring!;
         var partition = plan.Moves > 0 ? PartitionSize.Sample(new StoreRows(node.Disk.Stores), ring, node.Context.Self) : default;
-        var adaptiveRate = node.Moves.Throttle?.BytesPerSecond ?? double.PositiveInfinity;
-        var duration = MoveEstimate.Of(plan, partition, node.Context.Settings.Transfers.BytesPerSecond, adaptiveRate);
+        var share = node.Background.ShareOf(WorkClass.Move);
+        var duration = MoveEstimate.Of(plan, partition, node.Context.Settings.Transfers.BytesPerSecond, share);
         var (survivableNow, survivableDuringMoves) = plan.FailuresSurvived;
         // The plan assumes that all members are up. Members that are down already reduce the fault tolerance.
         var survivable = RingHealth.FailuresSurvivable(node);

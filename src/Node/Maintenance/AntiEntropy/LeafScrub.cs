@@ -26,6 +26,8 @@ internal sealed class LeafScrub(
     private long _lastPassed = time.GetTimestamp();
     private int _sinceCheckpoint;
 
+    public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
+
     /// <summary>The number of incorrect leaves found in blocks that were not suspect.</summary>
     public long WrongLeaves { get; private set; }
 
@@ -34,7 +36,8 @@ internal sealed class LeafScrub(
     {
         while (!cancellation.IsCancellationRequested && NextBlock() is { } block)
         {
-            var result = Check(block);
+            LeafCheckResult? result;
+            using (await Scheduler.BeginAsync(WorkClass.Repair, cancellation).ConfigureAwait(false)) result = Check(block);
             if (result is null)
             {
                 _failed[block] = time.GetTimestamp();

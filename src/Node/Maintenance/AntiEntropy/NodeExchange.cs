@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 internal sealed class NodeExchange(NodeContext node, NodeDisk disk, RepairLog log, ILocalSide local, SendToReplica send)
     : IPartitionExchange
 {
-    private readonly RepairRateLimiter _rateLimiter = new(node.Settings.Repair.BytesPerSecond, node.Time);
+    private readonly ByteRateLimiter _rateLimiter = new(node.Settings.Repair.BytesPerSecond, node.Time);
 
     /// <summary>
     /// Allows one exchange per peer at a time. Never disposed: a semaphore holds no system resources unless its wait handle is used.

@@ -26,6 +26,8 @@ internal interface IRecordWriter
 /// <param name="disk">Limits the rate at which rows are read.</param>
 internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordWriter writer, IRateLimiter disk) : ILocalSide
 {
+    public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
+
     /// <summary>The purge numbers of this node's partitions; empty if nothing is purged.</summary>
     public PurgeTable Purges { get; init; } = new(_ => { });
 
@@ -63,11 +65,11 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             return request switch
             {
                 TreeQuery query => Hashes(query),
-                LeafQuery query => await EntriesAsync(query, cancellation).ConfigureAwait(false),
-                RecordQuery query => await RowsAsync(query, cancellation).ConfigureAwait(false),
+                LeafQuery query => await ServeAsync(WorkClass.Repair, () => Entries(query), cancellation).ConfigureAwait(false),
+                RecordQuery query => await ServeAsync(WorkClass.Repair, () => Rows(query), cancellation).ConfigureAwait(false),
                 RecordPush push => await StoreAsync(push, ringEpoch, cancellation).ConfigureAwait(false),
-                TransferQuery query => await RangeAsync(query, cancellation).ConfigureAwait(false),
-                EntryOffer offer => await LackingAsync(offer, cancellation).ConfigureAwait(false),
+                TransferQuery query => await ServeAsync(WorkClass.Move, () => Range(query), cancellation).ConfigureAwait(false),
+                EntryOffer offer => await ServeAsync(WorkClass.Repair, () => Lacking(offer), cancellation).ConfigureAwait(false),
                 PurgeRequest purge when Purger is { } purger => await purger.HandleAsync(purge, cancellation).ConfigureAwait(false),
                 PurgeNumbersQuery => new PurgeNumbers(Purges.Encoded),
                 _ => new ReplicaRefusal(RefusalReason.NotComparable, $"unsupported request {request.GetType().Name}"),
@@ -175,7 +177,20 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         return new TreeHashes(hashes.MoveToImmutable());
     }
 
-    private async Task<LeafEntries> EntriesAsync(LeafQuery query, CancellationToken cancellation)
+    /// <summary>
+    /// Reads rows at once, and delays the response instead of the read. Otherwise the partition could be dropped or lost between the
+    /// caller's checks and the read, and the response would silently lack its rows.
+    /// </summary>
+    private async Task<ReplicaReply> ServeAsync(WorkClass work, Func<(ReplicaReply, long)> read, CancellationToken cancellation)
+    {
+        (ReplicaReply Reply, long Bytes) result;
+        using (Scheduler.Begin(work)) result = read();
+        await disk.SpendAsync(result.Bytes, cancellation).ConfigureAwait(false);
+        await Scheduler.PauseAsync(work, cancellation).ConfigureAwait(false);
+        return result.Reply;
+    }
+
+    private (ReplicaReply Reply, long BytesRead) Entries(LeafQuery query)
     {
         var shape = new LeafShape((int)query.Range.LeafBits);
         var entries = new EntryPage(query.Limit);
@@ -187,11 +202,10 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             if (!entries.Add(rows.Scan(from, until))) break;
         }
 
-        await disk.SpendAsync(entries.BytesRead, cancellation).ConfigureAwait(false);
-        return entries.Done();
+        return (entries.Done(), entries.BytesRead);
     }
 
-    private async Task<ReplicaReply> RowsAsync(RecordQuery query, CancellationToken cancellation)
+    private (ReplicaReply Reply, long BytesRead) Rows(RecordQuery query)
     {
         var purgeNumber = NumberAtRead(query.Range, query.PurgeNumber);
         var found = ImmutableArray.CreateBuilder<ReplicaRow>();
@@ -208,22 +222,18 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             var until = RowKey.EndOf(new Token(token));
             foreach (var row in rows.Scan(from, until).Where(row => RowKey.IsRecord(row.Key.Span)))
             {
-                if (bytes >= query.LimitBytes && found.Count > 0) return await PageAsync(isEnd: false).ConfigureAwait(false);
+                if (bytes >= query.LimitBytes && found.Count > 0) return (Page(isEnd: false), bytes);
                 found.Add(new ReplicaRow(row.Key, row.Value));
                 bytes += row.Key.Length + row.Value.Length;
             }
         }
 
-        return await PageAsync(isEnd: true).ConfigureAwait(false);
+        return (Page(isEnd: true), bytes);
 
-        async Task<ReplicaReply> PageAsync(bool isEnd)
-        {
-            await disk.SpendAsync(bytes, cancellation).ConfigureAwait(false);
-            return new ReplicaRows(found.ToImmutable(), isEnd) { PurgeNumber = purgeNumber };
-        }
+        ReplicaRows Page(bool isEnd) => new(found.ToImmutable(), isEnd) { PurgeNumber = purgeNumber };
     }
 
-    private async Task<ReplicaReply> RangeAsync(TransferQuery query, CancellationToken cancellation)
+    private (ReplicaReply Reply, long BytesRead) Range(TransferQuery query)
     {
         var purgeNumber = NumberAtRead(query.Range, query.PurgeNumber);
         var shape = new LeafShape((int)query.Range.LeafBits);
@@ -245,12 +255,8 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             bytes += row.Key.Length + row.Value.Length;
         }
 
-        await disk.SpendAsync(bytes, cancellation).ConfigureAwait(false);
-        return new ReplicaRows(found.ToImmutable(), isEnd)
-        {
-            PurgeNumber = purgeNumber,
-            Floor = Purges.FloorOf(TokenRange.Of(query.Range)),
-        };
+        var floor = Purges.FloorOf(TokenRange.Of(query.Range));
+        return (new ReplicaRows(found.ToImmutable(), isEnd) { PurgeNumber = purgeNumber, Floor = floor }, bytes);
     }
 
     /// <summary>
@@ -285,7 +291,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         static bool IsForbidden(ReplicaReply reply) => reply is ReplicaRefusal { Reason: RefusalReason.Changed };
     }
 
-    private async Task<ReplicaReply> LackingAsync(EntryOffer offer, CancellationToken cancellation)
+    private (ReplicaReply Reply, long BytesRead) Lacking(EntryOffer offer)
     {
         var held = new EntryPage(uint.MaxValue);
         foreach (var token in offer.Tokens.Distinct())
@@ -294,8 +300,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             held.Add(rows.Scan(RowKey.First(new Token(token)), until));
         }
 
-        await disk.SpendAsync(held.BytesRead, cancellation).ConfigureAwait(false);
-        return new EntriesWanted(EntryDifference.Shortfall(offer, held.Done()));
+        return (new EntriesWanted(EntryDifference.Shortfall(offer, held.Done())), held.BytesRead);
     }
 
     /// <summary>Joins adjacent leaves into ranges, so that each range is read at once.</summary>

@@ -13,6 +13,8 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
     private const int Attempts = 3;
     private const int ParallelRegisterReads = 64;
 
+    public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
+
     /// <summary>Exports a range, or a nonempty part at its start.</summary>
     /// <param name="range">The tokens.</param>
     /// <param name="known">The digests of the caller's previous backup in that range.</param>
@@ -43,8 +45,10 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
     private async Task<ReadOnlyMemory<byte>> ExportAsync(
         TokenRange range, EntryDigest[] known, ExportBuffers buffers, CancellationToken cancellation)
     {
+        await Scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
         var read = new RangeRead(source, range, buffers, limitBytes);
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
+        using var slice = Scheduler.Begin(WorkClass.Backup);
         var rows = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last);
         foreach (var batch in Enumerable.Range(0, rows.Count).Where(index => rows[index].Record.IsEmpty).Chunk(ParallelRegisterReads))
         {

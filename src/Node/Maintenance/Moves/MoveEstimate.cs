@@ -18,15 +18,15 @@ internal static class MoveEstimate
     /// <param name="plan">The change.</param>
     /// <param name="partition">The size of one partition.</param>
     /// <param name="limit">The configured limit for each receiver, in bytes per second.</param>
-    /// <param name="adaptiveRate">The rate that the client load currently allows for each node; infinite on an idle cluster.</param>
-    public static TimeSpan Of(RingPlan plan, PartitionSize partition, long limit, double adaptiveRate)
+    /// <param name="share">The share of a node's time that the client load leaves for moves.</param>
+    public static TimeSpan Of(RingPlan plan, PartitionSize partition, long limit, double share)
     {
         var copies = plan.Copies.ToList();
         if (copies.Count == 0) return TimeSpan.Zero;
         var received = copies.CountBy(copy => copy.Target).Max(node => node.Value);
         var busiest = copies.SelectMany(copy => new[] { copy.Source, copy.Target }).CountBy(node => node).Max(node => node.Value);
         var idleSeconds = SecondsPerPartition + (partition.Rows * SecondsPerRow) + (partition.Bytes / IdleBytesPerSecond);
-        var seconds = Math.Max(busiest * Math.Max(idleSeconds, partition.Bytes / adaptiveRate), received * (double)partition.Bytes / limit);
+        var seconds = Math.Max(busiest * idleSeconds / share, received * (double)partition.Bytes / limit);
         return TimeSpan.FromSeconds(Math.Min(FixedSeconds + seconds, Longest.TotalSeconds));
     }
 }

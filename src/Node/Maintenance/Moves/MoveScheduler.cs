@@ -44,6 +44,9 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
 
     private readonly record struct Retry(int Failures, long NotBefore);
 
+    /// <summary>True for a member whose partitions should move away quickly, before its disk is full.</summary>
+    public Func<ReplicaId, bool> IsShortOfSpace { get; init; } = _ => false;
+
     /// <summary>The moves that bring a partition to this node.</summary>
     public IReadOnlySet<(int Partition, long Epoch)> Arriving { get; private set; } = new SortedSet<(int, long)>();
 
@@ -118,19 +121,27 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
 
     private IEnumerable<PullStep> StartPulls(Ring ring, long now)
     {
-        // Retries go last, so that a source that is down does not hold up the partitions of the others.
+        if (_pulling.Count >= parallelPulls) yield break;
+        // Lost replicas go first. Retries go last, so that a source that is down does not hold up the partitions of the others.
+        var untried = Arriving.Where(move => !_failedPulls.ContainsKey(move)).OrderBy(move => !HasLostReplica(ring, move.Partition));
         var retries = from failed in _failedPulls where now >= failed.Value.NotBefore orderby failed.Value.NotBefore select failed.Key;
-        foreach (var move in Arriving.Where(move => !_failedPulls.ContainsKey(move)).Concat(retries))
+        foreach (var move in untried.Concat(retries))
         {
             if (_pulling.Count >= parallelPulls) break;
             var range = ring.RangeOf(move.Partition);
             if (_handingOff?.Overlaps(range) == true || isPulled(move) || !_pulling.TryAdd(move, range)) continue;
             var owners = RingMoves.SourcesOf(ring.Document, ring.PartitionAt(move.Partition), _memberIndex);
             // The first source sends most of the data. Rotate the list, so that the sources share that work.
-            var sources = owners.Select((_, at) => ring.Document.Members[owners[(at + move.Partition) % owners.Length]].ReplicaId);
-            yield return new PullStep(ring, move.Partition, [.. sources], _failedPulls.GetValueOrDefault(move).Failures);
+            var sources = owners.Select((_, at) => ring.Document.Members[owners[(at + move.Partition) % owners.Length]].ReplicaId).ToList();
+            yield return new PullStep(ring, move.Partition, sources, _failedPulls.GetValueOrDefault(move).Failures)
+            {
+                Work = HasLostReplica(ring, move.Partition) || sources.Any(IsShortOfSpace) ? WorkClass.Recovery : WorkClass.Move,
+            };
         }
     }
+
+    private static bool HasLostReplica(Ring ring, int partition) => ring.PartitionAt(partition) is var state
+        && (!state.Survivors.IsEmpty || state.Owners.Any(owner => !ring.Document.Members[owner].IsPresent));
 
     private HandoffStep? StartHandoff(Ring ring, long now)
     {

@@ -10,6 +10,8 @@ internal abstract record MoveStep(Ring Ring, int Failures);
 /// <summary>Copies a partition that is moving to this node.</summary>
 internal sealed record PullStep(Ring Ring, int Partition, IReadOnlyList<ReplicaId> Sources, int Failures) : MoveStep(Ring, Failures)
 {
+    public WorkClass Work { get; init; }
+
     /// <summary>Identifies the move by the epoch in which it began. A later move of the same partition starts over.</summary>
     public (int Partition, long Epoch) Move => (Partition, Ring.PartitionAt(Partition).ChangedInEpoch);
 }

@@ -28,6 +28,7 @@ internal sealed class MoveWorker(
         var range = shape.RepairRangeOf(LeavesOf(step.Ring, step.Partition));
         var pull = new PartitionPull(log.Of(step.Partition, step.Move.Epoch), copy, settler, range, log.Keep)
         {
+            Work = step.Work,
             IsOwner = step.Ring.OwnerIdsOf(step.Partition).Contains(self),
             HasStrongKeys = step.Ring.Conflicts.HasStrong || step.Ring.Conflicts.HasBecoming,
         };

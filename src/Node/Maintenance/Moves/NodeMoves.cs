@@ -50,9 +50,6 @@ internal sealed class NodeMoves(TransferLog log)
     /// <summary>The durable progress of the partitions that are moving to this node.</summary>
     public TransferLog Log => log;
 
-    /// <summary>Adapts the node's streaming rate to its load; null if that is disabled.</summary>
-    public StreamThrottle? Throttle { get; init; }
-
     public ReceiveProgress Progress => _latest.Progress;
 
     public MoveStatistics Statistics => _latest.Statistics;

@@ -49,6 +49,8 @@ internal sealed class PartitionPull(
     private PullProgress _progress = progress;
     private PullProgress _checkpointed = progress;
 
+    public WorkClass Work { get; init; }
+
     /// <summary>True if this node already owns the partition, so that an exchange is cheaper even with the first source.</summary>
     public bool IsOwner { get; init; }
 
@@ -87,7 +89,7 @@ internal sealed class PartitionPull(
     private async Task PullAsync(CancellationToken cancellation)
     {
         var after = _progress.Source == Source ? _progress.After : default;
-        var request = new RowStreamRequest(range) { FenceEpoch = _progress.Epoch, After = after };
+        var request = new RowStreamRequest(range) { FenceEpoch = _progress.Epoch, After = after, Work = Work };
         if (after.IsEmpty && (IsOwner || _progress.Done.Count > 0))
         {
             // An exchange is not fenced, so first make sure that the source's stores use the ring with the move.
@@ -111,6 +113,7 @@ internal sealed class PartitionPull(
         rowKeys.Sort((left, right) => KeyBounds.Compare(left, right));
         foreach (var batch in rowKeys.Chunk(SettleBatch))
         {
+            using var slice = await copy.Scheduler.BeginAsync(Work, cancellation).ConfigureAwait(false);
             await settler.SettleAsync([.. batch.Select(rowKey => RowKey.KeyOf(rowKey))], cancellation).ConfigureAwait(false);
             _progress = _progress with { Source = Source, After = batch[^1] };
         }

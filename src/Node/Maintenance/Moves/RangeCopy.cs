@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Merges another owner's records of a partition into this node's stores, by streaming them or by comparing Merkle trees. Partition moves
-/// and rebuilds both use it. It has no sockets, timers or threads of its own.
+/// and rebuilds both use it. It has no sockets or threads of its own.
 /// </summary>
 /// <param name="rows">Streams rows from other nodes.</param>
 /// <param name="send">Sends the requests of an exchange to other nodes.</param>
@@ -18,6 +18,8 @@ internal sealed class RangeCopy(
 {
     /// <summary>A slow stream commits its rows this often, which bounds the work that a crash or a purge can undo.</summary>
     private static readonly TimeSpan CommitInterval = TimeSpan.FromSeconds(10);
+
+    public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
 
     /// <summary>The size of the frames to request.</summary>
     public int FrameBytes { get; init; } = RowStreamRequest.MaximumFrameBytes;
@@ -47,19 +49,30 @@ internal sealed class RangeCopy(
             }
             catch (RefusalException) when (uncommitted > 0)
             {
-                await onCommitted(await load.CommitAsync(cancellation).ConfigureAwait(false), false).ConfigureAwait(false);
+                await CommitAsync(isEnd: false).ConfigureAwait(false);
                 throw;
             }
 
             cancellation.ThrowIfCancellationRequested();
             var frame = frames.Current;
             if (frame.Floor != floor) local.AdoptFloor(request.Partition, floor = frame.Floor);
-            foreach (var row in frame.Rows) load.Add(row.RowKey.Span, row.Record, frame.PurgeNumber);
+            using (await Scheduler.BeginAsync(request.Work, cancellation).ConfigureAwait(false))
+            {
+                foreach (var row in frame.Rows) load.Add(row.RowKey.Span, row.Record, frame.PurgeNumber);
+            }
+
             (isEnd, uncommitted) = (frame.IsEnd, uncommitted + frame.Rows.Length);
             await rateLimiter.SpendAsync(StreamCodec.BytesOf(frame), cancellation).ConfigureAwait(false);
             if (uncommitted == 0 || !(isEnd || load.IsFull || time.GetElapsedTime(committedAt) >= CommitInterval)) continue;
-            await onCommitted(await load.CommitAsync(cancellation).ConfigureAwait(false), isEnd).ConfigureAwait(false);
+            await CommitAsync(isEnd).ConfigureAwait(false);
             (committedAt, uncommitted) = (time.GetTimestamp(), 0);
+        }
+
+        async Task CommitAsync(bool isEnd)
+        {
+            LoadedChunk chunk;
+            using (Scheduler.Begin(request.Work)) chunk = await load.CommitAsync(cancellation).ConfigureAwait(false);
+            await onCommitted(chunk, isEnd).ConfigureAwait(false);
         }
     }
 

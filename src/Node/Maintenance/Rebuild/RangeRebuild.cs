@@ -180,7 +180,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
             && disk.Lost.Count(lost => lost.Overlaps(part.From.Span, part.Until.Span, isStrong: false)) == 1
             && await copy.TryExchangeAsync(other, partition, cancellation).ConfigureAwait(false);
         if (isCompared) return;
-        var request = new RowStreamRequest(partition) { From = part.From, Until = part.Until, After = after };
+        var request = new RowStreamRequest(partition) { From = part.From, Until = part.Until, After = after, Work = WorkClass.Recovery };
         await copy.StreamAsync(other, request, store, OnCommitted, cancellation).ConfigureAwait(false);
 
         // A promise may have prevented storing a strong key's record. StrongRebuild settles those keys later.

@@ -14,6 +14,7 @@ internal static class NodeGauges
         ShowRing(meter, parts);
         ShowHints(meter, parts);
         ShowRepair(meter, parts);
+        ShowBackground(meter, parts.Background);
         ShowBackup(meter, parts.Backups.LastBackup);
         meter.CreateObservableGauge(
             "akkakv.restore.unfinished", () => parts.Backups.LastRestore.Unfinished is null ? 0 : 1,
@@ -34,6 +35,17 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "akkakv.requests.limit", () => admission.Limit, "{request}", "Current limit on concurrent client requests");
         meter.CreateObservableGauge("akkakv.watch.active", () => parts.Watches.Count, "{watch}", "Watches that this node serves");
+    }
+
+    private static void ShowBackground(Meter meter, BackgroundScheduler scheduler)
+    {
+        meter.CreateObservableCounter(
+            "akkakv.background.time", () => ByClass(work => scheduler.TimeOf(work).TotalSeconds), "s", "Time in which background work ran");
+        meter.CreateObservableGauge(
+            "akkakv.background.share", () => ByClass(scheduler.ShareOf), "1", "Fraction of the time in which background work may run");
+
+        static IEnumerable<Measurement<double>> ByClass(Func<WorkClass, double> measure) => Enum.GetValues<WorkClass>().Select(work =>
+            new Measurement<double>(measure(work), new KeyValuePair<string, object?>("class", work.ToString().ToLowerInvariant())));
     }
 
     private static void ShowMembers(Meter meter, NodeParts parts)

@@ -20,10 +20,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Reports = new MemberReports(context, Peers);
         Findings = new FindingLog(context.Time);
         Explainer = new KeyExplainer(context.Self, Replicas.AskAsync);
-        Moves = new NodeMoves(new TransferLog(files, disk.Directory.PathOf("transfers")))
-        {
-            Throttle = context.Settings.Transfers.IsAdaptive ? new StreamThrottle(Traffic.Load, context.Time) : null,
-        };
+        Background = new BackgroundScheduler(context.Settings.Transfers.IsAdaptive ? Traffic.Load.IdleShare : null, context.Time);
+        Moves = new NodeMoves(new TransferLog(files, disk.Directory.PathOf("transfers")));
         if (Moves.Log.Damage is { } damage) disk.Directory.AddNotice($"{damage} Unfinished partition transfers start over");
         Repairs = new RepairLog(context.Time);
         RepairJobs = new RepairJobsHandle(jobExchange);
@@ -63,6 +61,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public KeyExplainer Explainer { get; }
 
     public RingChanges RingChanges { get; } = new();
+
+    public BackgroundScheduler Background { get; }
 
     public NodeMoves Moves { get; }
 

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Akka.Actor;
 using AkkaKv.Protocol;
 
@@ -27,26 +26,14 @@ internal sealed class NodeExportSource(NodeParts parts, RequestPath path, NodeSt
 
     public bool IsReachable(ReplicaId replica) => parts.Peers.IsReachable(replica);
 
-    /// <summary>Like a partition move, an export yields to the clients of both the source and this node.</summary>
-    public async IAsyncEnumerable<ReplicaRows> ReadAsync(
-        ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
+    public IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation)
     {
-        var frames = source == Self
-            ? streams.Server.ReadLocally(request).ToAsyncEnumerable()
-            : streams.ReadAsync(source, request, cancellation);
-        await foreach (var frame in frames.ConfigureAwait(false))
-        {
-            yield return frame;
-            await ThrottleAsync(frame, cancellation).ConfigureAwait(false);
-        }
+        request = request with { Work = WorkClass.Backup };
+        return source == Self ? streams.Server.ReadLocallyAsync(request, cancellation) : streams.ReadAsync(source, request, cancellation);
     }
 
-    public async Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation)
-    {
-        var reply = await replicaClient.AskAsync(replica, request, ringEpoch, cancellation).ConfigureAwait(false);
-        if (reply is ReplicaRows page) await ThrottleAsync(page, cancellation).ConfigureAwait(false);
-        return reply;
-    }
+    public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
+        replicaClient.AskAsync(replica, request, ringEpoch, cancellation);
 
     public async Task<Register> ReadRegisterAsync(ReadOnlyMemory<byte> key, long ringEpoch, CancellationToken cancellation)
     {
@@ -63,7 +50,4 @@ internal sealed class NodeExportSource(NodeParts parts, RequestPath path, NodeSt
             throw new ExportException("A strong key cannot be read, because the request timed out.");
         }
     }
-
-    private ValueTask ThrottleAsync(ReplicaRows rows, CancellationToken cancellation) =>
-        parts.Moves.Throttle is { } throttle && !rows.Rows.IsEmpty ? throttle.SpendAsync(StreamCodec.BytesOf(rows), cancellation) : default;
 }

@@ -60,7 +60,7 @@ public sealed class LeafScrubTests
         await store.WriteAsync(Keys());
         await store.Store.DropRangeAsync(RowKey.First(default), default);
         await store.WriteAsync(Keys());
-        var run = ScrubOf(store, new RepairRateLimiter(1000, _time)).RunAsync(default);
+        var run = ScrubOf(store, new ByteRateLimiter(1000, _time)).RunAsync(default);
         Assert.False(run.IsCompleted);
         Assert.InRange(store.Leaves.DoubtfulBlocks, 1, LeafStore.Shape.Blocks - 1);
         await Eventually.HoldsAsync(
@@ -78,7 +78,7 @@ public sealed class LeafScrubTests
     [Fact]
     public async Task Rate_limiter_should_enforce_its_rate_and_give_no_credit_for_idle_time()
     {
-        var pace = new RepairRateLimiter(1000, _time);
+        var pace = new ByteRateLimiter(1000, _time);
         await pace.SpendAsync(5, default);
         var second = pace.SpendAsync(1000, default).AsTask();
         Assert.False(second.IsCompleted);
@@ -97,5 +97,5 @@ public sealed class LeafScrubTests
     private static IEnumerable<string> Keys() => Enumerable.Range(0, 300).Select(key => $"key-{key}");
 
     private LeafScrub ScrubOf(LeafStore store, IRateLimiter? pace = null) =>
-        new(store.Leaves, store.Store, pace ?? new RepairRateLimiter(long.MaxValue, _time), NodeMeters.Unobserved, _time, Pass);
+        new(store.Leaves, store.Store, pace ?? new ByteRateLimiter(long.MaxValue, _time), NodeMeters.Unobserved, _time, Pass);
 }

@@ -56,9 +56,9 @@ public sealed class MoveProgressTests
     public void Estimate_should_use_the_lowest_rate()
     {
         var size = new PartitionSize(100_000_000, 100_000);
-        Assert.InRange(MoveEstimate.Of(Join, size, long.MaxValue, double.PositiveInfinity).TotalSeconds, 3, 15);
-        Assert.InRange(MoveEstimate.Of(Join, size, 1_000_000, 10e6).TotalSeconds, 1200, 1205);
-        Assert.InRange(MoveEstimate.Of(Join, size, long.MaxValue, 10e6).TotalSeconds, 120, 125);
+        Assert.InRange(MoveEstimate.Of(Join, size, long.MaxValue, share: 1).TotalSeconds, 3, 15);
+        Assert.InRange(MoveEstimate.Of(Join, size, 1_000_000, share: 0.1).TotalSeconds, 1200, 1205);
+        Assert.InRange(MoveEstimate.Of(Join, size, long.MaxValue, share: 0.1).TotalSeconds, 30, 150);
         Assert.Equal(TimeSpan.Zero, MoveEstimate.Of(RingPlan.Of(Before, []), size, 1, 1));
     }
 

@@ -24,6 +24,31 @@ public sealed class MoveSchedulerTests
     }
 
     [Fact]
+    public void Lost_replica_should_be_pulled_first_and_with_priority()
+    {
+        _ring = _ring with
+        {
+            Members = _ring.Members.Add(_ring.Members[0] with { Name = "lost", ReplicaId = new(5), State = RingMemberState.Lost }),
+        };
+        UseRing(arriving: [1, 2, 3]);
+        var partitions = _ring.Partitions.SetItem(3, _ring.Partitions[3] with { Owners = [0, 1, 4] });
+        _scheduler.UseRing(new Ring(_ring with { Epoch = _ring.Epoch + 1, Partitions = partitions }));
+        Assert.Equal([(3, WorkClass.Recovery), (1, WorkClass.Move)], Start<PullStep>().Select(pull => (pull.Partition, pull.Work)));
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public void Pull_should_have_priority_if_its_source_is_short_of_space(ulong fullMember, bool hasPriority)
+    {
+        var scheduler = new MoveScheduler(Self, 1, 1_000, _ => false) { IsShortOfSpace = member => member.Value == fullMember };
+        UseRing(arriving: 1);
+        scheduler.UseRing(new Ring(_ring));
+        var pull = Assert.IsType<PullStep>(Assert.Single(scheduler.StartDue(_now, appliedEpoch: 0, canPull: true, canHandOff: true)));
+        Assert.Equal(hasPriority ? WorkClass.Recovery : WorkClass.Move, pull.Work);
+    }
+
+    [Fact]
     public void Canceled_pull_should_end_before_its_range_is_handed_off()
     {
         UseRing(arriving: 1);

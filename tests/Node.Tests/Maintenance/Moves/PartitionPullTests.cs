@@ -79,7 +79,7 @@ public sealed class PartitionPullTests
 
     private PartitionPull Pull(PullProgress progress)
     {
-        var unlimited = new RepairRateLimiter(long.MaxValue, TimeProvider.System);
+        var unlimited = new ByteRateLimiter(long.MaxValue, TimeProvider.System);
         var copy = new RangeCopy(new PagedRowSource(AskAsync), AskAsync, _here, _here, unlimited, TimeProvider.System);
         return new PartitionPull(progress, copy, _here, Everything, _kept.Add);
     }

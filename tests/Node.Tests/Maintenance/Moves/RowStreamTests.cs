@@ -29,7 +29,7 @@ public sealed class RowStreamTests : IDisposable
         _listener.Start();
         _sessions.Inbound[Hello.Replica] = Hello.Session;
         _sessions.Outbound[Source] = new LaneRoute("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port, Hello);
-        _server = new StreamServer(_rows, _purges, _sessions, _ => _check(), new RepairRateLimiter(long.MaxValue, TimeProvider.System));
+        _server = new StreamServer(_rows, _purges, _sessions, _ => _check(), _ => { });
         _client = new StreamClient(_sessions, ConnectAsync, TimeProvider.System);
         for (var key = 0; key < 100; key++) _rows.Add($"key-{key}", new byte[key == 50 ? 1 << 20 : 100]);
     }

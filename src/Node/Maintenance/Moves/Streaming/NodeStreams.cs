@@ -16,19 +16,21 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
     private readonly PeerTable _peers;
     private readonly NodeRepair _repair;
     private readonly SendToReplica _send;
-    private readonly StreamThrottle? _throttle;
     private readonly StreamClient _client;
     private readonly PagedRowSource _pages;
     private readonly ReplicaRestore _restore;
 
-    public NodeStreams(NodeContext node, NodeDisk disk, PeerTable peers, StreamThrottle? throttle, NodeRepair repair, SendToReplica send)
+    public NodeStreams(
+        NodeContext node, NodeDisk disk, PeerTable peers, BackgroundScheduler scheduler, NodeRepair repair, SendToReplica send)
     {
         (_node, _disk, _peers, _repair, _send) = (node, disk, peers, repair, send);
-        _throttle = throttle;
-        var sent = new MeteredLimiter(long.MaxValue, node.Time, _throttle, bytes => node.Meters.StreamedBytes.Add(bytes));
         var rows = new StoreRows(disk.Stores);
         _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace, node.Time);
-        Server = new StreamServer(rows, disk.Directory.Purges, peers.Sessions, RefusalOf, sent) { Restores = _restore };
+        Server = new StreamServer(rows, disk.Directory.Purges, peers.Sessions, RefusalOf, bytes => node.Meters.StreamedBytes.Add(bytes))
+        {
+            Scheduler = scheduler,
+            Restores = _restore,
+        };
         _client = new StreamClient(peers.Sessions, ConnectAsync, node.Time);
         _pages = new PagedRowSource(send);
     }
@@ -37,17 +39,18 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
     public StreamServer Server { get; }
 
     /// <summary>Creates a copier whose streams share a rate limit.</summary>
-    /// <param name="bytesPerSecond">The limit, which applies in addition to the adaptive one.</param>
+    /// <param name="bytesPerSecond">The limit, which applies in addition to the scheduler's share.</param>
     /// <param name="onReceived">Called with the size of each frame or response.</param>
     public RangeCopy CreateCopy(long bytesPerSecond, Action<long> onReceived)
     {
-        var limiter = new MeteredLimiter(bytesPerSecond, _node.Time, _throttle, bytes =>
+        var limiter = new MeteredLimiter(new ByteRateLimiter(bytesPerSecond, _node.Time), bytes =>
         {
             if (bytes > 0) RequireFreeSpace();
             onReceived(bytes);
         });
         return new RangeCopy(this, _send, _repair.Server, _repair.Loader, limiter, _node.Time)
         {
+            Scheduler = Server.Scheduler,
             FrameBytes = (int)Math.Min(RowStreamRequest.MaximumFrameBytes, bytesPerSecond / FramesPerSecond),
         };
     }
@@ -100,18 +103,13 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
             : new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
     }
 
-    /// <summary>Counts bytes, and applies both a fixed and an adaptive limit to them.</summary>
-    private sealed class MeteredLimiter(long bytesPerSecond, TimeProvider time, StreamThrottle? throttle, Action<long> count) : IRateLimiter
+    /// <summary>Counts bytes before it limits them.</summary>
+    private sealed class MeteredLimiter(ByteRateLimiter limit, Action<long> count) : IRateLimiter
     {
-        private readonly RepairRateLimiter _limit = new(bytesPerSecond, time);
-
-        public async ValueTask SpendAsync(long bytes, CancellationToken cancellation)
+        public ValueTask SpendAsync(long bytes, CancellationToken cancellation)
         {
             count(bytes);
-            // The waits overlap, so only the lower rate takes effect.
-            var limited = _limit.SpendAsync(bytes, cancellation);
-            if (throttle is not null) await throttle.SpendAsync(bytes, cancellation).ConfigureAwait(false);
-            await limited.ConfigureAwait(false);
+            return limit.SpendAsync(bytes, cancellation);
         }
     }
 }

@@ -31,6 +31,9 @@ internal sealed record RowStreamRequest(RepairRange Partition)
 
     public RowFilter Filter { get; init; }
 
+    /// <summary>The share of each side's time that the stream uses.</summary>
+    public WorkClass Work { get; init; }
+
     /// <summary>
     /// If set, the stream must contain every write that the source accepted before the ring with this epoch. The source rejects the request
     /// until its stores use that ring, and while it has lost rows of the partition. If null, the source sends whatever it has.

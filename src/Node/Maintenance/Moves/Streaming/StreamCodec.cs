@@ -86,6 +86,7 @@ internal static class StreamCodec
             Until = wire.Until.Memory,
             After = wire.After.Memory,
             Filter = (RowFilter)wire.Filter,
+            Work = Enum.IsDefined((WorkClass)wire.WorkClass) ? (WorkClass)wire.WorkClass : WorkClass.Move,
             FenceEpoch = wire.HasFenceEpoch ? (long)wire.FenceEpoch : null,
             PurgeNumber = wire.PurgeNumber,
             FrameBytes = (int)Math.Clamp(wire.FrameBytes, 1, RowStreamRequest.MaximumFrameBytes),
@@ -136,6 +137,7 @@ internal static class StreamCodec
             Until = ByteString.CopyFrom(request.Until.Span),
             After = ByteString.CopyFrom(request.After.Span),
             Filter = (uint)request.Filter,
+            WorkClass = (uint)request.Work,
             PurgeNumber = request.PurgeNumber,
             FrameBytes = (uint)request.FrameBytes,
         };

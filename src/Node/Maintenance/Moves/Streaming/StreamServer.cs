@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -11,9 +12,9 @@ namespace AkkaKv.Node;
 /// <param name="purges">This node's purge numbers.</param>
 /// <param name="sessions">The open lane sessions, one of which each connection must belong to.</param>
 /// <param name="check">Returns the reason that this node cannot serve a request now, or null.</param>
-/// <param name="rateLimiter">Limits the rate at which rows are read.</param>
+/// <param name="onRead">Called with the bytes that were read for each frame sent.</param>
 internal sealed class StreamServer(
-    IReplicaRows rows, PurgeTable purges, LaneSessions sessions, Func<RowStreamRequest, ReplicaRefusal?> check, IRateLimiter rateLimiter)
+    IReplicaRows rows, PurgeTable purges, LaneSessions sessions, Func<RowStreamRequest, ReplicaRefusal?> check, Action<long> onRead)
 {
     public const int ConnectionLimit = 32;
 
@@ -24,6 +25,8 @@ internal sealed class StreamServer(
     private static readonly TimeSpan SendTimeout = TimeSpan.FromMinutes(2);
 
     private int _connections;
+
+    public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
 
     /// <summary>Stores the rows that a restore sends to this node; null to reject them.</summary>
     public IRestoreTarget? Restores { get; init; }
@@ -52,7 +55,25 @@ internal sealed class StreamServer(
 
     /// <summary>Reads a stream for this node itself, with the same checks. Uses the disk on the enumerating thread.</summary>
     /// <exception cref="RefusalException">The request was rejected, or the rows cannot be read.</exception>
-    public IEnumerable<ReplicaRows> ReadLocally(RowStreamRequest request) => FrameScan.CheckedFrames(rows, purges, request, check);
+    public IAsyncEnumerable<ReplicaRows> ReadLocallyAsync(RowStreamRequest request, CancellationToken cancellation) =>
+        ReadAsync(request, check, cancellation);
+
+    private async IAsyncEnumerable<ReplicaRows> ReadAsync(
+        RowStreamRequest request, Func<RowStreamRequest, ReplicaRefusal?> checks, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        using var frames = FrameScan.CheckedFrames(rows, purges, request, checks).GetEnumerator();
+        do
+        {
+            if (request.Filter != RowFilter.None) await Scheduler.PauseAsync(request.Work, cancellation).ConfigureAwait(false);
+            using (Scheduler.Begin(request.Work))
+            {
+                if (!frames.MoveNext()) yield break;
+            }
+
+            yield return frames.Current;
+        }
+        while (!frames.Current.IsEnd);
+    }
 
     /// <summary>Serves requests until one fails, and returns its rejection.</summary>
     private async Task<ReplicaRefusal> ServeRequestsAsync(StreamChannel channel, LaneHello hello, CancellationToken cancellation)
@@ -88,13 +109,13 @@ internal sealed class StreamServer(
     {
         try
         {
-            foreach (var frame in FrameScan.CheckedFrames(rows, purges, request, _ => CheckSession(hello) ?? check(request)))
+            var frames = ReadAsync(request, _ => CheckSession(hello) ?? check(request), cancellation);
+            await foreach (var frame in frames.ConfigureAwait(false))
             {
                 StreamCodec.Write(channel, frame);
                 await SendAsync(channel, cancellation).ConfigureAwait(false);
                 // Rows that the filter skipped were read too.
-                var bytesRead = Math.Max(StreamCodec.BytesOf(frame), frame.IsEnd ? 0 : request.FrameBytes);
-                await rateLimiter.SpendAsync(bytesRead, cancellation).ConfigureAwait(false);
+                onRead(Math.Max(StreamCodec.BytesOf(frame), frame.IsEnd ? 0 : request.FrameBytes));
                 // Sends often complete synchronously. Let other work use this thread between frames.
                 await Task.Yield();
             }

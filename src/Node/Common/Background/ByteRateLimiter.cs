@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <param name="bytesPerSecond">At least 1; <see cref="long.MaxValue"/> for no limit.</param>
 /// <param name="time">The clock.</param>
-internal sealed class RepairRateLimiter(long bytesPerSecond, TimeProvider time) : IRateLimiter
+internal sealed class ByteRateLimiter(long bytesPerSecond, TimeProvider time) : IRateLimiter
 {
     private readonly Lock _gate = new();
     private readonly long _start = time.GetTimestamp();

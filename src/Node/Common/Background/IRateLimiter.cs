@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>Limits the rate at which exchanges send, receive or read bytes.</summary>
+/// <summary>A fixed limit on the bytes that background work sends, receives or reads.</summary>
 internal interface IRateLimiter
 {
     /// <summary>Charges bytes against the rate limit, and completes when the caller may proceed.</summary>
