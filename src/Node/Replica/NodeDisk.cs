@@ -251,7 +251,7 @@ internal sealed class NodeDisk : IAsyncDisposable
     {
         KeyIndexes = indexes;
         foreach (var (index, store) in indexes.Zip(Stores)) index.Start(store.TakeSnapshot);
-        _keyIndexWorker = new KeyIndexWorker(indexes);
+        _keyIndexWorker = new KeyIndexWorker(indexes, () => Gate.Ring() is { IsMoving: true });
     }
 
     /// <summary>

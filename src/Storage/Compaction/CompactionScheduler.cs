@@ -35,6 +35,9 @@ internal sealed class CompactionScheduler(
     /// <summary>Owned by the compaction thread.</summary>
     private readonly TokenBucket _rate = new(options.CompactionBytesPerSecond, time);
 
+    /// <summary>Owned by the compaction thread.</summary>
+    private PlanRest _rest;
+
     /// <summary>Callers waiting for a manual compaction. This field and the following ones are guarded by the gate.</summary>
     private readonly List<(ManualCompaction Scope, TaskCompletionSource Completion)> _requests = [];
 
@@ -174,7 +177,9 @@ internal sealed class CompactionScheduler(
             CompactionPick? pick = null;
             try
             {
+                var startedAt = Stopwatch.GetTimestamp();
                 pick = Plan(levels);
+                _rest = pick is null ? PlanRest.After(startedAt, levels) : default;
                 if (pick is null)
                     continue;
 
@@ -237,6 +242,12 @@ internal sealed class CompactionScheduler(
 
                 var isPaused = IsPaused;
                 var isDue = !isPaused && options.LevelZeroTables != int.MaxValue && (_mustPlan || versions.Current.Levels != _idleVersion);
+                if (isDue && _requests.Count == 0 && _rest.MillisecondsLeft(versions.Current.Levels) is > 0 and var rest)
+                {
+                    Monitor.Wait(_gate, rest);
+                    continue;
+                }
+
                 if (health.AcceptsCommits && (_requests.Count > 0 || isDue))
                 {
                     levels = versions.Current.Levels;

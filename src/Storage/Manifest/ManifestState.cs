@@ -6,6 +6,9 @@ internal sealed class ManifestState
     private readonly SortedDictionary<ulong, (int Level, TableInfo Table)> _tables = [];
     private readonly SortedDictionary<ulong, RangeDrop> _drops = [];
 
+    /// <summary>A table that keeps each drop pending, so that not every edit compares all drops with all tables.</summary>
+    private readonly Dictionary<ulong, ulong> _blockers = [];
+
     public ulong NextFileNumber { get; private set; } = 1;
 
     public ulong OldestLog { get; private set; }
@@ -28,7 +31,11 @@ internal sealed class ManifestState
         foreach (var (level, table) in edit.Added)
             _tables[table.Number] = (level, table);
         foreach (var number in edit.RemovedDrops)
+        {
             _drops.Remove(number);
+            _blockers.Remove(number);
+        }
+
         foreach (var drop in edit.AddedDrops)
             _drops[drop.Number] = drop;
     }
@@ -39,8 +46,16 @@ internal sealed class ManifestState
     public List<ulong> FinishedDrops() =>
         [.. Drops.Where(IsFinished).Select(drop => drop.Number)];
 
-    private bool IsFinished(RangeDrop drop) =>
-        drop.Sequence <= LastSequence && !_tables.Values.Any(entry => drop.MayConcern(entry.Table));
+    private bool IsFinished(RangeDrop drop)
+    {
+        if (drop.Sequence > LastSequence || (_blockers.TryGetValue(drop.Number, out var number) && _tables.ContainsKey(number)))
+            return false;
+        if (_tables.Values.Select(entry => entry.Table).FirstOrDefault(drop.MayConcern) is not { } blocker)
+            return true;
+
+        _blockers[drop.Number] = blocker.Number;
+        return false;
+    }
 
     /// <summary>Describes a table whose key range would make reads miss rows; null if there is none.</summary>
     public string? FindInvalidRange()

@@ -21,6 +21,9 @@ internal sealed record RangeDrop(ulong Number, ulong Sequence, ReadOnlyMemory<by
     public bool MayConcern(TableInfo table) =>
         table.Number < Number && table.SmallestSequence <= Sequence && table.Overlaps(From.Span, Until.Span);
 
+    public bool Overlaps(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>
+        (Until.IsEmpty || from.SequenceCompareTo(Until.Span) < 0) && (until.IsEmpty || From.Span.SequenceCompareTo(until) < 0);
+
     private bool Covers(ReadOnlySpan<byte> key) =>
         key.SequenceCompareTo(From.Span) >= 0 && (Until.IsEmpty || key.SequenceCompareTo(Until.Span) < 0);
 }

@@ -49,6 +49,22 @@ internal sealed class RangeDrops
     public RangeDrops Without(IReadOnlyCollection<ulong> numbers) =>
         numbers.Count == 0 ? this : new RangeDrops(_drops.RemoveAll(drop => numbers.Contains(drop.Number)), _end);
 
+    /// <summary>The drops that overlap [from, until). An empty bound means unbounded.</summary>
+    public RangeDrops Within(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
+    {
+        if (_drops.IsEmpty)
+            return this;
+
+        var overlapping = ImmutableArray.CreateBuilder<RangeDrop>(0);
+        foreach (var drop in _drops)
+        {
+            if (drop.Overlaps(from, until))
+                overlapping.Add(drop);
+        }
+
+        return new RangeDrops(overlapping.DrainToImmutable(), _end);
+    }
+
     public bool Hides(ReadOnlySpan<byte> key, ulong sequence)
     {
         foreach (var drop in _drops)

@@ -73,7 +73,7 @@ internal sealed class ReadView
         return TryGet(key, snapshot, out var row) && row.Kind == RowKind.Put ? row.Value : default(ReadOnlyMemory<byte>?);
     }
 
-    /// <summary>Iterates over every source that overlaps [from, until), with range drops applied.</summary>
+    /// <summary>Iterates over every source that overlaps [from, until), with range drops applied within that range.</summary>
     public RowIterator Iterate(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => Iterate(from, until, skipCorrupt: false);
 
     /// <summary>Iterates while skipping corrupt blocks and tables, so a key's first row may not be its newest.</summary>
@@ -91,7 +91,7 @@ internal sealed class ReadView
         }
 
         var rows = sources is [var only] ? only : new MergingIterator(sources);
-        return Levels.Drops.All.IsEmpty ? rows : new RangeDropIterator(rows, Levels.Drops);
+        return Levels.Drops.Within(from, until) is { All.IsEmpty: false } drops ? new RangeDropIterator(rows, drops) : rows;
     }
 
     /// <summary>Whether range drops hide all rows of the tables in a range, so that a scan of a dropped range need not read them.</summary>

@@ -9,6 +9,9 @@ namespace AkkaKv.Storage;
 /// </summary>
 internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
 {
+    /// <summary>Small rows after the first share arrays of this size, because allocating costs more than copying them.</summary>
+    private const int SharedArrayBytes = 2048;
+
     private readonly ReadOnlyMemory<byte> _from;
     private readonly ReadOnlyMemory<byte> _until;
     private readonly ScanDirection _direction;
@@ -16,6 +19,7 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
     private Snapshot? _snapshot;
     private RowIterator? _rows;
     private byte[] _key = [];
+    private Memory<byte> _spare;
     private bool _taken;
 
     /// <summary>Takes ownership of one reference to the snapshot.</summary>
@@ -141,11 +145,17 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
         return _key.AsSpan(0, key.Length);
     }
 
-    private static StorageRow Copy(RowIterator row)
+    private StorageRow Copy(RowIterator row)
     {
-        var bytes = new byte[row.Key.Length + row.Value.Length];
-        row.Key.CopyTo(bytes);
-        row.Value.CopyTo(bytes.AsSpan(row.Key.Length));
-        return new StorageRow(bytes.AsMemory(0, row.Key.Length), bytes.AsMemory(row.Key.Length));
+        var key = row.Key;
+        var value = row.Value;
+        var length = key.Length + value.Length;
+        if (_spare.Length < length)
+            _spare = new byte[length <= SharedArrayBytes / 8 && !Current.Key.IsEmpty ? SharedArrayBytes : length];
+        var bytes = _spare[..length];
+        _spare = _spare[length..];
+        key.CopyTo(bytes.Span);
+        value.CopyTo(bytes.Span[key.Length..]);
+        return new StorageRow(bytes[..key.Length], bytes[key.Length..]);
     }
 }

@@ -20,6 +20,9 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlock
     /// <summary>The consecutive blocks whose stored bytes are in the buffer.</summary>
     private readonly List<BlockHandle> _buffered = [];
 
+    private readonly RangeDrops? _drops =
+        drops is { All.IsEmpty: false } ? drops.Within(table.Info.SmallestKey.Span, table.Info.EndKey.Span) : null;
+
     private BlockBuffer _buffer;
     private int _firstBuffered;
     private long _blocksSinceSeek;
@@ -104,10 +107,10 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlock
 
     private bool IsDropped(TableIndex index, int block)
     {
-        if (drops is not { All.IsEmpty: false })
+        if (_drops is not { All.IsEmpty: false })
             return false;
 
         var (from, until) = table.RangeOf(index, block);
-        return drops.HidesAll(table.Info.LargestSequence, from.Span, until.Span);
+        return _drops.HidesAll(table.Info.LargestSequence, from.Span, until.Span);
     }
 }

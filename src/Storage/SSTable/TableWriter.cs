@@ -24,6 +24,7 @@ internal sealed class TableWriter : IDisposable
     /// <summary>Pooled, because one compaction can write hundreds of tables, and the buffer is on the large object heap.</summary>
     private PooledArray _buffer;
     private int _buffered;
+    private CompressionBackoff _backoff;
     private byte[] _smallestKey = [];
     private PooledList<ulong> _hashes;
     private RowSummaryBuilder? _summary;
@@ -124,7 +125,10 @@ internal sealed class TableWriter : IDisposable
 
     private void FinishDataBlock()
     {
-        TableIndex.Add(_index, _separator.WrittenSpan, WriteBlock(_block.Finish(), _options.Compression));
+        var content = _block.Finish();
+        var handle = WriteBlock(content, _backoff.ShouldTry ? _options.Compression : BlockCompression.None);
+        _backoff.Record(isCompressed: handle.Length < content.Length);
+        TableIndex.Add(_index, _separator.WrittenSpan, handle);
         _block.Clear();
         _separator.ResetWrittenCount();
     }

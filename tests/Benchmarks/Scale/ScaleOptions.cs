@@ -12,7 +12,7 @@ internal sealed record ScaleOptions
           --value-bytes  Size of each random value (default 1,000)
           --only         Run one part: the join of an idle cluster, which measures its CPU, or the join under saturating load
           --writes       Percentage of writes in that load (default 0)
-          --release      Also measure another build (akkakv.dll or akkakv). It loads the rows, and every run starts from a copy of them
+          --release      Also measure another build (akkakv.dll or akkakv). Every run starts from a copy of the same rows
           --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, instead of this build
           --systems      current, release or both, in the order in which they run
           --set          A setting under akkakv for all nodes; can be repeated

@@ -5,6 +5,8 @@ namespace AkkaKv.Benchmarks;
 /// <summary>Lets the autoscaler add a fourth node to three, and measures the join. Moved bytes are those of keys and values.</summary>
 internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, ScaleOptions options, FigureLog log)
 {
+    private const double IdleCores = 0.3;
+
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(5);
 
     private readonly ClusterWorkload _workload = new("load", options.WritePercent / 100.0, 2, 2, ClusterWorkloads.PlainConnections);
@@ -17,7 +19,8 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
     {
         await UnderLoadAsync(AwaitDecisionAsync());
         await StartNodeAsync();
-        await ObserveAsync(Window);
+        await RequireAsync("become idle", async () => await ObserveAsync(Window / 2) < IdleCores);
+        PageCache.Fill(cluster.Tables);
         var moves = await AdmitNodeAsync();
         var (clock, cpuBefore) = (Stopwatch.StartNew(), cluster.Servers.CpuSeconds);
         var megabytes = await AwaitBalanceAsync(moves);
@@ -34,6 +37,7 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
 
     public async Task RunLoadedAsync()
     {
+        PageCache.Fill(cluster.Tables);
         var before = await LoadAsync(new LoadLength(options.WarmUp, 2 * Window, int.MaxValue));
         Record("before", before);
         var (clock, moves) = (Stopwatch.StartNew(), 0);

@@ -39,7 +39,7 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
     private async Task LoadAsync()
     {
         var log = new FigureLog(report, "setup", jsonFile: null) { Table = $"{options.Rows} rows" };
-        await using (var cluster = await StartAsync(options.ReleaseProgram ?? options.Program, "", log))
+        await using (var cluster = await StartAsync(options.Program, "", log))
         {
             log.Progress("loading");
             await cluster.SweepAsync(options.Rows, LoadLimit, row => cluster.Client.InsertAsync(row));
@@ -59,7 +59,6 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
         for (var row = 0; row < options.Rows; row++)
             cluster.Rows.EndWrite(row, version: 1);
         (cluster.Client.Count, cluster.Client.IsStrict) = (options.Rows, true);
-        PageCache.Fill(cluster.Tables);
         await cluster.Servers.WaitUntilHealthyAsync(stop);
 
         var scaleOut = new ScaleOut(cluster, provider, options, log);

@@ -47,6 +47,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private readonly Queue<(RingProposal Proposal, long Deadline)> _waiting = new();
     private readonly MoveReports _reports = new();
     private readonly MoveLeadership _leadership = new();
+    private readonly StepPacing _pacing = new();
     private EpochProposer? _attempt;
 
     /// <summary>The ring that the latest attempt replaces. Its members are the voters.</summary>
@@ -238,6 +239,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     {
         StartSteps();
         _reports.Use(ring.Document);
+        _pacing.OnRing(ring.PartitionsIn(MovePhase.Pending) > 0, Now);
         _lacksReplicas = !RingCopies.IsComplete(ring.Document) || RingCopies.Lowered(ring.Document) is not null;
         if (_attempt is null || ring.Epoch < _attempt.Epoch) return;
         // Each epoch has one ring. If it is not the one proposed here, another proposer won, and this change is retried.
@@ -270,11 +272,12 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             return;
         }
 
-        if (!LeadsMoves(ring)) return;
+        if (!LeadsMoves(ring) || !_pacing.IsDue(Now + (long)StepInterval.TotalMilliseconds)) return;
         _reports.Take(OwnReport(), Now);
         foreach (var member in ring.Members.Where(member => member.ReplicaId != _node.Self))
             Context.ActorSelection(new RootActorPath(AddressOf(member)) + Path).Tell(new MoveReportQuery(ring.Epoch));
-        if (_isStepping || Next(ring.Document) is null) return;
+        // The polls resume one interval before the pause ends, so that the step uses their reports.
+        if (_isStepping || !_pacing.IsDue(Now) || Next(ring.Document) is null) return;
 
         _isStepping = true;
         var self = Self;

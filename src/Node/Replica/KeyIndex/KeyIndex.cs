@@ -201,12 +201,13 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     }
 
     /// <summary>Runs one bounded step of reopening, building, compacting or sweeping the index.</summary>
-    public MaintenanceResult Maintain()
+    /// <param name="startsSweep">False while more drops are expected, because each sweep reads the whole index.</param>
+    public MaintenanceResult Maintain(bool startsSweep = true)
     {
         lock (_writeLock)
         {
             var result = MaintenanceResult.Failed;
-            if (TryWrite(() => result = RunStep())) _failure = null;
+            if (TryWrite(() => result = RunStep(startsSweep))) _failure = null;
             return result;
         }
     }
@@ -346,7 +347,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         _dropped = TokenSet.Empty;
     }
 
-    private MaintenanceResult RunStep()
+    private MaintenanceResult RunStep(bool startsSweep)
     {
         // A load that has ended still defers removals until the backlog is applied.
         _loads.RemoveAll(load => load.HasEnded);
@@ -361,6 +362,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
 
         var isBuilding = state.BuildFrom is not null;
         if (!isBuilding && state.Sweeping.IsEmpty && state.Stale.IsEmpty) return MaintenanceResult.Idle;
+        if (!isBuilding && state.Sweeping.IsEmpty && !startsSweep) return MaintenanceResult.Blocked;
         if (_isDropping || (isBuilding ? _loads.Exists(load => !load.IsIndexed) : _loads.Count > 0)) return MaintenanceResult.Blocked;
 
         // A note arrives just before its batch becomes visible. Older rows would undo the changes that the index has already applied.

@@ -14,9 +14,11 @@ internal sealed class KeyIndexWorker : IDisposable
 
     private static readonly TimeSpan ApplyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BlockedRetry = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SweepDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan FailureRetry = TimeSpan.FromSeconds(10);
 
     private readonly ImmutableArray<KeyIndex> _indexes;
+    private readonly Func<bool> _isRingMoving;
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Thread _thread;
 
@@ -31,12 +33,16 @@ internal sealed class KeyIndexWorker : IDisposable
     /// <summary>When the rest after the last maintenance step ends.</summary>
     private TimeSpan _stepAt;
 
+    /// <summary>When a sweep may start. It waits until partitions have stopped moving and being dropped.</summary>
+    private TimeSpan _sweepAt;
+    private int _drops;
+
     /// <summary>When each index that was blocked or has failed may be maintained again.</summary>
     private readonly TimeSpan[] _retryAt;
 
-    public KeyIndexWorker(ImmutableArray<KeyIndex> indexes)
+    public KeyIndexWorker(ImmutableArray<KeyIndex> indexes, Func<bool> isRingMoving)
     {
-        _indexes = indexes;
+        (_indexes, _isRingMoving) = (indexes, isRingMoving);
         _retryAt = new TimeSpan[indexes.Length];
         foreach (var index in indexes) index.WorkArrived += Wake;
         _thread = new Thread(Run) { IsBackground = true, Name = "key index" };
@@ -88,13 +94,15 @@ internal sealed class KeyIndexWorker : IDisposable
     private TimeSpan? Maintain()
     {
         if (_clock.Elapsed < _stepAt) return _stepAt;
+        var drops = _indexes.Sum(index => index.Drops);
+        if (drops != _drops || _isRingMoving()) (_drops, _sweepAt) = (drops, _clock.Elapsed + SweepDelay);
         var (next, busy) = (default(TimeSpan?), TimeSpan.Zero);
         for (var store = 0; store < _indexes.Length; store++)
         {
             var started = _clock.Elapsed;
             if (started >= _retryAt[store])
             {
-                var result = _indexes[store].Maintain();
+                var result = _indexes[store].Maintain(startsSweep: started >= _sweepAt);
                 if (result == MaintenanceResult.Idle) continue;
                 if (result == MaintenanceResult.Worked) busy += _clock.Elapsed - started;
                 else _retryAt[store] = _clock.Elapsed + (result == MaintenanceResult.Blocked ? BlockedRetry : FailureRetry);
