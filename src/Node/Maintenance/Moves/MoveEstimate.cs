@@ -9,6 +9,9 @@ internal static class MoveEstimate
 
     /// <summary>The syncs that end the transfer and the handoff of each partition.</summary>
     private const double SecondsPerPartition = 0.005;
+
+    /// <summary>The additional syncs for a partition that is large enough to be ingested as a table.</summary>
+    private const double SecondsPerTable = 0.02;
     private const double SecondsPerRow = 2.5e-6;
     private const double IdleBytesPerSecond = 200e6;
 
@@ -26,6 +29,7 @@ internal static class MoveEstimate
         var received = copies.CountBy(copy => copy.Target).Max(node => node.Value);
         var busiest = copies.SelectMany(copy => new[] { copy.Source, copy.Target }).CountBy(node => node).Max(node => node.Value);
         var idleSeconds = SecondsPerPartition + (partition.Rows * SecondsPerRow) + (partition.Bytes / IdleBytesPerSecond);
+        if (partition.Bytes >= new LoadLimits().MinimumTableBytes) idleSeconds += SecondsPerTable;
         var seconds = Math.Max(busiest * idleSeconds / share, received * (double)partition.Bytes / limit);
         return TimeSpan.FromSeconds(Math.Min(FixedSeconds + seconds, Longest.TotalSeconds));
     }

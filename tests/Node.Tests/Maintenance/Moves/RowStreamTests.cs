@@ -4,6 +4,7 @@ using System.Text;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 using Microsoft.Extensions.Time.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
@@ -17,6 +18,7 @@ public sealed class RowStreamTests : IDisposable
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly LaneSessions _sessions = new();
     private readonly PurgeTable _purges = new(_ => { });
+    private readonly FakeTimeProvider _time = new();
     private readonly SortedRows _rows = new();
     private readonly StreamServer _server;
     private readonly StreamClient _client;
@@ -29,7 +31,7 @@ public sealed class RowStreamTests : IDisposable
         _listener.Start();
         _sessions.Inbound[Hello.Replica] = Hello.Session;
         _sessions.Outbound[Source] = new LaneRoute("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port, Hello);
-        _server = new StreamServer(_rows, _purges, _sessions, _ => _check(), _ => { });
+        _server = new StreamServer(_rows, _purges, _sessions, _ => _check(), _ => { }) { Scheduler = new BackgroundScheduler(null, _time) };
         _client = new StreamClient(_sessions, ConnectAsync, TimeProvider.System);
         for (var key = 0; key < 100; key++) _rows.Add($"key-{key}", new byte[key == 50 ? 1 << 20 : 100]);
     }
@@ -48,6 +50,18 @@ public sealed class RowStreamTests : IDisposable
 
         var only = Assert.Single(await _client.ReadAsync(Source, Everything with { Filter = RowFilter.None, PurgeNumber = 9 }, default).ToListAsync());
         Assert.Equal((0, true, 9UL, floor), (only.Rows.Length, only.IsEnd, only.PurgeNumber, only.Floor));
+    }
+
+    [Fact]
+    public async Task Source_should_charge_its_reads_to_the_class_of_the_request()
+    {
+        _check = () =>
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+            return null;
+        };
+        await KeysAsync(Everything with { Work = WorkClass.Backup });
+        Assert.Equal([WorkClass.Backup], Enum.GetValues<WorkClass>().Where(work => _server.Scheduler.TimeOf(work) > TimeSpan.Zero));
     }
 
     [Fact]

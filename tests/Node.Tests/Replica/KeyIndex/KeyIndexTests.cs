@@ -166,6 +166,19 @@ public sealed class KeyIndexTests
     }
 
     [Fact]
+    public async Task Sweep_should_start_only_when_allowed_and_then_continue()
+    {
+        await using var store = Open(_files);
+        await store.PutAsync(Keys("key", 400));
+        await store.DropAsync(1);
+
+        Assert.Equal(MaintenanceResult.Blocked, store.Index.Maintain(startsSweep: false));
+        Assert.Equal(MaintenanceResult.Worked, store.Index.Maintain());
+        Assert.Equal(MaintenanceResult.Worked, store.Index.Maintain(startsSweep: false));
+        store.Check();
+    }
+
+    [Fact]
     public async Task Sweep_should_wait_for_a_bulk_load()
     {
         await using var store = Open(_files);
