@@ -20,7 +20,7 @@ internal sealed class ScaleProvider : IDisposable
     /// <summary>Settings under which a few seconds of load add one node.</summary>
     public string Settings => $$"""
         autoscale {
-          mode = on, provider = local, most = 4, interval = 1s, grow-after = 2s, cool-down = 1s
+          mode = on, provider = local, most = 4, grow-after = 2s, cool-down = 1s
           requests-per-second { high = 100, low = 10 }
           local { url = "{{_listener.Prefixes.Single()}}", token = benchmark }
         }

@@ -48,7 +48,7 @@ internal sealed class TimeShares
     /// <summary>The total time that a class has been charged for.</summary>
     public double MillisecondsOf(WorkClass work, double now) => AccountAt(work, now).Total;
 
-    /// <summary>The time to wait before the next slice. The caller need not ask again, because an overdraft lengthens later pauses.</summary>
+    /// <summary>The time to wait before the next slice. The caller need not ask again: an overdraft lengthens later pauses.</summary>
     public double PauseBefore(WorkClass work, double now) => AccountAt(work, now) is { Credit: < 0, Share: < 1 } account
         ? Math.Min(LongestPauseMilliseconds, (BurstMilliseconds - account.Credit) / account.Share)
         : 0;
