@@ -16,6 +16,9 @@ internal sealed class RangeDrops
     private readonly ImmutableArray<RangeDrop> _drops;
     private readonly HorizonEnd _end;
 
+    /// <summary>Built on first use. Threads that race build equal instances.</summary>
+    private RangeDropIndex? _index;
+
     public RangeDrops(IEnumerable<RangeDrop> drops) : this([.. drops], new HorizonEnd())
     {
     }
@@ -65,16 +68,8 @@ internal sealed class RangeDrops
         return new RangeDrops(overlapping.DrainToImmutable(), _end);
     }
 
-    public bool Hides(ReadOnlySpan<byte> key, ulong sequence)
-    {
-        foreach (var drop in _drops)
-        {
-            if (drop.Hides(key, sequence))
-                return true;
-        }
-
-        return false;
-    }
+    public bool Hides(ReadOnlySpan<byte> key, ulong sequence) =>
+        !_drops.IsEmpty && (_index ??= new RangeDropIndex(_drops)).Hides(key, sequence);
 
     /// <summary>Whether one drop hides every row in [from, until) up to a sequence number. The upper bound must not be empty.</summary>
     public bool HidesAll(ulong largestSequence, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
