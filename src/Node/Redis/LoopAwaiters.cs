@@ -10,6 +10,23 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class LoopAwaiters
 {
+    public static EventLoop CallingLoop => EventLoop.Current ?? throw new InvalidOperationException("The caller is not on an event loop.");
+
+    /// <summary>Runs a function on a loop, and completes on the calling loop. The calls of one loop start in order.</summary>
+    public static async ValueTask<TResult> CallAsync<T, TResult>(this EventLoop loop, Func<T, ValueTask<TResult>> function, T argument)
+    {
+        var caller = CallingLoop;
+        await loop.Resume();
+        try
+        {
+            return await function(argument).ConfigureAwait(false);
+        }
+        finally
+        {
+            await caller.Resume();
+        }
+    }
+
     /// <summary>Moves to the loop, unless the caller is already on it.</summary>
     public static LoopAwaiter Resume(this EventLoop loop) => new(loop, null);
 

@@ -22,7 +22,7 @@ internal interface IRedisCluster
     /// <summary>Completes on the calling event loop after a delay.</summary>
     ValueTask DelayAsync(int milliseconds);
 
-    /// <summary>The event loop on which all connections and commands run (<see cref="LoopAwaiters"/>).</summary>
+    /// <summary>The router's event loop, which also runs the key queues.</summary>
     EventLoop Loop { get; }
 
     /// <summary>Whether every member supports a feature.</summary>
@@ -35,16 +35,19 @@ internal interface IRedisCluster
     ValueTask<ClientReply> SendAsync(IProtocolMessage request);
 }
 
-/// <summary>The state that a node's connections share. Used only on their event loop.</summary>
+/// <summary>The state that a node's connections share. Any event loop may use it, except where noted.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="prefixes">The key prefix of each database.</param>
 internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes)
 {
+    private int _asyncFlushes;
+
     public IRedisCluster Cluster => cluster;
 
+    /// <summary>Used only on the router's loop. Commands call <see cref="RedisSession.RunInQueueAsync"/>.</summary>
     public KeyQueues Keys { get; } = new(cluster);
 
-    public ScriptService Scripts => field ??= new ScriptService(Server.Settings.Scripts, cluster.Loop);
+    public ScriptService Scripts { get => field ?? throw new InvalidOperationException("There is no script service."); init; }
 
     public NodeParts Node { get => field ?? throw new InvalidOperationException("There is no node."); init; }
 
@@ -53,8 +56,17 @@ internal sealed class RedisServices(IRedisCluster cluster, IReadOnlyList<ReadOnl
     public PubSub PubSub { get => field ?? throw new InvalidOperationException("There is no broker."); init; }
 
     /// <summary>The number of flushes that are running with <c>ASYNC</c>.</summary>
-    public int AsyncFlushes { get; set; }
+    public int AsyncFlushes => Volatile.Read(ref _asyncFlushes);
 
     /// <summary>The key prefix of each database.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes => prefixes;
+
+    public bool TryBeginAsyncFlush(int limit)
+    {
+        if (Interlocked.Increment(ref _asyncFlushes) <= limit) return true;
+        EndAsyncFlush();
+        return false;
+    }
+
+    public void EndAsyncFlush() => Interlocked.Decrement(ref _asyncFlushes);
 }

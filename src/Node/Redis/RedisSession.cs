@@ -29,7 +29,10 @@ internal interface IRedisConnection
     void Close(RespValue? error = null);
 }
 
-/// <summary>The state of one client connection. Used only on the connection's event loop.</summary>
+/// <summary>The state of one client connection. Only the connection's event loop changes it.</summary>
+/// <remarks>
+/// The body of a transaction or script reads the login and the protocol on other threads. The commands that change those run alone.
+/// </remarks>
 internal sealed class RedisSession(RedisServices services, IRedisConnection connection)
 {
     /// <summary>Raised by <c>RESET</c>, and when the connection closes. The handlers are then removed.</summary>
@@ -38,6 +41,12 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
     public RedisServices Services => services;
 
     public IRedisConnection Connection => connection;
+
+    /// <summary>The connection's event loop; by default, the router's.</summary>
+    public EventLoop Loop { get => field ?? services.Cluster.Loop; init; }
+
+    /// <summary>Null on the router's loop.</summary>
+    public KeyQueueLink? KeyLink { private get; init; }
 
     public ClientInfo Client { get => field ?? throw new InvalidOperationException("There is no client."); init; }
 
@@ -54,6 +63,9 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
         AccessMode.Permissive => Caller.IsRevoked,
         _ => Caller.IsRevoked || Caller.IsAnonymousForKeys,
     };
+
+    /// <summary>Null until the first command about subscriptions.</summary>
+    public Subscriber? Subscriber { get; set; }
 
     public bool IsSubscribed { get; set; }
 
@@ -72,6 +84,10 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     /// <summary>The stored form of a key in the selected database.</summary>
     public byte[] StoredKey(ReadOnlySpan<byte> key) => [.. Prefix.Span, .. key];
+
+    /// <summary>Queues an operation behind the others on its stored key, and completes on the connection's loop.</summary>
+    public ValueTask<RespValue> RunInQueueAsync(byte[] key, KeyOperation operation) =>
+        KeyLink is { } link ? link.RunAsync(key, operation) : services.Keys.RunAsync(key, operation);
 
     /// <summary>Returns to the state of a new connection.</summary>
     public void Reset()

@@ -21,7 +21,7 @@ public sealed class ListenerLimitTests
         await client.SendRawAsync($"{method} /key HTTP/1.1\r\nSET header 1\r\nHost: localhost\r\n\r\nSET body 1\r\n*1\r\n$4\r\nPING\r\n");
 
         Assert.Matches("^-ERR Protocol error: [^\r]*\r\n$", await client.ReadToEndAsync());
-        Assert.Equal((0, 1), await node.ReadAsync(server => (server.Meters.Commands, server.Meters[Rejection.Protocol])));
+        Assert.Equal((0, 1), await node.ReadAsync(group => (group.CommandCount, group.Server.Meters[Rejection.Protocol])));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class ListenerLimitTests
         using var second = await node.ConnectAsync();
         Assert.Equal("-ERR max number of clients reached\r\n", await second.ReadToEndAsync());
         first.Dispose();
-        await node.WaitAsync(server => server.Connections.Count == 0, "the first connection closes");
+        await node.WaitAsync(group => group.Connections.Count == 0, "the first connection closes");
 
         using var third = await node.ConnectAsync();
         Assert.Equal("Status PONG", await third.TextAsync("PING"));
@@ -98,7 +98,7 @@ public sealed class ListenerLimitTests
         Assert.StartsWith(
             "Error TRYAGAIN ", await small.TextAsync("MSET", "c", new byte[8_000], "d", new byte[8_000]), StringComparison.Ordinal);
         Assert.Equal("Status PONG", await small.TextAsync("PING"));
-        Assert.Equal(3, await node.ReadAsync(server => server.Meters.Commands));
+        Assert.Equal(3, await node.ReadAsync(group => group.CommandCount));
         foreach (var write in writes) write.Complete();
 
         Assert.Equal(60_000, (await waiting.ReadAsync()).Bytes.Length);
@@ -117,7 +117,7 @@ public sealed class ListenerLimitTests
 
         Assert.StartsWith("Error TRYAGAIN ", Assert.Single(await client.ReadAsync(count), reply => reply.IsError).ToString(), StringComparison.Ordinal);
         Assert.StartsWith("Error EXECABORT ", await client.TextAsync("EXEC"), StringComparison.Ordinal);
-        Assert.Equal(0, await node.ReadAsync(server => server.Input.Used));
+        Assert.Equal(0, await node.ReadAsync(group => group.Input.Used));
     }
 
     [Fact]
@@ -136,15 +136,15 @@ public sealed class ListenerLimitTests
 
         await Assert.ThrowsAsync<IOException>(() => sending);
         Assert.Equal("Status PONG", await other.TextAsync("PING"));
-        Assert.Equal((1, 0), await node.ReadAsync(server => (server.Meters[Rejection.Output], server.Output.Used)));
+        Assert.Equal((1, 0), await node.ReadAsync(group => (group.Server.Meters[Rejection.Output], group.Output.Used)));
 
         // With a short real timeout, a stall of this client would end the connection for an unfinished command instead.
-        static bool ExpireIfPaused(RedisServer server)
+        static bool ExpireIfPaused(ConnectionGroup group)
         {
-            if (server.Connections.FirstOrDefault(each => each.UnsentBytes >= server.OutputBytesPerClient) is not { } paused) return false;
+            if (group.Connections.FirstOrDefault(each => each.UnsentBytes >= group.OutputBytesPerClient) is not { } paused) return false;
             var now = Environment.TickCount64;
             paused.Sweep(now);
-            paused.Sweep(now + (long)server.Settings.ClientTimeout.TotalMilliseconds);
+            paused.Sweep(now + (long)group.Server.Settings.ClientTimeout.TotalMilliseconds);
             return true;
         }
     }
@@ -161,7 +161,7 @@ public sealed class ListenerLimitTests
         {
             for (var count = 0; count < Count; count++) await client.SendRawAsync(command);
         });
-        await node.WaitAsync(server => server.Output.Used >= server.OutputBytesPerClient, "the connection pauses");
+        await node.WaitAsync(group => group.Output.Used >= group.OutputBytesPerClient, "the connection pauses");
 
         for (var count = 0; count < Count; count++) Assert.Equal(60_000, (await client.ReadAsync()).Bytes.Length);
         await sending;
@@ -176,9 +176,9 @@ public sealed class ListenerLimitTests
         using var small = await node.ConnectAsync();
         await small.CallAsync("PING");
 
-        await node.ReadAsync(server =>
+        await node.ReadAsync(group =>
         {
-            foreach (var connection in server.Connections.ToList())
+            foreach (var connection in group.Connections.ToList())
                 connection.Push(RespValue.Bulk(new byte[connection.Session.Client.Id == 1 ? 900_000 : 200_000]));
             return true;
         });
@@ -205,9 +205,9 @@ public sealed class ListenerLimitTests
 
         Assert.Equal("", await client.ReadToEndAsync());
 
-        Task PushAsync(int count) => node.ReadAsync(server =>
+        Task PushAsync(int count) => node.ReadAsync(group =>
         {
-            var connection = server.Connections.Single();
+            var connection = group.Connections.Single();
             for (var index = 0; index < count; index++) connection.Push(RespValue.Bulk(new byte[100_000]));
             return true;
         });

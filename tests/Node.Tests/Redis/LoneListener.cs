@@ -23,9 +23,10 @@ internal sealed class LoneListener : IAsyncDisposable
 
     /// <param name="settings">HOCON under <c>akkakv.redis</c>.</param>
     /// <param name="hasRing">False for a node that has not joined a cluster.</param>
-    public static async Task<LoneListener> StartAsync(string settings = "", bool hasRing = true)
+    /// <param name="loops">The number of event loops.</param>
+    public static async Task<LoneListener> StartAsync(string settings = "", bool hasRing = true, int loops = 1)
     {
-        var node = new LoneNode($"akkakv.request.timeout = 60s\nakkakv.redis {{ port = 0\n{settings} }}", hasRing);
+        var node = new LoneNode($"akkakv.loops = {loops}\nakkakv.request.timeout = 60s\nakkakv.redis {{ port = 0\n{settings} }}", hasRing);
         node.Time.AdjustTime(DateTimeOffset.UtcNow);
         var started = new LoneListener(node, (await RedisListener.StartAsync(node.Parts, NullLoggerFactory.Instance))!);
         node.Parts.Traffic.Router.Use(started.Router);
@@ -37,21 +38,21 @@ internal sealed class LoneListener : IAsyncDisposable
 
     public Task<RespClient> ConnectAsync() => RespClient.ConnectAsync(Listener.EndPoint);
 
-    /// <summary>Reads the server's state on its loop, after the work that is already queued there.</summary>
-    public Task<T> ReadAsync<T>(Func<RedisServer, T> read)
+    /// <summary>Reads the first group's state on its loop, after the work that is already queued there.</summary>
+    public Task<T> ReadAsync<T>(Func<ConnectionGroup, T> read)
     {
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Server.Loop.Post(_ => result.SetResult(read(Server)), this);
+        Server.Groups[0].Loop.Post(_ => result.SetResult(read(Server.Groups[0])), this);
         return result.Task;
     }
 
-    public Task WaitAsync(Func<RedisServer, bool> condition, string what) => Eventually.HoldsAsync(() => ReadAsync(condition), what);
+    public Task WaitAsync(Func<ConnectionGroup, bool> condition, string what) => Eventually.HoldsAsync(() => ReadAsync(condition), what);
 
     /// <summary>Also checks that the connections have returned all their memory.</summary>
     public async ValueTask DisposeAsync()
     {
         await Listener.StopAsync(TimeSpan.Zero);
-        await WaitAsync(server => server.Input.Used == 0 && server.Output.Used == 0, "all buffers are released");
+        await WaitAsync(group => group.Input.Used == 0 && group.Output.Used == 0, "all buffers are released");
         _node.Dispose();
     }
 }

@@ -17,7 +17,7 @@ public sealed class PipelineTests
         Assert.Equal(["redis/0/a", "redis/0/b"], overlapping.Select(call => call.Key));
         Assert.Equal(1, node.Router.MessageCount);
         overlapping[1].Complete();
-        Assert.Equal(2, await node.ReadAsync(server => server.Meters.Commands));
+        Assert.Equal(2, await node.ReadAsync(group => group.CommandCount));
         overlapping[0].Complete();
         var last = await node.Router.NextAsync();
         last.Complete();
@@ -40,7 +40,7 @@ public sealed class PipelineTests
         client.Socket.Shutdown(SocketShutdown.Send);
         var first = await node.Router.NextAsync(Limit);
         Assert.Equal("Status PONG", await other.TextAsync("PING"));
-        Assert.Equal(Limit + 1, await node.ReadAsync(server => server.Meters.Commands));
+        Assert.Equal(Limit + 1, await node.ReadAsync(group => group.CommandCount));
         foreach (var call in first) call.Complete();
         foreach (var call in await node.Router.NextAsync(Count - Limit)) call.Complete();
 
@@ -58,8 +58,8 @@ public sealed class PipelineTests
         var reads = await node.Router.NextAsync(5);
         foreach (var read in reads[1..]) read.Reply(found);
 
-        await node.WaitAsync(server => server.Meters[Rejection.Output] == 1, "the client is disconnected");
-        Assert.InRange(await node.ReadAsync(server => server.Output.Used), 1_200_000, 1_300_000);
+        await node.WaitAsync(group => group.Server.Meters[Rejection.Output] == 1, "the client is disconnected");
+        Assert.InRange(await node.ReadAsync(group => group.Output.Used), 1_200_000, 1_300_000);
         reads[0].Complete();
     }
 
@@ -77,7 +77,7 @@ public sealed class PipelineTests
         await client.SendRawAsync(string.Concat(Enumerable.Range(0, Limit).Select(number => $"GET k{number}\r\n")) + command + "\r\n");
         var reads = await node.Router.NextAsync(Limit);
 
-        Assert.Equal(Limit, await node.ReadAsync(server => server.Meters.Commands));
+        Assert.Equal(Limit, await node.ReadAsync(group => group.CommandCount));
         await node.Listener.StopAsync(TimeSpan.Zero);
         foreach (var read in reads) read.Complete();
     }
@@ -105,10 +105,10 @@ public sealed class PipelineTests
         var (largestStep, seen) = (0L, 1L);
 
         // The loop is blocked until the whole pipeline is in the socket. The sampler then runs once per iteration.
-        await node.ReadAsync(server =>
+        await node.ReadAsync(group =>
         {
             client.Socket.Send([.. Enumerable.Repeat("PING\r\n"u8.ToArray(), Count).SelectMany(bytes => bytes)]);
-            Sample(server);
+            Sample(group);
             return true;
         });
         await client.ReadAsync(Count);
@@ -117,8 +117,8 @@ public sealed class PipelineTests
 
         void Sample(object state)
         {
-            (largestStep, seen) = (Math.Max(largestStep, node.Server.Meters.Commands - seen), node.Server.Meters.Commands);
-            if (seen <= Count) node.Server.Loop.PostAfter(0, Sample, state);
+            (largestStep, seen) = (Math.Max(largestStep, node.Server.CommandCount - seen), node.Server.CommandCount);
+            if (seen <= Count) node.Server.Groups[0].Loop.PostAfter(0, Sample, state);
         }
     }
 

@@ -59,8 +59,8 @@ public sealed class RedisTlsTests : IDisposable
         await client.SendRawAsync(input);
 
         // The client would see a reset or an orderly close, depending on whether its input was read before the timeout.
-        await node.WaitAsync(server => server is { AcceptedCount: 1, Connections.Count: 0 }, "the connection is closed");
-        Assert.Equal(0, await node.ReadAsync(server => server.Meters.Commands));
+        await node.WaitAsync(group => group is { Server.AcceptedCount: 1, Count: 0 }, "the connection is closed");
+        Assert.Equal(0, await node.ReadAsync(group => group.CommandCount));
     }
 
     public void Dispose() => _authority.Dispose();

@@ -16,7 +16,9 @@ internal static class ClientCommand
         new("setname", 3, "<name>", "Names this connection.", SetName),
         new("setinfo", 4, "LIB-NAME|LIB-VER <value>", "Records the name or version of the client library.", SetInfo),
         new("info", 2, "", "Describes this connection.", Info),
-        new("list", -2, "[TYPE NORMAL|PUBSUB] [ID <id> ...]", "Describes your user's connections to this node, or all for an admin.", List))
+        new(
+            "list", -2, "[TYPE NORMAL|PUBSUB] [ID <id> ...]", "Describes your user's connections to this node, or all for an admin.",
+            (_, arguments) => ParseFilter(arguments, out var _)))
     {
         Unsupported =
         [
@@ -24,7 +26,11 @@ internal static class ClientCommand
         ],
     };
 
-    public static RespValue Run(RedisSession session, CommandArguments arguments) => _subcommands.Run(session, arguments);
+    public static ValueTask<RespValue> RunAsync(RedisSession session, CommandArguments arguments) =>
+        // A valid LIST is the only subcommand that waits for other loops.
+        arguments.Is(1, "list"u8) && !ParseFilter(arguments, out var filter).IsError
+            ? ListAsync(session, filter)
+            : new(_subcommands.Run(session, arguments));
 
     /// <summary>Returns an error if a name would break the format of <c>CLIENT LIST</c>.</summary>
     public static RespValue? CheckName(ReadOnlySpan<byte> name, string subject = "Client names") =>
@@ -57,15 +63,16 @@ internal static class ClientCommand
     private static RespValue Info(RedisSession session, CommandArguments arguments) =>
         RespValue.Verbatim(Describe(session, Environment.TickCount64));
 
-    private static RespValue List(RedisSession session, CommandArguments arguments)
+    /// <summary>Parses the options of <c>CLIENT LIST</c>. Returns OK or an error.</summary>
+    private static RespValue ParseFilter(CommandArguments arguments, out Func<RedisSession, bool> filter)
     {
-        var sessions = session.Services.Server.Connections.Select(connection => connection.Session).Where(other => MaySee(session, other));
+        filter = _ => true;
         if (arguments.Count == 4 && arguments.Is(2, "type"u8))
         {
             var type = arguments.Excerpt(3).ToLowerInvariant();
             if (type is not ("normal" or "pubsub" or "master" or "replica" or "slave"))
                 return RespValue.Error($"ERR Unknown client type '{arguments.Excerpt(3)}'");
-            sessions = sessions.Where(other => type == (other.IsSubscribed ? "pubsub" : "normal"));
+            filter = other => type == (other.IsSubscribed ? "pubsub" : "normal");
         }
         else if (arguments.Count > 3 && arguments.Is(2, "id"u8))
         {
@@ -76,15 +83,31 @@ internal static class ClientCommand
                 ids.Add(id);
             }
 
-            sessions = sessions.Where(other => ids.Contains(other.Client.Id));
+            filter = other => ids.Contains(other.Client.Id);
         }
         else if (arguments.Count != 2)
         {
             return RedisErrors.Syntax;
         }
 
-        var now = Environment.TickCount64;
-        return RespValue.Verbatim(string.Concat(sessions.OrderBy(other => other.Client.Id).Select(other => Describe(other, now))));
+        return RespValue.Ok;
+    }
+
+    /// <summary>Describes each connection on its own loop.</summary>
+    private static async ValueTask<RespValue> ListAsync(RedisSession session, Func<RedisSession, bool> filter)
+    {
+        var lines = new SortedDictionary<long, string>();
+        foreach (var group in session.Services.Server.Groups)
+        {
+            await group.Loop.Resume();
+            foreach (var other in group.Connections.Select(connection => connection.Session))
+            {
+                if (MaySee(session, other) && filter(other)) lines.Add(other.Client.Id, Describe(other, Environment.TickCount64));
+            }
+        }
+
+        await session.Loop.Resume();
+        return RespValue.Verbatim(string.Concat(lines.Values));
     }
 
     private static bool MaySee(RedisSession viewer, RedisSession other) =>
@@ -104,8 +127,8 @@ internal static class ClientCommand
             + $"sub={CountOf(SubscriptionKind.Channel)} psub={CountOf(SubscriptionKind.Pattern)} "
             + $"multi={(transaction.IsOpen ? transaction.Count : -1)} qbuf={input} qbuf-free=0 argv-mem=0 obl=0 oll=0 omem={output} "
             + $"tot-mem={input + output} cmd={client.LastCommand} user={LoginCommands.UserOf(session)} resp={session.Protocol} "
-            + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion}\n");
+            + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion} io-thread={client.LoopIndex}\n");
 
-        int CountOf(SubscriptionKind kind) => session.IsSubscribed ? session.Services.PubSub.SubscriberOf(session).NamesOf(kind).Count : 0;
+        int CountOf(SubscriptionKind kind) => session.Subscriber?.NamesOf(kind).Count ?? 0;
     }
 }

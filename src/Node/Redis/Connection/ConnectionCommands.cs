@@ -22,7 +22,7 @@ internal static class ConnectionCommands
         Immediate("quit", -1, BeforeLogin | WhileSubscribed | ControlsTransaction, Quit),
         Immediate("reset", 1, BeforeLogin | WhileSubscribed | ControlsTransaction, Reset),
         Immediate("select", 2, WhileLoading, Select),
-        Immediate("client", -2, WhileLoading, ClientCommand.Run),
+        new SessionCommand("client", -2, WhileLoading, ClientCommand.RunAsync),
         Immediate("info", -1, WhileLoading, InfoCommand.Run),
         Immediate("config", -2, WhileLoading, ConfigCommand.Run),
         Immediate("command", -1, WhileLoading, CommandCommand.Run),

@@ -59,7 +59,7 @@ internal static class InfoCommand
     }
 
     private static (string, object)[] Clients(RedisServer server) =>
-        [("connected_clients", server.Connections.Count), ("maxclients", server.Settings.Connections), ("blocked_clients", 0)];
+        [("connected_clients", server.ConnectionCount), ("maxclients", server.Settings.Connections), ("blocked_clients", 0)];
 
     private static (string, object)[] Memory()
     {
@@ -77,7 +77,7 @@ internal static class InfoCommand
     private static (string, object)[] Stats(RedisServer server) =>
     [
         ("total_connections_received", server.AcceptedCount),
-        ("total_commands_processed", server.Meters.Commands),
+        ("total_commands_processed", server.CommandCount),
         ("rejected_connections", server.Meters[Rejection.Connections]),
         ("evicted_keys", 0),
         ("client_output_buffer_limit_disconnections", server.Meters[Rejection.Output]),

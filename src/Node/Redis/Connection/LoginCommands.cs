@@ -87,7 +87,7 @@ internal static class LoginCommands
         if (access.Policy is null) return Loading;
         var login = await access.LogInAsync(user, Passwords.Decode(password.Span), session.Client.Remote.Address)
             .ConfigureAwait(false);
-        await session.Services.Cluster.Loop.Resume();
+        await session.Loop.Resume();
         if (login.Failure is TooManyLogins) return RespValue.Error("TRYAGAIN Too many login attempts. Wait a few seconds, and retry.");
         if (login.Failure is not null) return WrongPassword;
         (session.Caller, session.IsLoginUnverified) = (login.Caller, login.Caller.Kind == CallerKind.Anonymous);

@@ -9,7 +9,7 @@ internal sealed record MultiKeyCommand(
 /// <param name="Name">The name in lowercase.</param>
 /// <param name="Arity">The number of arguments, including the name. A negative number is a minimum.</param>
 /// <param name="Traits">Without <see cref="CommandTraits.Write"/>, the script may only read.</param>
-/// <param name="Run">Runs the script, again after each conflict. It starts and completes on the event loop.</param>
+/// <param name="Run">Runs the script, again after each conflict. It completes on the calling event loop.</param>
 internal sealed record ScriptCommand(
     string Name, int Arity, CommandTraits Traits, Func<KeyTransaction, CommandArguments, ValueTask<RespValue>> Run)
     : RedisCommand(Name, Arity, Traits)
@@ -26,7 +26,7 @@ internal sealed record ScriptCommand(
 internal static class CommandExecutor
 {
     /// <summary>
-    /// True if a command may start before the connection's earlier commands have completed. Such a command joins the queues of its keys
+    /// True if a command may start before the connection's earlier commands have completed. Such a command submits all of its operations
     /// before <see cref="RunAsync"/> returns, which keeps the order on each key.
     /// </summary>
     public static bool CanOverlap(RedisSession session, RedisCommand command, CommandArguments arguments) => command switch

@@ -35,6 +35,9 @@ internal abstract class KeyOperation(KeyAccess access) : IValueTaskSource<RespVa
     /// <summary>The next operation in the queue.</summary>
     public KeyOperation? Next { get; set; }
 
+    /// <summary>Returns the completed operation to its caller's loop; null if the caller is on the queue's loop.</summary>
+    public LoopChannel<KeyOperation>? ReplyTo { get; set; }
+
     /// <summary>The reply. Await it once.</summary>
     public ValueTask<RespValue> Completion => new(this, _source.Version);
 
@@ -55,20 +58,35 @@ internal abstract class KeyOperation(KeyAccess access) : IValueTaskSource<RespVa
         }
     }
 
-    /// <summary>Sends the reply of the last <see cref="ApplyAsync"/>. The caller continues inline.</summary>
-    public void Complete()
+    /// <summary>Sends the reply of the last <see cref="ApplyAsync"/>. The queue must not use the operation afterward.</summary>
+    public virtual void Complete()
+    {
+        if (ReplyTo is null) ResumeCaller();
+        else ReplyTo.Send(this);
+    }
+
+    /// <summary>Continues the caller inline. Must be called on its loop.</summary>
+    public void ResumeCaller()
     {
         if (_fault is null) _source.SetResult(_reply);
-        else Throw(_fault);
+        else _source.SetException(_fault);
     }
 
     /// <summary>Frees the result of the last <see cref="ApplyAsync"/>, which will not be committed.</summary>
     public virtual void DiscardResult() => _reply = default;
 
-    public void Throw(Exception fault) => _source.SetException(fault);
+    public void Throw(Exception fault)
+    {
+        _fault = fault;
+        Complete();
+    }
 
     /// <summary>Sends an error instead of the reply.</summary>
-    public virtual void Fail(RespValue error) => _source.SetResult(error);
+    public virtual void Fail(RespValue error)
+    {
+        (_reply, _fault) = (error, null);
+        Complete();
+    }
 
     RespValue IValueTaskSource<RespValue>.GetResult(short token) => _source.GetResult(token);
 
@@ -78,7 +96,7 @@ internal abstract class KeyOperation(KeyAccess access) : IValueTaskSource<RespVa
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _source.OnCompleted(continuation, state, token, flags);
 
-    /// <summary>Returns the reply, and whether to keep the changes to the state. It must complete on the event loop.</summary>
+    /// <summary>Returns the reply, and whether to keep the changes to the state. It must complete on the queue's loop.</summary>
     protected abstract ValueTask<(RespValue Reply, bool IsKept)> EvaluateAsync(KeyState state, KeyVersion version);
 }
 

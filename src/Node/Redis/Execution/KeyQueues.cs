@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The queues of all keys that have operations in progress on one event loop. Used only on that loop.</summary>
+/// <summary>The queues of all keys that have operations in progress on this node. Used only on the router's event loop.</summary>
 internal sealed class KeyQueues(IRedisCluster cluster)
 {
     /// <summary>The maximum number of waiting operations. The listener also limits each connection's commands and their size.</summary>
@@ -38,17 +38,22 @@ internal sealed class KeyQueues(IRedisCluster cluster)
     /// <summary>Queues an operation behind the others on its stored key.</summary>
     public ValueTask<RespValue> RunAsync(byte[] key, KeyOperation operation)
     {
+        Add(key, operation);
+        return operation.Completion;
+    }
+
+    public void Add(byte[] key, KeyOperation operation)
+    {
         if (OperationCount >= OperationLimit)
         {
             operation.Fail(_full);
-            return operation.Completion;
+            return;
         }
 
         ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_queues, key, out var isRunning);
         var queue = slot ??= new KeyQueue(this, key);
         queue.Add(operation);
         if (!isRunning) queue.Start();
-        return operation.Completion;
     }
 
     /// <summary>

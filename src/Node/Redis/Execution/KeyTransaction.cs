@@ -85,7 +85,6 @@ internal sealed class KeyTransaction(
         var reply = await script.Run(this, arguments).ConfigureAwait(false);
         (Database, IsReadOnly) = (database, false);
 
-        // Rights can be checked only on the event loop.
         for (; deferred < _deferred?.Count && !IsAborted; deferred++)
         {
             if (PublishCommands.Validate(Session, _deferred[deferred].Arguments) is { } error) Abort(error);

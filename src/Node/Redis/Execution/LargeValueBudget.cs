@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Bounds the large values that batches keep in memory until their commit. Used only on the event loop.</summary>
+/// <summary>Bounds the large values that batches keep in memory until their commit. Used only on the router's loop.</summary>
 /// <remarks>
 /// <para>A value's size is known only once it has been read or computed. A batch that then gets no share drops the value, waits for a share
 /// that fits any value, and starts over. Batches with small values never use the budget.</para>

@@ -81,10 +81,10 @@ internal static class TransactionCommands
             ?? KeyAccessRules.CheckStrong(session, key.Database, key.Stored);
         if (error is not null) return error.Value;
         var read = new VersionOperation(ReadLevel.ETag);
-        var reply = await session.Services.Keys.RunAsync(key.Stored, read).ConfigureAwait(false);
+        var reply = await session.RunInQueueAsync(key.Stored, read).ConfigureAwait(false);
         // A missing key has no ETag, so only its revision reveals a value that is written and deleted again.
         if (!reply.IsError && read.Version == default)
-            reply = await session.Services.Keys.RunAsync(key.Stored, read = new VersionOperation(ReadLevel.Revision)).ConfigureAwait(false);
+            reply = await session.RunInQueueAsync(key.Stored, read = new VersionOperation(ReadLevel.Revision)).ConfigureAwait(false);
         if (!reply.IsError) session.Transaction.Watched = (key, read.Version);
         return reply;
     }

@@ -67,7 +67,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
             else
             {
                 var operation = new TransactionOperation(plan, key, KeyAccessRules.CheckStrong(session, key.Database, key.Stored));
-                reply = await operation.RunInQueueAsync().ConfigureAwait(false);
+                reply = await session.RunInQueueAsync(key.Stored, operation).ConfigureAwait(false);
                 run = operation._run;
             }
 
@@ -77,6 +77,12 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
         }
 
         return RedisFailures.CrossSlot;
+    }
+
+    public override void Complete()
+    {
+        ReleaseReply();
+        base.Complete();
     }
 
     public override void Fail(RespValue error)
@@ -100,18 +106,6 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
         var reply = await plan.Body(run).ConfigureAwait(false);
         if (!run.IsAborted && !TryHoldReply(reply)) run.Abort(_outOfMemory);
         return run.IsAborted ? default : (reply, true);
-    }
-
-    private async ValueTask<RespValue> RunInQueueAsync()
-    {
-        try
-        {
-            return await Queues.RunAsync(key.Stored, this).ConfigureAwait(false);
-        }
-        finally
-        {
-            ReleaseReply();
-        }
     }
 
     private bool TryHoldReply(RespValue reply)

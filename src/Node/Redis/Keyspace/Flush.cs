@@ -41,12 +41,12 @@ internal sealed class Flush
         }
 
         var services = session.Services;
-        if (isAsync && services.AsyncFlushes == AsyncLimit) return RespValue.Error("TRYAGAIN Too many flushes are running on this node.");
-        if (isAsync) services.AsyncFlushes++;
+        if (isAsync && !services.TryBeginAsyncFlush(AsyncLimit))
+            return RespValue.Error("TRYAGAIN Too many flushes are running on this node.");
         foreach (var prefix in prefixes) session.Connection.AuditFlush(prefix.Span);
         var flush = new Flush(session, isAsync);
         foreach (var prefix in prefixes) await flush.DeletePrefixAsync(prefix).ConfigureAwait(false);
-        if (isAsync) services.AsyncFlushes--;
+        if (isAsync) services.EndAsyncFlush();
         return flush.Reply();
     }
 
@@ -59,7 +59,7 @@ internal sealed class Flush
             if (listing.Failure is { } failure) (_error, _hasGivenUp) = (RedisFailures.ToError(failure, isWrite: false), true);
             await Task.WhenAll([.. Enumerable.Range(0, Math.Min(Concurrency, rows.Count)).Select(_ => DeleteRowsAsync(prefix, rows))])
                 .ConfigureAwait(false);
-            await _session.Services.Cluster.Loop.Resume();
+            await _session.Loop.Resume();
         }
     }
 

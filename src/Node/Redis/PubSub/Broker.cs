@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Delivers published messages to this node's subscribers, and answers queries about them. Requests come from every node, including this
-/// one, and run one at a time on the listener's event loop.
+/// one, and run one at a time on the router's event loop.
 /// </summary>
 /// <remarks>
 /// A response is sent only after the messages are in the subscribers' output buffers. The count that <c>PUBLISH</c> returns is therefore
@@ -21,22 +21,17 @@ internal sealed class Broker(EventLoop loop, SubscriptionTable table, ChannelRig
     private const int QueueLimit = 2048;
     private const int StreamsLimit = 4096;
 
-    /// <summary>About a millisecond of work, after which the loop serves its other clients.</summary>
+    /// <summary>About a millisecond of work, after which a loop serves its other clients.</summary>
     private const long StepsPerTurn = 256 * 1024;
-    private const int StepsPerPush = 64;
-    private const int PayloadBytesPerStep = 16;
-
-    private static readonly RespValue _message = RespValue.Bulk("message");
-    private static readonly RespValue _shardMessage = RespValue.Bulk("smessage");
-    private static readonly RespValue _patternMessage = RespValue.Bulk("pmessage");
-    private static readonly RespValue _revoked =
-        RespValue.Error("NOPERM The user no longer has the read right to a subscribed channel.");
 
     private readonly Queue<Job> _jobs = new();
 
     /// <summary>The latest sequence number of each publisher.</summary>
     private readonly Dictionary<ulong, ulong> _sequences = [];
     private readonly List<Receiver> _receivers = [];
+
+    /// <summary>One queue for each loop that has had a receiver. Together, they hold one turn of work and one more message.</summary>
+    private readonly List<DeliveryQueue> _deliveries = [];
     private long _steps;
 
     private sealed class Job(Broker broker, ChannelRequest request) : TaskCompletionSource<ReplicaReply>
@@ -97,48 +92,43 @@ internal sealed class Broker(EventLoop loop, SubscriptionTable table, ChannelRig
         if (_sequences.Count == StreamsLimit) _sequences.Clear();
         _sequences[publish.Stream] = publish.Sequence;
 
-        var counts = ImmutableArray.CreateBuilder<int>(publish.Messages.Length);
-        foreach (var message in publish.Messages)
+        var counts = new int[publish.Messages.Length];
+        for (var index = 0; index < counts.Length; index++)
         {
-            counts.Add(await DeliverAsync(message).ConfigureAwait(false));
+            Match(publish.Messages[index], index);
+            if (_steps < StepsPerTurn && index < counts.Length - 1) continue;
+            await Task.WhenAll(_deliveries.Select(queue => queue.DeliverAsync(counts, StepsPerTurn / _deliveries.Count)))
+                .ConfigureAwait(false);
+            await loop.Resume();
             await YieldIfDueAsync().ConfigureAwait(false);
         }
 
-        return new ChannelCounts(counts.MoveToImmutable());
+        return new ChannelCounts([.. counts]);
     }
 
-    /// <summary>Yields between receivers, so that their sockets send the first copies before the others fill the output budget.</summary>
-    private async ValueTask<int> DeliverAsync(ChannelMessage message)
+    /// <summary>Adds a message to the delivery queues of its receivers.</summary>
+    private void Match(ChannelMessage message, int index)
     {
-        // Pushing can close a connection, which changes the table, so collect the receivers first.
+        var removals = table.Removals;
         _steps += table.Match(message, _receivers);
-        if (_receivers.Count == 0) return 0;
-        var key = rights.KeyOf(message.Channel.Span);
-        var (channel, payload) = (RespValue.Bulk(message.Channel), RespValue.Bulk(message.Payload));
-        var push = RespValue.Push(message.IsSharded ? _shardMessage : _message, channel, payload);
-        var (count, hasYielded) = (0, false);
-        foreach (var (subscriber, pattern) in _receivers)
+        if (_receivers.Count == 0) return;
+        _steps += _receivers.Count * DeliveryQueue.StepsOf(message);
+        var matched = new MatchedMessage(message, index, rights.KeyOf(message.Channel.Span), removals);
+        foreach (var receiver in _receivers) QueueOf(receiver.Subscriber.Session.Loop).Add(matched, receiver);
+        _receivers.Clear();
+    }
+
+    private DeliveryQueue QueueOf(EventLoop target)
+    {
+        foreach (var queue in _deliveries)
         {
-            hasYielded |= _steps >= StepsPerTurn;
-            await YieldIfDueAsync().ConfigureAwait(false);
-            _steps += StepsPerPush + (message.Payload.Length / PayloadBytesPerStep);
-
-            // A client may have unsubscribed while the loop served other work.
-            if (hasYielded ? !subscriber.IsSubscribed(message, pattern) : subscriber.IsEmpty) continue;
-            var connection = subscriber.Session.Connection;
-            if (!connection.MayRead(key))
-            {
-                // The right has been revoked. A subscriber that stayed connected would not learn that it misses messages.
-                if (!ChannelRights.IsOpenToAll(message.Channel.Span)) connection.Close(_revoked);
-                continue;
-            }
-
-            count++;
-            connection.Push(pattern is { } name ? RespValue.Push(_patternMessage, RespValue.Bulk(name), channel, payload) : push);
+            if (queue.Loop == target) return queue;
         }
 
-        _receivers.Clear();
-        return count;
+        // The broker's own loop delivers inline, so it comes last, when the others have been started.
+        var added = new DeliveryQueue(target, table);
+        _deliveries.Insert(target == loop ? _deliveries.Count : 0, added);
+        return added;
     }
 
     private ChannelNames List(ChannelListQuery query)

@@ -3,10 +3,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The publish/subscribe components of a node. Used only on the listener's event loop.</summary>
+/// <summary>The publish/subscribe components of a node. Thread-safe. Its methods complete on the calling event loop.</summary>
 /// <remarks>
 /// <code>
-/// PUBLISH -> Publisher -> PublishQueue -> ChannelLink -> Broker (on every node) -> SubscriptionTable -> connections
+/// PUBLISH -> Publisher -> PublishQueue -> ChannelLink -> Broker (on every node) -> DeliveryQueue (for each loop) -> connections
 /// </code>
 /// </remarks>
 internal sealed class PubSub
@@ -14,15 +14,15 @@ internal sealed class PubSub
     private const int ConnectPollMilliseconds = 20;
     private const int ConnectWaitMilliseconds = 2_000;
 
-    private readonly EventLoop _loop;
     private readonly ChannelLink _link;
-    private readonly Dictionary<RedisSession, Subscriber> _subscribers = [];
-    private long? _firstSubscriptionAt;
-    private bool _isConnected;
+
+    /// <summary>When subscriptions stop waiting for peers. The first subscription sets it.</summary>
+    private readonly Lazy<long> _connectDeadline = new(() => Environment.TickCount64 + ConnectWaitMilliseconds);
+    private volatile bool _isConnected;
 
     public PubSub(EventLoop loop, ChannelLink link, RedisSettings settings, RedisMeters meters)
     {
-        (_loop, _link) = (loop, link);
+        _link = link;
         Table = new SubscriptionTable(settings.SubscriptionBytes);
         Rights = new ChannelRights(Encoding.UTF8.GetBytes(settings.ChannelPrefix));
         Publisher = new Publisher(loop, link, settings.PublishWait, meters);
@@ -38,18 +38,15 @@ internal sealed class PubSub
     /// <summary>The subscriptions of a connection. They end when it is reset or closed.</summary>
     public Subscriber SubscriberOf(RedisSession session)
     {
-        if (_subscribers.TryGetValue(session, out var subscriber)) return subscriber;
-        _subscribers.Add(session, subscriber = new Subscriber(session));
+        if (session.Subscriber is { } existing) return existing;
+        var subscriber = session.Subscriber = new Subscriber(session);
         session.Resetting += () =>
         {
-            session.IsSubscribed = false;
-            _subscribers.Remove(session);
+            (session.IsSubscribed, session.Subscriber) = (false, null);
             Table.RemoveAll(subscriber);
         };
         return subscriber;
     }
-
-    public int CountOf(RedisSession session, SubscriptionKind kind) => _subscribers.GetValueOrDefault(session)?.NamesOf(kind).Count ?? 0;
 
     /// <summary>
     /// Delays the first subscriptions after a start until the peers have opened their lanes, because they would skip this node until then.
@@ -59,17 +56,17 @@ internal sealed class PubSub
     {
         while (!_isConnected)
         {
-            var now = Environment.TickCount64;
-            _isConnected = _link.IsReachedByAll || now - (_firstSubscriptionAt ??= now) >= ConnectWaitMilliseconds;
-            if (!_isConnected) await _loop.DelayAsync(ConnectPollMilliseconds);
+            if (_link.IsReachedByAll || Environment.TickCount64 >= _connectDeadline.Value) _isConnected = true;
+            else await LoopAwaiters.CallingLoop.DelayAsync(ConnectPollMilliseconds);
         }
     }
 
     /// <summary>Sends a query to every broker. Leaves out those that turn out to be unreachable, as a publisher would.</summary>
     public async ValueTask<List<ReplicaReply>> QueryAsync(ChannelRequest query)
     {
+        var caller = LoopAwaiters.CallingLoop;
         var replies = await Task.WhenAll(_link.Brokers().Select(broker => _link.AskAsync(broker, query))).ConfigureAwait(false);
-        await _loop.Resume();
+        await caller.Resume();
         return [.. replies.Where(reply => reply is not ReplicaRefusal { Reason: RefusalReason.Unreachable })];
     }
 }

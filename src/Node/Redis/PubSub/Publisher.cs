@@ -4,14 +4,14 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Sends the messages of this node's clients to every broker, through one <see cref="PublishQueue"/> each. Used only on the listener's
-/// event loop.
+/// Sends the messages of this node's clients to every broker, through one <see cref="PublishQueue"/> each. Its state belongs to the
+/// router's event loop.
 /// </summary>
 /// <remarks>
 /// Nodes do not tell each other about their subscriptions, so there is no state to lose or to wait for: a subscription is effective
 /// throughout the cluster as soon as its own node has it. In exchange, every node receives every message.
 /// </remarks>
-/// <param name="loop">The listener's event loop.</param>
+/// <param name="loop">The router's event loop.</param>
 /// <param name="link">Reaches the brokers.</param>
 /// <param name="publishWait">How long a publisher waits for a peer that does not respond.</param>
 /// <param name="meters">Counts dropped messages.</param>
@@ -27,9 +27,10 @@ internal sealed class Publisher(EventLoop loop, ChannelLink link, TimeSpan publi
     private ulong _lastSequence;
     private bool _isTicking;
 
-    /// <summary>Queues a message before it returns. The task completes on the loop, with the number of receivers.</summary>
-    public Task<long> PublishAsync(ChannelMessage message)
+    /// <summary>Completes on the calling loop, with the number of receivers. The messages of one loop keep their order.</summary>
+    public ValueTask<long> PublishAsync(ChannelMessage message)
     {
+        if (!loop.IsHere) return loop.CallAsync(PublishAsync, message);
         var publication = new Publication();
         foreach (var broker in link.Brokers())
         {
@@ -44,7 +45,7 @@ internal sealed class Publisher(EventLoop loop, ChannelLink link, TimeSpan publi
 
         if (!_isTicking) _ = TickAsync();
         publication.Report(0);
-        return publication.Task;
+        return new(publication.Task);
     }
 
     private async Task DrainAsync(ReplicaId broker, PublishQueue queue)

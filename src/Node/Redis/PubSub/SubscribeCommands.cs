@@ -40,12 +40,10 @@ internal static class SubscribeCommands
         await pubSub.WaitForPeersAsync().ConfigureAwait(false);
         if (session.IsClosed) return RespValue.Null;
         var subscriber = pubSub.SubscriberOf(session);
-        if (pubSub.Table.Validate(subscriber, kind, names) is { } reason) return RespValue.Error($"ERR {reason}");
-        return RespValue.Sequence([.. names.Select(name =>
-        {
-            pubSub.Table.Add(subscriber, kind, name);
-            return Confirm(subscriber, command, kind, RespValue.Bulk(name));
-        })]);
+        var confirmations = new List<RespValue>(names.Count);
+        var reason = pubSub.Table.AddAll(
+            subscriber, kind, names, name => confirmations.Add(Confirm(subscriber, command, kind, RespValue.Bulk(name))));
+        return reason is null ? RespValue.Sequence([.. confirmations]) : RespValue.Error($"ERR {reason}");
     }
 
     private static RespValue Unsubscribe(RedisSession session, RespValue command, SubscriptionKind kind, List<ReadOnlyMemory<byte>> names)

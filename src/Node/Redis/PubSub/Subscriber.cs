@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The subscriptions of one connection. Only the <see cref="SubscriptionTable"/> changes them.</summary>
+/// <summary>A connection's subscriptions. Only the <see cref="SubscriptionTable"/> changes them, on the connection's loop.</summary>
 internal sealed class Subscriber(RedisSession session)
 {
     private readonly HashSet<ReadOnlyMemory<byte>>[] _names =

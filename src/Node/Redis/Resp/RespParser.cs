@@ -185,7 +185,8 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         var length = _missing - 2;
         var mayWait = _bytes <= SmallCommandBytes && _bytes + length > SmallCommandBytes && _bytes + length <= commandBytes;
         if (mayWait && !budget.HasRoomFor(length)) return false;
-        if (Charge(length)) _arguments[_index] = _bulk = GC.AllocateUninitializedArray<byte>(length);
+        // A second check could fail because of another loop, and would reject a command that may wait.
+        if (Charge(length, hasRoom: mayWait)) _arguments[_index] = _bulk = GC.AllocateUninitializedArray<byte>(length);
         _state = State.Bulk;
         return true;
     }
@@ -206,7 +207,7 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     }
 
     /// <summary>Reserves memory for the command. At a limit, skips the command and returns false.</summary>
-    private bool Charge(int bytes)
+    private bool Charge(int bytes, bool hasRoom = false)
     {
         if (_bytes + bytes > commandBytes)
         {
@@ -214,7 +215,7 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
             return false;
         }
 
-        if (_bytes + bytes > SmallCommandBytes && !budget.HasRoomFor(bytes))
+        if (!hasRoom && _bytes + bytes > SmallCommandBytes && !budget.HasRoomFor(bytes))
         {
             Skip(OutOfMemory);
             return false;

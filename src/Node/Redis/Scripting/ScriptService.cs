@@ -1,14 +1,13 @@
 using System.Diagnostics.CodeAnalysis;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A node's scripts and the threads that run them. Its methods start and complete on the event loop.</summary>
+/// <summary>A node's scripts and the threads that run them. Thread-safe. Its methods complete on the calling event loop.</summary>
 /// <remarks>
 /// A script runs on a worker against a copy of its key that has already been read (<see cref="KeyTransaction"/>), so its commands never
 /// wait. The transaction then commits the copy, and runs the script again if another writer was faster.
 /// </remarks>
-internal sealed class ScriptService(ScriptSettings settings, EventLoop loop)
+internal sealed class ScriptService(ScriptSettings settings)
 {
     public ScriptCache Cache { get; } = new(settings.CacheEntries, settings.CacheBytes);
 
@@ -51,6 +50,7 @@ internal sealed class ScriptService(ScriptSettings settings, EventLoop loop)
 
     private async ValueTask<ScriptOutcome> RunOnWorkerAsync(Script script, Func<LuaSandbox, ScriptOutcome> work)
     {
+        var loop = LoopAwaiters.CallingLoop;
         try
         {
             return await Workers.RunAsync(work).ConfigureAwait(false);

@@ -3,9 +3,11 @@ using System.Net;
 namespace AkkaKv.Node;
 
 /// <summary>What <c>CLIENT LIST</c> shows about a connection, apart from the state of its session.</summary>
-internal sealed class ClientInfo(long id, IPEndPoint remote, IPEndPoint local)
+internal sealed class ClientInfo(long id, int loopIndex, IPEndPoint remote, IPEndPoint local)
 {
     public long Id => id;
+
+    public int LoopIndex => loopIndex;
 
     public IPEndPoint Remote => remote;
 

@@ -30,6 +30,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private const int ShortTimeoutMilliseconds = 2_000;
 
     private readonly RedisServer _server;
+    private readonly ConnectionGroup _group;
     private readonly RedisSocket _socket;
     private readonly RespParser _parser;
     private readonly ReplyQueue _replies;
@@ -49,15 +50,17 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private StallTimer _command, _input, _output, _login;
 
     /// <exception cref="SocketException">The connection has already been reset.</exception>
-    public RedisConnection(RedisServer server, Socket socket, long id)
+    public RedisConnection(ConnectionGroup group, Socket socket, long id)
     {
-        _server = server;
-        _socket = new RedisSocket(socket, server.Loop, server.Output, server.Certificate, this);
-        _parser = new RespParser(server.Settings.CommandBytes, server.Input);
-        _replies = new ReplyQueue(this, server);
-        Session = new RedisSession(server.Services, this)
+        (_server, _group) = (group.Server, group);
+        _socket = new RedisSocket(socket, group.Loop, group.Output, _server.Certificate, this);
+        _parser = new RespParser(_server.Settings.CommandBytes, group.Input);
+        _replies = new ReplyQueue(this, group);
+        Session = new RedisSession(_server.Services, this)
         {
-            Client = new ClientInfo(id, (IPEndPoint)socket.RemoteEndPoint!, (IPEndPoint)socket.LocalEndPoint!),
+            Loop = group.Loop,
+            KeyLink = group.KeyLink,
+            Client = new ClientInfo(id, group.Index, (IPEndPoint)socket.RemoteEndPoint!, (IPEndPoint)socket.LocalEndPoint!),
         };
     }
 
@@ -66,6 +69,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     /// <summary>The memory of the commands that have not started.</summary>
     public int InputBytes => _parser.HeldBytes + _transactionBytes;
 
+    /// <summary>Other loops may read this, and get a recent value.</summary>
     public long UnsentBytes => _socket.UnsentBytes + _replies.HeldBytes;
 
     public bool IsClosed => _socket.IsClosed;
@@ -77,7 +81,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private IPAddress Source => Session.Client.Remote.Address;
 
     private bool IsOutputFull =>
-        UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _server.OutputBytesPerClient || _server.Output.IsScarce || Session.NeedsLogin);
+        UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _group.OutputBytesPerClient || _group.Output.IsScarce || Session.NeedsLogin);
 
     public void Start() => _socket.Start();
 
@@ -92,9 +96,9 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     public void Push(RespValue message)
     {
         if (_isEnding) return;
-        if (UnsentBytes >= _server.OutputBytesPerClient) Abort(Rejection.Output);
+        if (UnsentBytes >= _group.OutputBytesPerClient) Abort(Rejection.Output);
         else _replies.Append(message);
-        _server.EnforceOutputLimit();
+        _server.OutputLimiter.Enforce();
     }
 
     public void Close(RespValue? error = null)
@@ -122,7 +126,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         RespWriter.Write(output, reply, Session.Protocol);
         var written = output.Length - before;
         if (_turnLeft > 0) _turnLeft = (int)Math.Max(0, _turnLeft - (written / 1024));
-        _server.EnforceOutputLimit();
+        _server.OutputLimiter.Enforce();
         return written;
     }
 
@@ -131,7 +135,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         if (_isResumeScheduled || !(_isEnding || _next is not null || _socket.HasUnread || _socket.IsInputEnded)) return;
         _isResumeScheduled = true;
-        _server.Loop.Post(static connection => ((RedisConnection)connection).Resume(), this);
+        _group.Loop.Post(static connection => ((RedisConnection)connection).Resume(), this);
     }
 
     /// <summary>Disconnects a client that has stalled, has not logged in, or has lost its login while it is subscribed.</summary>
@@ -144,10 +148,10 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var awaitsInput = !_isEnding && !_socket.HasUnread;
         var holdsInput = InputBytes > RespParser.SmallCommandBytes;
         var command = _command.Sample(awaitsInput && _parser.IsInCommand, _parsedCount, now);
-        var input = _input.Sample(awaitsInput && holdsInput && _server.Input.IsScarce, _receivedBytes / ProgressBytes, now);
+        var input = _input.Sample(awaitsInput && holdsInput && _group.Input.IsScarce, _receivedBytes / ProgressBytes, now);
         var output = _output.Sample(isFinished || (IsOutputFull && _socket.UnsentBytes > 0), _socket.SentBytes, now);
         var login = _login.Sample(!_isEnding && (_socket.IsHandshaking || Session.NeedsLogin), 0, now);
-        if (output >= (_server.Output.IsScarce || UnsentBytes == 0 ? shortTimeout : timeout))
+        if (output >= (_group.Output.IsScarce || UnsentBytes == 0 ? shortTimeout : timeout))
             Abort(UnsentBytes > 0 ? Rejection.Output : null);
         else if (login >= timeout && _socket.IsHandshaking)
             Abort(Rejection.Timeout);
@@ -185,7 +189,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     void IRedisSocketHandler.OnClosed()
     {
         StopReading();
-        _server.Remove(this);
+        _group.Remove(this);
     }
 
     private void Accept(ParseResult result, in ParsedCommand parsed)
@@ -206,7 +210,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         else if (command is not null && !error.IsError)
         {
             // The small commands of a transaction add up, so they may not overdraw the budget.
-            if (_transactionBytes <= RespParser.SmallCommandBytes || _server.Input.HasRoomFor(0) || !IsQueued(command))
+            if (_transactionBytes <= RespParser.SmallCommandBytes || _group.Input.HasRoomFor(0) || !IsQueued(command))
             {
                 _next = (command, parsed);
                 return;
@@ -218,7 +222,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
         error = TransactionCommands.Reject(Session.Transaction, command, error);
         ReleaseTransaction();
-        _server.Input.Return(parsed.Bytes);
+        _group.Input.Return(parsed.Bytes);
         _replies.Append(error);
     }
 
@@ -231,7 +235,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             : command.Traits.HasFlag(CommandTraits.Pipelined) ? Overlap.Pipelined : Overlap.Never;
         if (!_replies.CanStart(overlap)) return false;
         _next = null;
-        _server.CountCommand(Session.Client, command);
+        _group.CountCommand(Session.Client, command);
         var isQueued = IsQueued(command);
         if (isQueued) _transactionBytes += parsed.Bytes;
         _replies.Start(command, isQueued ? parsed with { Bytes = 0 } : parsed, overlap);
@@ -265,7 +269,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private void EndTurn(int pauseMilliseconds)
     {
         _turnLeft = -1;
-        _server.Loop.PostAfter(pauseMilliseconds, static connection => ((RedisConnection)connection).BeginTurn(), this);
+        _group.Loop.PostAfter(pauseMilliseconds, static connection => ((RedisConnection)connection).BeginTurn(), this);
     }
 
     private void BeginTurn()
@@ -276,7 +280,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     private void ReleaseTransaction()
     {
-        _server.Input.Return(_transactionBytes);
+        _group.Input.Return(_transactionBytes);
         _transactionBytes = 0;
     }
 
@@ -298,11 +302,11 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         if (_isEnding) return;
         _isEnding = true;
-        _server.Input.Return(_next?.Parsed.Bytes ?? 0);
+        _group.Input.Return(_next?.Parsed.Bytes ?? 0);
         _next = null;
         _parser.Release();
         ReleaseTransaction();
         // A command or a publisher may be on the stack, so its subscriptions and other state must not change under it.
-        _server.Loop.Post(static session => ((RedisSession)session).Close(), Session);
+        _group.Loop.Post(static session => ((RedisSession)session).Close(), Session);
     }
 }

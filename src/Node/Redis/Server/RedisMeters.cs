@@ -13,17 +13,17 @@ internal enum Rejection
     Output,
 }
 
-/// <summary>The metrics of the Redis listener. Only its loop changes them.</summary>
+/// <summary>The metrics of the Redis listener. Thread-safe, except where noted.</summary>
 internal sealed class RedisMeters
 {
     private static readonly string[] Reasons = ["connections", "protocol", "command-size", "timeout", "login", "output"];
 
     private readonly long[] _rejections = new long[Reasons.Length];
 
-    public RedisMeters(Meter meter, Func<int> connections, ByteBudget input, ByteBudget output)
+    public RedisMeters(Meter meter, Func<int> connections, Func<long> commands, ByteBudget input, ByteBudget output)
     {
         meter.CreateObservableGauge("akkakv.redis.connections", connections, "{connection}", "Open connections of Redis clients");
-        meter.CreateObservableCounter("akkakv.redis.commands", () => Commands, "{command}", "Redis commands that have started");
+        meter.CreateObservableCounter("akkakv.redis.commands", commands, "{command}", "Redis commands that have started");
         meter.CreateObservableCounter(
             "akkakv.redis.rejections", () => Reasons.Select((reason, index) => Measure(_rejections[index], "reason", reason)),
             "{rejection}", "Redis connections and commands that were rejected at a limit or for malformed input");
@@ -35,15 +35,12 @@ internal sealed class RedisMeters
             "By", "Memory held by Redis commands and by unsent replies");
     }
 
-    public long Commands { get; set; }
-
+    /// <summary>Changed only on the router's loop.</summary>
     public long DroppedMessages { get; set; }
 
-    public long this[Rejection reason]
-    {
-        get => _rejections[(int)reason];
-        set => _rejections[(int)reason] = value;
-    }
+    public long this[Rejection reason] => Volatile.Read(ref _rejections[(int)reason]);
+
+    public void CountRejection(Rejection reason) => Interlocked.Increment(ref _rejections[(int)reason]);
 
     private static Measurement<long> Measure(long value, string tag, string text) =>
         new(value, new KeyValuePair<string, object?>(tag, text));

@@ -21,8 +21,8 @@ internal enum Overlap : byte
 
 /// <summary>Tracks a connection's commands in flight, and writes their replies in the order of the commands.</summary>
 /// <param name="connection">Receives the replies.</param>
-/// <param name="server">Provides the loop and the budgets.</param>
-internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
+/// <param name="group">Provides the loop and the budgets.</param>
+internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup group)
 {
     private const int CommandLimit = 1024;
     private const int CommandBytesLimit = 4 * 1024 * 1024;
@@ -60,7 +60,7 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
     public long HeldBytes { get; private set; }
 
     public bool IsFull =>
-        _count >= CommandLimit || _commandBytes >= (server.Input.IsScarce ? RespParser.SmallCommandBytes : CommandBytesLimit);
+        _count >= CommandLimit || _commandBytes >= (group.Input.IsScarce ? RespParser.SmallCommandBytes : CommandBytesLimit);
 
     public bool CanStart(Overlap overlap) => overlap switch
     {
@@ -96,7 +96,7 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
     private void Hold(Entry entry, long bytes)
     {
         HeldBytes += entry.HeldBytes = bytes;
-        server.Output.Take(bytes);
+        group.Output.Take(bytes);
     }
 
     /// <summary>Writes a command's reply, or counts it as unread output while it waits for earlier ones.</summary>
@@ -114,7 +114,7 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
         else if (SizeOf(entry.Reply) is > SmallReplyBytes and var bytes)
         {
             Hold(entry, bytes);
-            server.EnforceOutputLimit();
+            group.Server.OutputLimiter.Enforce();
         }
     }
 
@@ -143,8 +143,8 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
             if ((_first = entry.Next) is null) _last = null;
             if (entry.Overlap is not null) Count(entry, -1);
             HeldBytes -= entry.HeldBytes;
-            server.Output.Return(entry.HeldBytes);
-            server.Input.Return(entry.CommandBytes);
+            group.Output.Return(entry.HeldBytes);
+            group.Input.Return(entry.CommandBytes);
             var written = connection.Write(entry.Reply);
             if (entry.Overlap == Overlap.Read)
                 _readLimit = (int)Math.Clamp(ReadBytes / (written + 1), 1, Math.Min(_readLimit + 1, ReadLimit));
@@ -163,9 +163,9 @@ internal sealed class ReplyQueue(RedisConnection connection, RedisServer server)
 
     private void ResumeConnection() => connection.ScheduleResume();
 
-    private EventLoop Loop => server.Loop;
+    private EventLoop Loop => group.Loop;
 
-    private RespValue Fail(Exception e) => server.ReportFailure(e);
+    private RespValue Fail(Exception e) => group.Server.ReportFailure(e);
 
     /// <summary>A command in flight or a message, as a node of the queue.</summary>
     private sealed class Entry

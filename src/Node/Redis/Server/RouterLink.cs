@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Passes the requests of Redis commands to the router, in batches. Used only on the router's event loop.</summary>
+/// <summary>Passes the requests of Redis commands to the router, in batches. Its state belongs to the router's event loop.</summary>
 /// <remarks>
 /// <para>A batch is sent as soon as an iteration adds nothing to it, so no request waits for one that has not arrived. Clients without
 /// pipelining send one small packet each, and without that last poll, every few of them would cost a log sync and a packet to each
@@ -52,11 +52,11 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
 
     public ClockOff? ClockFault => node.Context.Clocks.CanCheckExpiry ? null : node.Context.Clocks.Off(node.Context.Settings.Name);
 
-    public async ValueTask DelayAsync(int milliseconds) => await loop.DelayAsync(milliseconds);
+    public async ValueTask DelayAsync(int milliseconds) => await LoopAwaiters.CallingLoop.DelayAsync(milliseconds);
 
     public ValueTask<ClientReply> SendAsync(IProtocolMessage request)
     {
-        Invariant.Assert(loop.IsHere);
+        if (!loop.IsHere) return loop.CallAsync(SendAsync, request);
         var call = _free.TryPop(out var free) ? free : new Call(this);
         call.Request = request;
         call.Deadline = Environment.TickCount64 + (long)((request as IClientRequest)?.Timeout ?? RequestTimeout).TotalMilliseconds;

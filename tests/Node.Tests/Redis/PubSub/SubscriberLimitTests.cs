@@ -29,7 +29,7 @@ public sealed class SubscriberLimitTests
     [Fact]
     public async Task Message_should_reach_all_subscribers_even_if_its_copies_exceed_the_output_limit()
     {
-        await using var cluster = await OneNode.StartAsync(RedisCluster.Hocon + "akkakv.redis.output-bytes = 8388608");
+        await using var cluster = await OneNode.StartAsync(RedisCluster.Hocon + "akkakv { loops = 4, redis.output-bytes = 8388608 }");
         using var publisher = await cluster[0].ConnectRedisAsync();
         List<RespClient> subscribers = [];
         for (var i = 0; i < 200; i++)

@@ -1,0 +1,22 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Passes one event loop's operations to the key queues on the router's loop, and back when they have completed.</summary>
+/// <remarks>Both directions keep their order, and are bounded by the commands that connections may have in flight.</remarks>
+internal sealed class KeyQueueLink(EventLoop loop, KeyQueues queues)
+{
+    private readonly LoopChannel<(byte[] Key, KeyOperation Operation)> _started =
+        new(loop, queues.Cluster.Loop, item => queues.Add(item.Key, item.Operation));
+
+    private readonly LoopChannel<KeyOperation> _completed = new(queues.Cluster.Loop, loop, operation => operation.ResumeCaller());
+
+    /// <inheritdoc cref="KeyQueues.RunAsync"/>
+    public ValueTask<RespValue> RunAsync(byte[] key, KeyOperation operation)
+    {
+        var completion = operation.Completion;
+        operation.ReplyTo = _completed;
+        _started.Send((key, operation));
+        return completion;
+    }
+}
