@@ -201,6 +201,14 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     private void LogSettings(ILoggingAdapter log)
     {
         foreach (var warning in _parts.Context.Settings.Warnings) log.Warning("{0}", warning);
+        log.Info("Event loops: {0}", _parts.Traffic.Loops.Length);
+        if (_parts.Traffic.Loops.Length < _parts.Context.Settings.Loops)
+        {
+            log.Warning(
+                "Running {0} of {1} event loops (akkakv.loops), because the data directory has too few stores. " +
+                "To use all loops, replace this node with a new one", _parts.Traffic.Loops.Length, _parts.Context.Settings.Loops);
+        }
+
         log.Info("Memory budget: {0}", _parts.Disk.Memory);
         if (_parts.Disk.Memory.Warning is { } excess) log.Warning("{0}", excess);
         foreach (var listener in _parts.Context.Settings.Security.OpenDoors)
