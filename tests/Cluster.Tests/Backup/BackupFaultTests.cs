@@ -26,7 +26,7 @@ public sealed class BackupFaultTests(ITestOutputHelper output)
     public async Task Backups_should_be_complete_during_a_join_a_kill_and_purges()
     {
         var seconds = int.Parse(Environment.GetEnvironmentVariable("AKKAKV_BACKUP_SECONDS") ?? "1", CultureInfo.InvariantCulture);
-        await using var cluster = await ProcessCluster.StartAsync(Settings, spares: 1);
+        await using var cluster = await ProcessCluster.StartAsync(Settings, spares: 1, loops: new LoopCounts());
         await UnderLoadAsync(cluster, async () =>
         {
             using var http = new HttpClient();

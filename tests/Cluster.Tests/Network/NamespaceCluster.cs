@@ -17,10 +17,11 @@ internal sealed class NamespaceCluster : IAsyncDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-").FullName;
     private readonly ChildProcess?[] _nodes;
+    private readonly LoopCounts? _loops;
 
-    private NamespaceCluster(int nodes, int spares, int racks, string hocon)
+    private NamespaceCluster(int nodes, int spares, int racks, string hocon, LoopCounts? loops = null)
     {
-        Count = nodes;
+        (Count, _loops) = (nodes, loops);
         _nodes = new ChildProcess?[nodes + spares];
         Network = new NetworkNamespaces(_nodes.Length);
         for (var node = 0; node < _nodes.Length; node++) Configure(node, node % racks + 1, hocon);
@@ -43,9 +44,11 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     /// <param name="hocon">Additional settings.</param>
     /// <param name="spares">Nodes that may be started later.</param>
     /// <param name="racks">The number of racks, assigned round-robin.</param>
-    public static async Task<NamespaceCluster> StartAsync(int nodes, string hocon = "", int spares = 0, int racks = 1)
+    /// <param name="loops">Varies the number of event loops; null for the default.</param>
+    public static async Task<NamespaceCluster> StartAsync(
+        int nodes, string hocon = "", int spares = 0, int racks = 1, LoopCounts? loops = null)
     {
-        var cluster = new NamespaceCluster(nodes, spares, racks, hocon);
+        var cluster = new NamespaceCluster(nodes, spares, racks, hocon, loops);
         try
         {
             for (var node = 0; node < nodes; node++) cluster.Begin(node);
@@ -63,7 +66,11 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     public static NamespaceCluster Prepare(int nodes) => new(nodes, spares: 0, racks: 1, hocon: "");
 
     /// <summary>Starts or restarts a node.</summary>
-    public void Begin(int node) => _nodes[node] = AkkaKvProcess.StartIn(Network.NameOf(node), "node", "--config", FileOf(node));
+    public void Begin(int node)
+    {
+        _loops?.PrepareStart(node, FileOf(node));
+        _nodes[node] = AkkaKvProcess.StartIn(Network.NameOf(node), "node", "--config", FileOf(node));
+    }
 
     /// <summary>Waits until a node that was started serves.</summary>
     public Task IsServingAsync(int node) => this[node].WaitForLineAsync($"n{Text(node)} serves", StartLimit);

@@ -22,7 +22,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     [NetworkFact]
     public async Task Both_sides_of_a_two_three_split_should_write_at_w_2_and_converge()
     {
-        await using var cluster = await NamespaceCluster.StartAsync(5);
+        await using var cluster = await NamespaceCluster.StartAsync(5, loops: new LoopCounts());
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Separate([0, 1], [2, 3, 4]);
@@ -40,7 +40,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     [NetworkFact]
     public async Task Isolated_node_should_serve_w_1_and_reject_w_2_without_storing_it()
     {
-        await using var cluster = await NamespaceCluster.StartAsync(3);
+        await using var cluster = await NamespaceCluster.StartAsync(3, loops: new LoopCounts());
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Separate([0], [1, 2]);
@@ -66,7 +66,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     [NetworkFact]
     public async Task One_way_link_failure_should_be_routed_around_without_flapping()
     {
-        await using var cluster = await NamespaceCluster.StartAsync(5);
+        await using var cluster = await NamespaceCluster.StartAsync(5, loops: new LoopCounts());
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Cut(0, 1);
@@ -97,7 +97,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
             akkakv.downing.after = 2s
             akkakv.rejoin.stagger = 500ms
             akka.cluster.failure-detector.acceptable-heartbeat-pause = 2s
-            """);
+            """, loops: new LoopCounts());
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Separate([0], [1, 2]);

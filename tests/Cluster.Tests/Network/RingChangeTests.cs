@@ -24,7 +24,7 @@ public sealed class RingChangeTests(ITestOutputHelper output)
     public async Task Five_joins_and_three_leaves_at_once_should_survive_kills_and_a_partition()
     {
         await using var cluster = await NamespaceCluster.StartAsync(
-            5, "akkakv.cluster.partitions = 64\nakkakv.transfer.bytes-per-second = 65536", spares: 5, racks: Racks);
+            5, "akkakv.cluster.partitions = 64\nakkakv.transfer.bytes-per-second = 65536", spares: 5, racks: Racks, loops: new LoopCounts());
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         await FillAsync(http, cluster);

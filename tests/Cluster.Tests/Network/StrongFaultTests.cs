@@ -29,7 +29,8 @@ public sealed class StrongFaultTests(ITestOutputHelper output)
     [NetworkFact]
     public async Task Histories_of_strong_keys_should_be_linearizable_through_kills_pauses_and_cut_networks()
     {
-        await using var cluster = await NamespaceCluster.StartAsync(Nodes, """akkakv.cluster.consistency.strong = ["strong/"]""");
+        await using var cluster = await NamespaceCluster.StartAsync(
+            Nodes, """akkakv.cluster.consistency.strong = ["strong/"]""", loops: new LoopCounts());
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(5));
         using var admin = NamespaceCluster.NewClient(TimeSpan.FromMinutes(1));
         await cluster.UntilAllAreUpAsync(admin, Limit);

@@ -17,7 +17,7 @@ public class DiskTests
     [Trait("Category", "Soak")]
     public async Task Node_whose_data_folder_is_missing_should_recover_automatically()
     {
-        await using var cluster = await ProcessCluster.StartAsync();
+        await using var cluster = await ProcessCluster.StartAsync(loops: new LoopCounts());
         await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(30) });
         await FillAsync(client, "here");
         var old = await ReplicaOfAsync(cluster, 2);
@@ -41,7 +41,7 @@ public class DiskTests
     [Trait("Category", "Soak")]
     public async Task Restored_backup_should_be_recognized_and_moved_aside()
     {
-        await using var cluster = await ProcessCluster.StartAsync();
+        await using var cluster = await ProcessCluster.StartAsync(loops: new LoopCounts());
         await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(30) });
         await FillAsync(client, "yesterday");
         var old = await ReplicaOfAsync(cluster, 2);
@@ -67,7 +67,7 @@ public class DiskTests
     [Trait("Category", "Soak")]
     public async Task Folder_of_another_node_should_be_recognized()
     {
-        await using var cluster = await ProcessCluster.StartAsync();
+        await using var cluster = await ProcessCluster.StartAsync(loops: new LoopCounts());
         await cluster.KillAsync(1, 2);
         Directory.Delete(cluster.PathOf("n2"), recursive: true);
         Copy(cluster.PathOf("n1"), cluster.PathOf("n2"));

@@ -131,7 +131,8 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     private static string ValueOf(int key) => Text(key).PadLeft(ValueBytes, '.');
 
     private static Task<ProcessCluster> StartAsync(int spares, int bytesPerSecond) => ProcessCluster.StartAsync(
-        $"akkakv.cluster {{ partitions = {Text(Partitions)}, expect = 3 }}\nakkakv.transfer.bytes-per-second = {Text(bytesPerSecond)}\nakkakv.repair.read-bytes-per-second = {Text(bytesPerSecond)}", spares);
+        $"akkakv.cluster {{ partitions = {Text(Partitions)}, expect = 3 }}\nakkakv.transfer.bytes-per-second = {Text(bytesPerSecond)}\nakkakv.repair.read-bytes-per-second = {Text(bytesPerSecond)}",
+        spares, loops: new LoopCounts());
 
     private static CheckedLoad StartLoad(HttpClient http, ProcessCluster cluster, params int[] nodes) =>
         new(http, LoadOptions.Through([.. nodes.Select(cluster.AddressOf)]) with { PerSecond = 100 });

@@ -19,7 +19,7 @@ public sealed class HintTests(ITestOutputHelper output)
     public async Task Killed_node_should_receive_what_was_written_while_it_was_down()
     {
         // Only hinted handoff may deliver the writes.
-        await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d");
+        await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d", loops: new LoopCounts());
         using var http = new HttpClient { Timeout = Limit };
         for (var key = 0; key < Keys; key++)
         {
@@ -41,7 +41,7 @@ public sealed class HintTests(ITestOutputHelper output)
     [Trait("Category", "Soak")]
     public async Task Killed_node_should_catch_up_under_load_without_failing_a_request()
     {
-        await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d");
+        await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d", loops: new LoopCounts());
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         await using var load = new CheckedLoad(http, LoadOptions.Through(cluster.AddressOf(0), cluster.AddressOf(1)) with
         {

@@ -20,7 +20,7 @@ public class KillTests
         Assert.True(whole.Length > 34_000, $"{UnicodeData} has {whole.Length} lines");
         // Every third record gives at least three seconds of import before and after each kill.
         string[] lines = [.. whole.Where((_, number) => number % 3 == 0)];
-        await using var cluster = await ProcessCluster.StartAsync();
+        await using var cluster = await ProcessCluster.StartAsync(loops: new LoopCounts());
 
         await using var import = AkkaKvProcess.Start(
             ["import", "-", "--format", "tsv", "--separator", ";", .. cluster.ServerOptions]);
@@ -46,7 +46,7 @@ public class KillTests
     [Fact]
     public async Task Client_should_not_notice_that_its_node_is_killed()
     {
-        await using var cluster = await ProcessCluster.StartAsync();
+        await using var cluster = await ProcessCluster.StartAsync(loops: new LoopCounts());
         await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(30) });
         var large = new byte[1024 * 1024];
         new Random(1).NextBytes(large);

@@ -16,9 +16,11 @@ internal sealed class ProcessCluster : IAsyncDisposable
 
     /// <summary>The program of each node; null for this build.</summary>
     private readonly string?[] _programs;
+    private readonly LoopCounts? _loops;
 
-    private ProcessCluster(int nodes)
+    private ProcessCluster(int nodes, LoopCounts? loops = null)
     {
+        _loops = loops;
         _httpPorts = FreePorts(nodes);
         _akkaPorts = FreePorts(nodes);
         _nodes = new ChildProcess?[nodes];
@@ -38,9 +40,11 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <param name="hocon">Additional settings.</param>
     /// <param name="spares">Nodes that may be started later.</param>
     /// <param name="hoconOf">Returns additional settings for one node.</param>
-    public static async Task<ProcessCluster> StartAsync(string hocon = "", int spares = 0, Func<int, string>? hoconOf = null)
+    /// <param name="loops">Varies the number of event loops; null for the default.</param>
+    public static async Task<ProcessCluster> StartAsync(
+        string hocon = "", int spares = 0, Func<int, string>? hoconOf = null, LoopCounts? loops = null)
     {
-        var cluster = new ProcessCluster(3 + spares);
+        var cluster = new ProcessCluster(3 + spares, loops);
         for (var node = 0; node < 3 + spares; node++) cluster.WriteConfiguration(node, $"{hocon}\n{hoconOf?.Invoke(node)}");
         await cluster.StartAsync(0, 1, 2);
         await cluster.UntilReadyAsync(0, 1, 2);
@@ -103,7 +107,12 @@ internal sealed class ProcessCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a node without waiting for it to serve.</summary>
-    public void Begin(int node) => _nodes[node] = AkkaKvProcess.StartBuild(_programs[node], "node", "--config", PathOf($"n{node}.conf"));
+    public void Begin(int node)
+    {
+        var file = PathOf($"n{node}.conf");
+        _loops?.PrepareStart(node, file);
+        _nodes[node] = AkkaKvProcess.StartBuild(_programs[node], "node", "--config", file);
+    }
 
     /// <summary>The process of a node.</summary>
     public ChildProcess this[int node] => _nodes[node]!;

@@ -16,7 +16,7 @@ public class RepairTests
     [Trait("Category", "Soak")]
     public async Task Node_that_was_down_should_have_what_it_missed_without_any_read()
     {
-        await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 5s");
+        await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 5s", loops: new LoopCounts());
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(30) };
         await cluster.KillAsync(2);
         for (var key = 0; key < Keys; key++)

@@ -21,7 +21,7 @@ public sealed class RollingRestartTests
     public async Task Rolling_restart_should_fail_no_request_and_stop_each_node_in_time()
     {
         // Long enough for a busy machine to notice, but shorter than Kubernetes needs.
-        await using var cluster = await ProcessCluster.StartAsync("akkakv.http.drain-time = 8s");
+        await using var cluster = await ProcessCluster.StartAsync("akkakv.http.drain-time = 8s", loops: new LoopCounts());
         using var stop = new CancellationTokenSource();
         using var probes = new Probes(cluster, stop.Token);
         for (var node = 0; node < Nodes; node++) await probes.ReadyAsync(node);

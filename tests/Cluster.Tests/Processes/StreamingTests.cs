@@ -30,7 +30,7 @@ public sealed partial class StreamingTests : IDisposable
         {
             await using var cluster = await ProcessCluster.StartAsync(
                 Small + "akkakv.transfer { bytes-per-second = 262144, parallel = 1 }", spares: 1,
-                node => $"akkakv.lanes {{ port = {proxies[node].Target}, public-port = {proxies[node].Port} }}");
+                node => $"akkakv.lanes {{ port = {proxies[node].Target}, public-port = {proxies[node].Port} }}", loops: new LoopCounts());
             await FillAsync(cluster);
             var plan = await JoinAsync(cluster);
             Assert.InRange(plan.Bytes, 0.9 * 0.75 * Keys * ValueBytes, 1.1 * 0.75 * Keys * ValueBytes);

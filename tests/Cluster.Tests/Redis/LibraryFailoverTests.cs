@@ -33,7 +33,8 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
     {
         var ports = ProcessCluster.FreePorts(3);
         await using var cluster = await ProcessCluster.StartAsync(
-            "akkakv { request.timeout = 30s, redis.scripts.time-limit = 30s }", hoconOf: node => $"akkakv.redis.port = {ports[node]}");
+            "akkakv { request.timeout = 30s, redis.scripts.time-limit = 30s }", hoconOf: node => $"akkakv.redis.port = {ports[node]}",
+            loops: new LoopCounts());
         await Task.WhenAll(ports.Select(WarmUpAsync));
         var connectionString = string.Join(',', ports.Select(port => $"127.0.0.1:{port}")) + ",connectTimeout=60000";
         // ioredis takes one address, so it needs a load balancer. Its first connection goes to the first node.

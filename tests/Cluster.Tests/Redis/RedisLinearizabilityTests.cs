@@ -40,7 +40,7 @@ public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
             akkakv { cluster.consistency.strong = ["redis/"], trials.cut-links = on, request.timeout = 1s }
             akkakv.redis.scripts.time-limit = 1m
             """,
-            hoconOf: node => $"akkakv.redis.port = {_ports[node]}");
+            hoconOf: node => $"akkakv.redis.port = {_ports[node]}", loops: new LoopCounts());
         using var stop = new CancellationTokenSource();
         var clients = Enumerable.Range(0, ConcurrentKeys).Select(_ => CheckKeysAsync(stop.Token)).ToList();
         try
