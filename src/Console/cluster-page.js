@@ -26,6 +26,7 @@ export class ClusterPage {
   #charts = h('div', { class: 'charts' });
   #findings = h('section', { class: 'findings', 'aria-label': 'Findings' });
   #maintenance = h('dl', { class: 'maintenance' });
+  #autoscaler = h('section', { 'aria-label': 'Autoscaler', hidden: true });
   #rules = h('section', { class: 'rules', 'aria-label': 'Consistency rules' });
   #events = h('section', { class: 'events', hidden: true });
   #legend = h('div', { class: 'legend' });
@@ -48,6 +49,7 @@ export class ClusterPage {
           this.#findings,
           h('section', {}, this.#table.element),
           h('section', { 'aria-label': 'Maintenance' }, this.#maintenance),
+          this.#autoscaler,
           this.#rules,
           this.#events)));
     this.go(parameters);
@@ -69,6 +71,8 @@ export class ClusterPage {
     this.#findings.hidden = !this.#findings.hasChildNodes();
     this.#table.update(this.#simulated.replace(/^node /, ''));
     patch(this.#maintenance, maintenance(status).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', {}, fact))));
+    this.#autoscaler.hidden = !status.autoscaler;
+    patch(this.#autoscaler, status.autoscaler && autoscaler(status.autoscaler));
     patch(this.#rules, status.conflicts && showRules(status.conflicts));
     this.#events.hidden = live.events.length === 0;
     patch(this.#events, h('h2', {}, 'Recent events'),
@@ -205,6 +209,13 @@ function maintenance({ members, moving, estimatedKeys, lastBackup }) {
     ['Last backup', lastBackup ? backup(lastBackup) : 'none recorded'],
   ];
 }
+
+const autoscaler = ({ node, isDryRun, reason, desiredNodes, moveSeconds, lastAction, lastActionAt }) => [
+  h('h2', {}, isDryRun ? 'Autoscaler (dry run)' : 'Autoscaler'),
+  h('p', {}, `Target of ${count(desiredNodes, 'node')}: ${reason}.`),
+  lastAction && h('p', {}, `Last action, at ${time(lastActionAt)}: ${lastAction}.`),
+  h('p', { class: 'dim' }, `Runs on ${node}. Filling a new node takes about ${duration(Math.max(1, moveSeconds))}.`),
+];
 
 const backup = ({ id, ageSeconds, keys, isIncremental }) => [
   `${duration(ageSeconds)} ago, ${count(keys, 'key')}`,

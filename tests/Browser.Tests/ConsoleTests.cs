@@ -237,6 +237,20 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
+    public async Task Cluster_page_should_show_the_decision_of_an_autoscaler_on_another_node()
+    {
+        var status = Cluster[0].Running.Parts.Autoscaler;
+        status.RecordAction("scaling from 3 to 4 nodes");
+        status.Publish(new Node.ScaleDecision(Node.ScaleVerdict.Changing, 4, "n4 is joining"), TimeSpan.FromHours(5));
+        await using var page = await browser.OpenAsync(Cluster[1], "cluster");
+        var section = page.Tab.GetByLabel("Autoscaler");
+        await ConsolePage.SeesAsync(section, "Target of 4 nodes: n4 is joining.");
+        await ConsolePage.SeesAsync(section, "scaling from 3 to 4 nodes.Runs on n1. Filling a new node takes about 5 h.");
+        status.Clear();
+        await Assertions.Expect(section).ToBeHiddenAsync();
+    }
+
+    [BrowserFact]
     public async Task Last_backup_should_appear_when_it_is_recorded()
     {
         await using var page = await browser.OpenAsync(Cluster[1], "cluster");

@@ -55,6 +55,8 @@ internal static class StatusCommand
                 Print(warning, console);
             foreach (var line in Condition(status))
                 console.MarkupLine(line);
+            if (status.Autoscaler is { } autoscaler)
+                Print(autoscaler, console);
         }
 
         var table = new Table().Border(TableBorder.Rounded);
@@ -87,6 +89,14 @@ internal static class StatusCommand
             console.MarkupLineInterpolated($"  {step}");
         if (finding.Command is { } command)
             console.MarkupLineInterpolated($"  [bold]{command}[/]");
+    }
+
+    private static void Print(AutoscalerInfo autoscaler, IAnsiConsole console)
+    {
+        var mode = autoscaler.IsDryRun ? " (dry run)" : "";
+        console.MarkupLineInterpolated($"Autoscaler on {autoscaler.Node}{mode}: {autoscaler.Reason}");
+        if (autoscaler is { LastAction: { } action, LastActionAt: { } time })
+            console.MarkupLineInterpolated($"  Last action, at {Utc(time)}: {action}");
     }
 
     private static string Utc(DateTimeOffset time) =>

@@ -188,7 +188,8 @@ public static class AkkaKvHosting
             builder.WithSingleton<AutoscalerActor>(
                 "akkakv-autoscaler",
                 (_, _, _) => AutoscalerActor.Props(
-                    node.Context, node.Peers, node.Lifecycle, node.RingChanges, () => AutoscalerActor.ProviderOf(settings.Autoscale)),
+                    node.Context, node.Peers, node.Lifecycle, node.RingChanges, node.Autoscaler,
+                    () => AutoscalerActor.ProviderOf(settings.Autoscale)),
                 new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
         }
 

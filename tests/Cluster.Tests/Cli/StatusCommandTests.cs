@@ -45,6 +45,25 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Status_should_show_the_decision_of_the_autoscaler()
+    {
+        const string Autoscaler = """
+            "autoscaler":{"node":"n2","reason":"[n4] is joining","lastAction":"scaling from 3 to 4 nodes",
+            "lastActionAt":"2026-01-31T12:00:00.000Z"},"space":{
+            """;
+        await using var server = await ServerAsync(200, Serving.Replace("\"space\":{", Autoscaler, StringComparison.Ordinal));
+
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
+
+        Assert.Contains(
+            """
+            Autoscaler on n2: [n4] is joining
+              Last action, at 2026-01-31 12:00:00 UTC: scaling from 3 to 4 nodes
+            """,
+            run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_should_fit_on_one_screen()
     {
         await using var server = await ServerAsync(200, Serving);

@@ -15,7 +15,8 @@ namespace AkkaKv.Node;
 /// step changes the ring the way an operator's command does, so it is safe to have two singletons, or none, for a while.</para>
 /// <code>
 /// Tick         queries the members for their load, and the provider for its node count
-/// LoadReport   from a member
+/// NodeReport   from a member
+/// LoadReport   from a member whose release has no NodeReport
 /// Counted      the provider's response; starts the next step
 /// Acted        the step has finished or failed
 /// </code>
@@ -28,6 +29,9 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     /// </summary>
     private const int ReportsKept = 3;
 
+    /// <summary>The rate at which a node receives data while clients saturate the cluster.</summary>
+    private const double MoveBytesPerSecond = 30e6;
+
     private static readonly TimeSpan MinimumReportLifetime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
@@ -38,28 +42,35 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private readonly AutoscaleSettings _settings;
     private readonly INodeProvider? _provider;
     private readonly Autoscaler _autoscaler;
+    private readonly AutoscalerStatus _status;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Dictionary<ulong, (LoadReport Report, long At)> _reports = [];
+    private readonly Dictionary<ulong, (NodeLoad Load, long At)> _reports = [];
 
     /// <summary>The provider's target node count; null before this actor's first decision.</summary>
     private int? _wanted;
+
+    /// <summary>The member count that the growth in progress will reach; null if there is none.</summary>
+    private int? _growingTo;
     private bool _isBusy;
 
     /// <summary>The last message logged, or its verdict.</summary>
     private string _lastLogged = "";
 
-    public AutoscalerActor(NodeContext node, PeerTable peers, NodeLifecycle life, RingChanges changes, Func<INodeProvider?> provider)
+    public AutoscalerActor(
+        NodeContext node, PeerTable peers, NodeLifecycle life, RingChanges changes, AutoscalerStatus status, Func<INodeProvider?> provider)
     {
         _node = node;
         _peers = peers;
         _life = life;
         _changes = changes;
+        _status = status;
         _settings = node.Settings.Autoscale;
         _provider = provider();
         _autoscaler = new Autoscaler(_settings);
         Receive<Tick>(_ => OnTick());
-        Receive<LoadReport>(report => _reports[report.Replica] = (report, Now));
+        Receive<NodeReport>(report => OnReport(report.Replica, name => NodeLoad.Of(name, report)));
+        Receive<LoadReport>(report => OnReport(report.Replica, name => NodeLoad.Of(name, report)));
         Receive<Counted>(OnCounted);
         Receive<Acted>(OnActed);
     }
@@ -73,8 +84,10 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, PeerTable peers, NodeLifecycle life, RingChanges changes, Func<INodeProvider?> provider) =>
-        Akka.Actor.Props.Create(() => new AutoscalerActor(node, peers, life, changes, provider));
+    public static Props Props(
+        NodeContext node, PeerTable peers, NodeLifecycle life, RingChanges changes, AutoscalerStatus status,
+        Func<INodeProvider?> provider) =>
+        Akka.Actor.Props.Create(() => new AutoscalerActor(node, peers, life, changes, status, provider));
 
     /// <summary>Creates the configured provider; null if there is none, or the autoscaler is off or in dry-run mode.</summary>
     public static INodeProvider? ProviderOf(AutoscaleSettings settings) =>
@@ -99,6 +112,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     protected override void PostStop()
     {
         _stopping.Cancel();
+        _status.Clear();
         _provider?.Dispose();
     }
 
@@ -110,7 +124,10 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         {
             var at = _peers.Addresses.Of(member);
             var address = member.ReplicaId == _node.Self ? self : new Address(self.Protocol, self.System, at.Host, at.Port);
-            Context.ActorSelection(new RootActorPath(address) + LoadReporterActor.Path).Tell(new LoadQuery(ring.Epoch));
+            object query = _peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports)
+                ? new NodeReportQuery(WithHistory: false)
+                : new LoadQuery(ring.Epoch);
+            Context.ActorSelection(new RootActorPath(address) + LoadReporterActor.Path).Tell(query);
         }
 
         if (_isBusy) return;
@@ -128,6 +145,11 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         }, failure => new Counted(0, failure));
     }
 
+    private void OnReport(ulong replica, Func<string, NodeLoad?> read)
+    {
+        if (read(_node.NameOf(new ReplicaId(replica))) is { } load) _reports[replica] = (load, Now);
+    }
+
     private void OnCounted(Counted counted)
     {
         _isBusy = false;
@@ -135,6 +157,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         if (counted.Failure is not null)
         {
             LogOnce($"Scaling is on hold because the node provider is not responding: {counted.Failure}");
+            PublishState(ring, ScaleVerdict.ProviderError, $"the node provider is not responding: {counted.Failure}");
             return;
         }
 
@@ -142,9 +165,11 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         switch (Fleet.Next(ring, counted.Count, provider.NameOf, outside, _wanted))
         {
             case FleetStep.Stop { Name: var name }:
+                PublishState(ring, ScaleVerdict.Changing, $"{name} is being stopped");
                 Change(counted.Count, counted.Count - 1, $"{name} has left the ring");
                 break;
             case FleetStep.Join { Cards: var cards }:
+                PublishState(ring, ScaleVerdict.Changing, "new nodes are joining the ring");
                 Propose($"Adding new nodes to the ring: {string.Join(", ", cards.Select(card => card.Name))}", before =>
                 {
                     var due = cards.Where(card => before.Members.All(member => member.ReplicaId.Value != card.Replica)).ToList();
@@ -163,7 +188,9 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private void Decide(RingDocument ring, string? change, int count)
     {
         var isMoving = change is null && ring.Partitions.Any(partition => partition.Phase != MovePhase.None);
-        var decision = _autoscaler.Decide(LoadOf(ring, isMoving ? "partitions are moving" : change), Now);
+        var load = LoadOf(ring, isMoving ? "partitions are moving" : change);
+        var decision = _autoscaler.Decide(load, Now);
+        Publish(decision, load);
         if (_provider is not { } provider)
         {
             var isChange = decision.Verdict is ScaleVerdict.Grow or ScaleVerdict.Shrink;
@@ -175,15 +202,17 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         switch (decision.Verdict)
         {
             case ScaleVerdict.Grow:
+                _status.RecordAction(decision.Reason);
                 Change(count, count + decision.Nodes - ring.Members.Count(member => member.TakesShare), decision.Reason);
                 break;
             case ScaleVerdict.Shrink when count == 0:
                 LogOnce("Cannot scale in, because the provider manages none of the ring's nodes");
                 break;
             case ScaleVerdict.Shrink:
+                _status.RecordAction(decision.Reason);
                 var name = provider.NameOf(count - 1);
                 Propose(
-                    $"Removing {name} from the ring. {decision.Reason}",
+                    $"Removing {name} from the ring: {decision.Reason}",
                     before => Fleet.LatestOf(before, name) is { State: RingMemberState.Member }
                         ? RingChange.Apply(before, [new LeaveEdit(name)])
                         : null,
@@ -199,20 +228,39 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     {
         var members = ring.Members.Where(member => member.TakesShare).ToList();
         var since = Now - (long)Math.Max(ReportsKept * _settings.Interval.TotalMilliseconds, MinimumReportLifetime.TotalMilliseconds);
-        ImmutableArray<NodeLoad> loads =
-        [
-            .. members.Where(member => IsKnown(member)).Select(member =>
-            {
-                var report = _reports[member.ReplicaId.Value].Report;
-                return new NodeLoad(
-                    member.Name, report.RequestsPerSecond, TimeSpan.FromMicroseconds(report.P99Microseconds), report.DataBytes,
-                    report.FreeBytes);
-            }),
-        ];
-        return new ClusterLoad(
-            members.Count, ring.Replicas, loads, [.. members.Where(member => !IsKnown(member)).Select(member => member.Name)], change);
+        foreach (var (replica, _) in _reports.Where(report => report.Value.At < since).ToList()) _reports.Remove(replica);
+        var reported = members.ToLookup(member => _reports.ContainsKey(member.ReplicaId.Value));
+        ImmutableArray<NodeLoad> loads = [.. reported[true].Select(member => _reports[member.ReplicaId.Value].Load)];
+        return new ClusterLoad(members.Count, ring.Replicas, loads, [.. reported[false].Select(member => member.Name)], change)
+        {
+            MoveTime = MoveTimeOf(loads),
+        };
+    }
 
-        bool IsKnown(RingMember member) => _reports.TryGetValue(member.ReplicaId.Value, out var known) && known.At >= since;
+    /// <summary>Estimates how long one more node takes to receive its share of the data under load.</summary>
+    private TimeSpan MoveTimeOf(ImmutableArray<NodeLoad> loads)
+    {
+        var bytes = loads.Sum(load => (double)load.DataBytes) / (loads.Length + 1);
+        return TimeSpan.FromSeconds(bytes / Math.Min(MoveBytesPerSecond, _node.Settings.Transfers.BytesPerSecond));
+    }
+
+    /// <summary>Publishes a state in which the load is not evaluated.</summary>
+    private void PublishState(RingDocument ring, ScaleVerdict verdict, string reason)
+    {
+        var load = LoadOf(ring, null);
+        Publish(new ScaleDecision(verdict, load.Nodes, reason), load);
+    }
+
+    private void Publish(ScaleDecision decision, ClusterLoad load)
+    {
+        // The ring does not include nodes that are still starting, so a change keeps the node count that began it.
+        _growingTo = decision.Verdict switch
+        {
+            ScaleVerdict.Grow when _provider is not null => decision.Nodes,
+            ScaleVerdict.Changing or ScaleVerdict.ProviderError => _growingTo,
+            _ => null,
+        };
+        _status.Publish(decision with { Nodes = _growingTo ?? decision.Nodes }, load.MoveTime);
     }
 
     /// <summary>Tells the provider to change the node count.</summary>
@@ -253,7 +301,8 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         if (acted.Wanted is { } wanted) _wanted = wanted;
         if (acted.Failure is null) return;
         _log.Warning("Autoscaler: a step failed and will be retried ({0}): {1}", acted.Description, acted.Failure);
-        _autoscaler.Rest(Now);
+        _status.RecordAction($"a step failed and will be retried ({acted.Description}): {acted.Failure}");
+        _autoscaler.RestartCooldown(Now);
     }
 
     /// <summary>Logs a message, unless it repeats the last one.</summary>

@@ -4,12 +4,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/load</c>: reports this node's load and disk space to the autoscaler, and a detailed report to members that serve a
-/// status request. It also polls the members' reports, so that a status request has recent findings even if a member responds slowly.
+/// <c>/user/akkakv/load</c>: reports this node's statistics to the autoscaler and to members that serve a status request. It also polls the
+/// members' reports, so that a status request has recent findings even if a member responds slowly.
 /// </summary>
 /// <remarks>
 /// <code>
-/// LoadQuery         -> LoadReport
+/// LoadQuery         -> LoadReport, for the autoscaler of an older release
 /// NodeReportQuery   -> NodeReport
 /// Poll              refreshes the members' reports
 /// </code>

@@ -2,18 +2,6 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Node;
 
-/// <summary>The load of one member, and its disk space.</summary>
-/// <param name="Name">The member's name.</param>
-/// <param name="RequestsPerSecond">The rate of reads and writes that it coordinated over the last ten seconds.</param>
-/// <param name="P99">The 99th percentile of their latency.</param>
-/// <param name="DataBytes">Bytes of its stores.</param>
-/// <param name="FreeBytes">Free bytes on its disk.</param>
-internal readonly record struct NodeLoad(string Name, double RequestsPerSecond, TimeSpan P99, long DataBytes, long FreeBytes)
-{
-    /// <summary>The fraction of usable disk space that the stores occupy, from 0 to 1. Other data on the disk is excluded.</summary>
-    public double UsedSpace => DataBytes + FreeBytes <= 0 ? 0 : (double)DataBytes / (DataBytes + FreeBytes);
-}
-
 /// <summary>The load of the cluster, as the autoscaler sees it.</summary>
 /// <param name="Nodes">Members that own partitions or are about to.</param>
 /// <param name="Replicas">The replica count, N, which is also the minimum member count.</param>
@@ -21,41 +9,28 @@ internal readonly record struct NodeLoad(string Name, double RequestsPerSecond, 
 /// <param name="Missing">The names of the members that did not respond.</param>
 /// <param name="Change">A clause that describes the change in progress, or null.</param>
 internal sealed record ClusterLoad(
-    int Nodes, int Replicas, ImmutableArray<NodeLoad> Reports, ImmutableArray<string> Missing, string? Change);
-
-/// <summary>What the autoscaler concludes from a load.</summary>
-internal enum ScaleVerdict
+    int Nodes, int Replicas, ImmutableArray<NodeLoad> Reports, ImmutableArray<string> Missing, string? Change)
 {
-    /// <summary>The load is within the thresholds.</summary>
-    Steady,
+    private const double SaturatedUtilization = 0.95;
 
-    /// <summary>A change is in progress.</summary>
-    Unsettled,
+    /// <summary>The estimated time to stream its data to a new node under load.</summary>
+    public TimeSpan MoveTime { get; init; }
 
-    /// <summary>Not every member's load is known.</summary>
-    Blind,
+    public double RequestsPerNode => Reports.Sum(node => node.RequestsPerSecond) / Nodes;
 
-    /// <summary>The load is high, but not for long enough yet.</summary>
-    High,
+    /// <summary>True if the nodes have no spare time, so that clients may want more than the reports show.</summary>
+    public bool IsSaturated =>
+        Reports.Average(node => Math.Max(node.CpuUtilization ?? 0, node.LoopUtilization ?? 0)) >= SaturatedUtilization;
 
-    /// <summary>The load is low, but not for long enough yet.</summary>
-    Low,
-
-    /// <summary>The number of nodes should change, but the latest change is too recent.</summary>
-    Resting,
-
-    /// <summary>There should be more nodes, but the maximum is reached.</summary>
-    Limited,
-
-    /// <summary>Add nodes.</summary>
-    Grow,
-
-    /// <summary>Remove one node.</summary>
-    Shrink,
+    /// <summary>
+    /// The fraction of all requests that go to one key, if it is at least half; otherwise 0. The same number of replicas serve that key in
+    /// a cluster of any size. Below half, new nodes can still take over most of their other work.
+    /// </summary>
+    public double DominantKeyShare()
+    {
+        var total = RequestsPerNode * Nodes;
+        var hottest = Reports.Select(node => node.HottestKey).OfType<HotKeyInfo>().GroupBy(key => (key.Key, key.Key64))
+            .Select(reports => reports.Sum(key => key.PerSecond)).DefaultIfEmpty().Max();
+        return total > 0 && hottest >= total / 2 ? Math.Min(hottest / total, 1) : 0;
+    }
 }
-
-/// <summary>The autoscaler's decision.</summary>
-/// <param name="Verdict">The conclusion.</param>
-/// <param name="Nodes">How many members there should be.</param>
-/// <param name="Reason">A human-readable reason.</param>
-internal sealed record ScaleDecision(ScaleVerdict Verdict, int Nodes, string Reason);

@@ -17,6 +17,9 @@ internal sealed record ProcessInfo
     [Description("The number of CPUs that are available to the process.")]
     public int CpuCount { get; set; }
 
+    [Description("The busy fraction of the busiest event loop in the last few seconds. Older releases omit it.")]
+    public double? LoopUtilization { get; set; }
+
     [Description("The resident memory of the process.")]
     public long MemoryBytes { get; set; }
 

@@ -29,6 +29,9 @@ internal sealed record MemberStatistics
 
     public SecurityInfo? Security { get; set; }
 
+    [Description("Present if the autoscaler runs on this member.")]
+    public AutoscalerInfo? Autoscaler { get; set; }
+
     public LoadHistoryInfo? History { get; set; }
 }
 

@@ -8,7 +8,7 @@ public enum AutoscaleMode
     /// <summary>The autoscaler does not run.</summary>
     Off,
 
-    /// <summary>The autoscaler only logs its decisions.</summary>
+    /// <summary>The autoscaler only reports its decisions.</summary>
     DryRun,
 
     /// <summary>The autoscaler starts and stops nodes.</summary>
@@ -33,6 +33,9 @@ public sealed record KubernetesProviderSettings(string Namespace, string Statefu
 /// <summary>The autoscaler's thresholds and provider. A high threshold of 0 disables its signal.</summary>
 public sealed record AutoscaleSettings
 {
+    /// <summary>The request rate thresholds that complete a configuration that sets only one of the two.</summary>
+    private static readonly (long High, long Low) DefaultRequests = (20_000, 8_000);
+
     /// <summary>Whether the autoscaler acts.</summary>
     public required AutoscaleMode Mode { get; init; }
 
@@ -44,6 +47,18 @@ public sealed record AutoscaleSettings
 
     /// <summary>How often the autoscaler checks the load.</summary>
     public required TimeSpan Interval { get; init; }
+
+    /// <summary>The autoscaler adds nodes if the average CPU utilization is above this fraction (0 to 1).</summary>
+    public double CpuHigh { get; init; }
+
+    /// <summary>The autoscaler removes a node only if the average CPU utilization would be at most this fraction (0 to 1).</summary>
+    public double CpuLow { get; init; }
+
+    /// <summary>The autoscaler adds nodes if the average event loop utilization is above this fraction (0 to 1).</summary>
+    public double LoopHigh { get; init; }
+
+    /// <summary>The autoscaler removes a node only if the average event loop utilization would be at most this fraction (0 to 1).</summary>
+    public double LoopLow { get; init; }
 
     /// <summary>The autoscaler adds nodes if the requests per second per node exceed this.</summary>
     public required long RequestsHigh { get; init; }
@@ -83,6 +98,8 @@ public sealed record AutoscaleSettings
         const string Root = "akkakv.autoscale";
         var (longest, day) = (TimeSpan.FromHours(1), TimeSpan.FromDays(1));
         var provider = read.Choice($"{Root}.provider", ("none", "none"), ("local", "local"), ("kubernetes", "kubernetes"));
+        var requestsHigh = ReadRate(read, $"{Root}.requests-per-second.high");
+        var requestsLow = ReadRate(read, $"{Root}.requests-per-second.low");
         var settings = new AutoscaleSettings
         {
             Mode = read.Choice(
@@ -91,8 +108,12 @@ public sealed record AutoscaleSettings
             Least = read.Number($"{Root}.least", 1, 1000),
             Most = read.Number($"{Root}.most", 1, 1000),
             Interval = read.Duration($"{Root}.interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(5)),
-            RequestsHigh = read.LongNumber($"{Root}.requests-per-second.high", 0, long.MaxValue),
-            RequestsLow = read.LongNumber($"{Root}.requests-per-second.low", 0, long.MaxValue),
+            CpuHigh = read.Number($"{Root}.cpu-percent.high", 0, 100) / 100.0,
+            CpuLow = read.Number($"{Root}.cpu-percent.low", 0, 100) / 100.0,
+            LoopHigh = read.Number($"{Root}.loop-percent.high", 0, 100) / 100.0,
+            LoopLow = read.Number($"{Root}.loop-percent.low", 0, 100) / 100.0,
+            RequestsHigh = requestsHigh ?? (requestsLow is null ? 0 : DefaultRequests.High),
+            RequestsLow = requestsLow ?? DefaultRequests.Low,
             P99High = read.Duration($"{Root}.p99.high", TimeSpan.Zero, RequestLimits.MaximumTimeout),
             P99Low = read.Duration($"{Root}.p99.low", TimeSpan.Zero, RequestLimits.MaximumTimeout),
             SpaceHigh = read.Number($"{Root}.space-percent.high", 0, 100) / 100.0,
@@ -120,11 +141,16 @@ public sealed record AutoscaleSettings
             read.Fail($"{Root}.least", $"is {settings.Least}, fewer than akkakv.cluster.replicas ({replicas})", "akkakv.cluster.replicas");
         if (settings.Most < settings.Least && read.AreValid($"{Root}.least"))
             read.Fail($"{Root}.most", $"is {settings.Most}, less than {Root}.least ({settings.Least})", $"{Root}.least");
+        CheckThresholds(read, $"{Root}.cpu-percent", settings.CpuHigh, settings.CpuLow);
+        CheckThresholds(read, $"{Root}.loop-percent", settings.LoopHigh, settings.LoopLow);
         CheckThresholds(read, $"{Root}.requests-per-second", settings.RequestsHigh, settings.RequestsLow);
         CheckThresholds(read, $"{Root}.p99", settings.P99High.TotalMilliseconds, settings.P99Low.TotalMilliseconds);
         CheckThresholds(read, $"{Root}.space-percent", settings.SpaceHigh, settings.SpaceLow);
         return settings;
     }
+
+    private static long? ReadRate(SettingsReader read, string key) =>
+        read.Text(key).Equals("auto", StringComparison.OrdinalIgnoreCase) ? null : read.LongNumber(key, 0, long.MaxValue);
 
     // Thresholds that are too close together would make the cluster size oscillate.
     private static void CheckThresholds(SettingsReader read, string key, double high, double low)

@@ -79,6 +79,7 @@ internal static class StatusEndpoint
                 : null,
             Repair = local.Repair,
             LastBackup = node.Backups.LastBackup.Latest,
+            Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
             FailuresSurvivable = view.FailuresSurvivable,
             PartitionsWithoutWriteQuorum = view.PartitionsWithoutWriteQuorum,
             PartitionsWithoutMajority = view.Ring.Conflicts.HasStrong ? view.PartitionsWithoutMajority : null,

@@ -20,7 +20,13 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
     private readonly Dictionary<bool, (long At, Task<ImmutableDictionary<ReplicaId, JsonElement>> Reports)> _latest = [];
     private ImmutableDictionary<ReplicaId, SecurityInfo> _security = [];
     private ImmutableDictionary<ReplicaId, SpaceInfo> _space = [];
+    private ImmutableDictionary<ReplicaId, AutoscalerInfo> _autoscalers = [];
     private volatile RequestMemberReport _ask = (_, _) => Task.FromResult<NodeReport?>(null);
+
+    /// <summary>The latest decision of an autoscaler that runs on a reachable peer; null if none has been reported.</summary>
+    public AutoscalerInfo? PeerAutoscaler => Volatile.Read(ref _autoscalers)
+        .Where(report => report.Key != node.Self && peers.IsReachable(report.Key))
+        .Select(report => report.Value).MaxBy(info => info.DecidedAt);
 
     /// <summary>Sends later queries through a new actor system.</summary>
     public void Attach(RequestMemberReport ask) => _ask = ask;
@@ -68,6 +74,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
             .ToImmutableDictionary(response => response.ReplicaId, response => response.Json!.Value);
         ImmutableInterlocked.Update(ref _security, known => Sections("security", ring, reports, known));
         ImmutableInterlocked.Update(ref _space, known => Sections("space", ring, reports, known));
+        ImmutableInterlocked.Update(ref _autoscalers, known => Sections("autoscaler", ring, reports, known));
         return reports;
     }
 

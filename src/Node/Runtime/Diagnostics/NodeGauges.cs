@@ -26,6 +26,7 @@ internal static class NodeGauges
         ShowDisk(meter, parts);
         ShowSpace(meter, parts);
         ShowCertificates(meter, parts);
+        ScalingGauges.Show(meter, parts);
     }
 
     private static void ShowRequests(Meter meter, NodeParts parts)

@@ -19,6 +19,7 @@ internal static class SelfReport
         report.Http = node.Lifecycle.HttpAddress?.ToString();
         report.Process = Process(node);
         report.Security = Security(node);
+        report.Autoscaler = node.Autoscaler.Latest;
         if (withHistory) report.History = History(node.Traffic.History);
         return ApiJson.Serialize(report);
     }
@@ -129,6 +130,7 @@ internal static class SelfReport
         UptimeSeconds = (long)node.Context.Uptime.TotalSeconds,
         CpuCores = node.Cpu.Cores is { } cores ? Math.Round(cores, 3) : null,
         CpuCount = Environment.ProcessorCount,
+        LoopUtilization = node.Loops.Utilization is { } busy ? Math.Round(busy, 3) : null,
         MemoryBytes = Environment.WorkingSet,
         MemoryLimitBytes = node.Disk.Memory.TotalBytes,
     };

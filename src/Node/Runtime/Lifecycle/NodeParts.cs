@@ -29,6 +29,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Backups = new BackupHandle(context, Replicas.AskAsync);
         Certificates = new NodeCertificates(context.Settings.Security, context.Time);
         Cpu = new CpuMeter(context.Time, () => Environment.CpuUsage.TotalTime);
+        Loops = new LoopMeter(context.Time);
+        Autoscaler = new AutoscalerStatus(context);
         disk.Directory.Purges.PartitionAround = context.PartitionAround;
         disk.Gate.Ring = () => context.Ring;
         NodeGauges.Show(this);
@@ -79,6 +81,11 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
 
     /// <summary>The recent CPU use of the process.</summary>
     public CpuMeter Cpu { get; }
+
+    /// <summary>The recent utilization of the event loops.</summary>
+    public LoopMeter Loops { get; }
+
+    public AutoscalerStatus Autoscaler { get; }
 
     /// <summary>Opens watches for clients.</summary>
     public WatchHandle Watches { get; } = new();

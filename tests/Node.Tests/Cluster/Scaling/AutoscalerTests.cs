@@ -36,7 +36,8 @@ public sealed class AutoscalerTests
         Pass(1);
         var decision = Decide(Load(3, requests: 1600));
         Assert.Equal((ScaleVerdict.Grow, 5), (decision.Verdict, decision.Nodes));
-        Assert.Equal("1600 requests/s per node is above 1000, sustained for 00:00:30: scaling from 3 to 5 nodes", decision.Reason);
+        Assert.Equal(
+            "the request rate per node (1600/s) is above 1000/s, sustained for 00:00:30: scaling from 3 to 5 nodes", decision.Reason);
     }
 
     [Fact]
@@ -57,7 +58,7 @@ public sealed class AutoscalerTests
     {
         Assert.Equal((ScaleVerdict.Grow, 6), Lasting(Load(3, requests: 9000), 30));
         Assert.Equal((ScaleVerdict.Grow, 6), Lasting(Load(4, requests: 9000), 30));
-        Assert.Equal((ScaleVerdict.Limited, 6), Lasting(Load(6, requests: 9000), 30));
+        Assert.Equal((ScaleVerdict.AtMaximum, 6), Lasting(Load(6, requests: 9000), 30));
     }
 
     [Fact]
@@ -112,11 +113,11 @@ public sealed class AutoscalerTests
         PassCoolDown();
         Decide(Load(3, requests: 1600));
         Pass(30);
-        Assert.Equal(ScaleVerdict.Unsettled, Decide(Load(3, requests: 1600) with { Change = "partitions are moving" }).Verdict);
+        Assert.Equal(ScaleVerdict.Changing, Decide(Load(3, requests: 1600) with { Change = "partitions are moving" }).Verdict);
         Pass(1);
         Assert.Equal(ScaleVerdict.High, Decide(Load(4, requests: 1600)).Verdict);
         Pass(60);
-        Assert.Equal(ScaleVerdict.Resting, Decide(Load(4, requests: 1600)).Verdict);
+        Assert.Equal(ScaleVerdict.Cooldown, Decide(Load(4, requests: 1600)).Verdict);
         Pass(60);
         Assert.Equal((ScaleVerdict.Grow, 6), Of(Decide(Load(4, requests: 1600))));
     }
@@ -126,7 +127,7 @@ public sealed class AutoscalerTests
     {
         Decide(Load(3, requests: 1600));
         Pass(60);
-        Assert.Equal(ScaleVerdict.Resting, Decide(Load(3, requests: 1600)).Verdict);
+        Assert.Equal(ScaleVerdict.Cooldown, Decide(Load(3, requests: 1600)).Verdict);
     }
 
     [Fact]
@@ -135,20 +136,72 @@ public sealed class AutoscalerTests
         PassCoolDown();
         Decide(Load(5, requests: 0));
         Pass(300);
-        var blind = Load(5, requests: 0);
-        blind = blind with { Reports = blind.Reports.RemoveAt(4), Missing = ["n5"] };
-        var decision = Decide(blind);
-        Assert.Equal((ScaleVerdict.Blind, "no load report from n5"), (decision.Verdict, decision.Reason));
+        var partial = Load(5, requests: 0);
+        partial = partial with { Reports = partial.Reports.RemoveAt(4), Missing = ["n5"] };
+        var decision = Decide(partial);
+        Assert.Equal((ScaleVerdict.MissingReports, "no load report from n5"), (decision.Verdict, decision.Reason));
         Assert.Equal(ScaleVerdict.Low, Decide(Load(5, requests: 0)).Verdict);
     }
 
     [Fact]
     public void Signal_with_a_zero_threshold_should_be_ignored()
     {
-        var deaf = new Autoscaler(Settings with { RequestsHigh = 0, P99High = TimeSpan.Zero, SpaceHigh = 0 });
-        deaf.Decide(Load(5, requests: 9000), 0);
-        Assert.Equal(ScaleVerdict.Steady, deaf.Decide(Load(5, requests: 9000, milliseconds: 900, used: 1), 3_600_000).Verdict);
-        Assert.Equal(ScaleVerdict.Steady, deaf.Decide(Load(5, requests: 0), 7_200_000).Verdict);
+        var disabled = new Autoscaler(Settings with { RequestsHigh = 0, P99High = TimeSpan.Zero, SpaceHigh = 0, CpuHigh = 0, LoopHigh = 0 });
+        disabled.Decide(Load(5, requests: 9000), 0);
+        Assert.Equal(ScaleVerdict.Steady, disabled.Decide(Load(5, requests: 9000, milliseconds: 900, used: 1), 3_600_000).Verdict);
+        Assert.Equal(ScaleVerdict.Steady, disabled.Decide(Load(5, requests: 0), 7_200_000).Verdict);
+    }
+
+    [Theory]
+    [InlineData(0.9, 0.1)]
+    [InlineData(0.1, 0.9)]
+    [InlineData(0.9, null)]
+    public void High_utilization_should_add_nodes_only_if_requests_explain_it(double cpu, double? loop)
+    {
+        Assert.Equal((ScaleVerdict.Grow, 4), Lasting(Load(3, requests: 950, cpu: cpu, loop: loop), 30));
+        Assert.Equal((ScaleVerdict.Steady, 5), Lasting(Load(5, requests: 1, milliseconds: 200, cpu: cpu, loop: loop), 300));
+    }
+
+    [Fact]
+    public void Signal_that_one_member_does_not_report_should_prevent_shrinking()
+    {
+        var idle = Load(5, requests: 0);
+        Assert.Equal((ScaleVerdict.Shrink, 4), Lasting(idle, 300));
+        var first = idle.Reports[0];
+        Assert.All(
+            [first with { CpuUtilization = null }, first with { LoopUtilization = null }, first with { FreeBytes = null }],
+            report => Assert.Equal((ScaleVerdict.Steady, 5), Lasting(idle with { Reports = idle.Reports.SetItem(0, report) }, 300)));
+    }
+
+    [Fact]
+    public void Shrinking_should_wait_for_twice_the_move_time()
+    {
+        var idle = Load(5, requests: 0) with { MoveTime = TimeSpan.FromHours(1) };
+        Assert.Equal((ScaleVerdict.Low, 5), Lasting(idle, 7199));
+        Assert.Equal((ScaleVerdict.Shrink, 4), Lasting(idle, 7200));
+    }
+
+    [Fact]
+    public void Hot_key_should_not_prevent_growth_for_other_requests_or_for_disk_usage()
+    {
+        Assert.Equal((ScaleVerdict.HotKey, 3), Lasting(WithHotKey(Load(3, requests: 2000, milliseconds: 80)), 30));
+        Assert.Equal((ScaleVerdict.Grow, 4), Lasting(WithHotKey(Load(3, requests: 3000)), 30));
+        Assert.Equal((ScaleVerdict.Grow, 4), Lasting(WithHotKey(Load(3, requests: 2000, used: 0.8)), 30));
+
+        static ClusterLoad WithHotKey(ClusterLoad load) =>
+            load with { Reports = [.. load.Reports.Select(node => node with { HottestKey = new() { Key = "hot", PerSecond = 1800 } })] };
+    }
+
+    [Theory]
+    [InlineData("", 0, 8000)]
+    [InlineData("high = 50000", 50_000, 8000)]
+    [InlineData("low = 100", 20_000, 100)]
+    [InlineData("high = 0, low = 100", 0, 100)]
+    public void Setting_one_request_rate_threshold_should_give_the_other_its_released_default(string thresholds, long high, long low)
+    {
+        var settings = NodeSettings.FromHocon(
+            $"akkakv {{ node.name = n1, autoscale {{ mode = dry-run, requests-per-second {{ {thresholds} }} }} }}").Autoscale;
+        Assert.Equal((high, low), (settings.RequestsHigh, settings.RequestsLow));
     }
 
     /// <summary>
@@ -178,12 +231,17 @@ public sealed class AutoscalerTests
         }
     }
 
-    private static ClusterLoad Load(int nodes, double requests, double milliseconds = 5, double used = 0.1) => new(
+    private static ClusterLoad Load(
+        int nodes, double requests, double milliseconds = 5, double used = 0.1, double? cpu = 0.1, double? loop = 0.1) => new(
         nodes, 3,
         [
             .. Enumerable.Range(1, nodes).Select(number => new NodeLoad(
                 string.Create(CultureInfo.InvariantCulture, $"n{number}"), requests, TimeSpan.FromMilliseconds(milliseconds),
-                (long)(used * 1000), (long)((1 - used) * 1000))),
+                (long)(used * 1000), (long)((1 - used) * 1000))
+            {
+                CpuUtilization = cpu,
+                LoopUtilization = loop,
+            }),
         ],
         [], null);
 

@@ -123,6 +123,8 @@ public sealed class NodeSettingsTests
     [InlineData("mode = dry-run, least = 2", "akkakv.autoscale.least is 2, fewer than akkakv.cluster.replicas (3)")]
     [InlineData("mode = dry-run, most = 2", "akkakv.autoscale.most is 2, less than akkakv.autoscale.least (3)")]
     [InlineData("mode = dry-run, p99 { high = 20ms, low = 17ms }", "akkakv.autoscale.p99.low is more than 80% of akkakv.autoscale.p99.high")]
+    [InlineData("mode = dry-run, cpu-percent.low = 60", "akkakv.autoscale.cpu-percent.low is more than 80%")]
+    [InlineData("mode = dry-run, loop-percent.low = 70", "akkakv.autoscale.loop-percent.low is more than 80%")]
     [InlineData("mode = on, provider = local", "akkakv.autoscale.local.url is ''")]
     [InlineData("mode = on, provider = kubernetes, kubernetes.stateful-set = \"\"", "akkakv.autoscale.kubernetes.stateful-set is empty")]
     public void Inconsistent_autoscale_settings_should_be_rejected(string autoscale, string error) => Assert.StartsWith(

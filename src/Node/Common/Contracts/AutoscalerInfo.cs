@@ -1,0 +1,48 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+
+namespace AkkaKv.Node;
+
+[Description("The autoscaler's latest decision.")]
+internal sealed record AutoscalerInfo
+{
+    [Description("The node that runs the autoscaler.")]
+    public string Node { get; set; } = "";
+
+    public bool IsDryRun { get; set; }
+
+    [JsonConverter(typeof(UtcMillisecondsConverter))]
+    public DateTimeOffset DecidedAt { get; set; }
+
+    [Description("steady, high, low, cooldown, grow, shrink, changing, at-maximum, hot-key, missing-reports or provider-error.")]
+    public string State { get; set; } = "";
+
+    public string Reason { get; set; } = "";
+
+    public int DesiredNodes { get; set; }
+
+    [Description("The estimated time to stream its data to a new node.")]
+    public double MoveSeconds { get; set; }
+
+    [Description("The enabled signals. Empty if the load was not evaluated, as during a change.")]
+    public IReadOnlyList<ScalingSignalInfo> Signals { get; set; } = [];
+
+    [Description("The latest attempt to resize the cluster since the autoscaler started on this node, and its reason or error.")]
+    public string? LastAction { get; set; }
+
+    [JsonConverter(typeof(UtcMillisecondsConverter))]
+    public DateTimeOffset? LastActionAt { get; set; }
+}
+
+[Description("An autoscaling signal, as a fraction of its high threshold.")]
+internal sealed record ScalingSignalInfo
+{
+    [Description("The name of its settings under akkakv.autoscale.")]
+    public string Name { get; set; } = "";
+
+    [Description("Absent unless every member reports the signal.")]
+    public double? Measured { get; set; }
+
+    [Description("The value expected after the move time, without load that more nodes would not share. The cluster grows above 1.")]
+    public double Forecast { get; set; }
+}

@@ -1,0 +1,36 @@
+using System.Diagnostics.Metrics;
+
+namespace AkkaKv.Node;
+
+/// <summary>The gauges of this node's utilization, and of the autoscaler while it runs on this node.</summary>
+internal static class ScalingGauges
+{
+    public static void Show(Meter meter, NodeParts parts)
+    {
+        var status = parts.Autoscaler;
+        meter.CreateObservableGauge(
+            "akkakv.cpu.utilization", () => IfKnown(parts.Cpu.Cores / Environment.ProcessorCount),
+            "1", "Busy fraction of the CPUs that the process may use");
+        meter.CreateObservableGauge(
+            "akkakv.loop.utilization", () => IfKnown(parts.Loops.Utilization), "1", "Busy fraction of the busiest event loop");
+        meter.CreateObservableGauge(
+            "akkakv.autoscale.state", () => States(status.Latest), "{state}", "1 for the autoscaler's current state, 0 for the others");
+        meter.CreateObservableGauge(
+            "akkakv.autoscale.desired_nodes", () => IfKnown(status.Latest?.DesiredNodes), "{node}", "Node count of the latest decision");
+        meter.CreateObservableGauge(
+            "akkakv.autoscale.move_time", () => IfKnown(status.Latest?.MoveSeconds), "s", "Estimated time to fill a new node");
+        meter.CreateObservableGauge(
+            "akkakv.autoscale.forecast", () => (status.Latest?.Signals ?? []).Select(each => Tagged(each.Forecast, "signal", each.Name)),
+            "1", "A signal's expected value as a fraction of its high threshold");
+    }
+
+    private static IEnumerable<Measurement<double>> States(AutoscalerInfo? latest) => latest is null
+        ? []
+        : Enum.GetValues<ScaleVerdict>().Select(AutoscalerStatus.NameOf)
+            .Select(name => Tagged(name == latest.State ? 1 : 0, "state", name));
+
+    private static Measurement<double>[] IfKnown(double? value) => value is { } known ? [new(known)] : [];
+
+    private static Measurement<double> Tagged(double value, string tag, string name) =>
+        new(value, new KeyValuePair<string, object?>(tag, name));
+}

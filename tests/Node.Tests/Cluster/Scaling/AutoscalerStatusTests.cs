@@ -1,0 +1,33 @@
+namespace AkkaKv.Node.Tests;
+
+public sealed class AutoscalerStatusTests
+{
+    [Fact]
+    public async Task Every_node_should_show_the_decision_and_one_should_export_it()
+    {
+        await using var cluster = await TestCluster.StartAsync(hocon: "akkakv.autoscale { mode = dry-run, least = 4, interval = 100ms }");
+
+        foreach (var node in cluster.Nodes)
+        {
+            await Eventually.HoldsAsync(
+                async () => (await node.Http.GetAsync("/cluster/status")).Json.TryGetProperty("autoscaler", out var autoscaler)
+                    && autoscaler.GetProperty("state").GetString() == "grow" && autoscaler.GetProperty("isDryRun").GetBoolean(),
+                $"{node.Name} shows the decision");
+        }
+
+        var scrapes = await Task.WhenAll(
+            cluster.Nodes.Select(async node => PrometheusText.Parse((await node.Http.GetAsync("/metrics")).Text)));
+        Assert.Equal(4, scrapes.Sum(scrape => scrape.Total("akkakv_autoscale_desired_nodes")));
+        Assert.Equal(1, scrapes.Sum(scrape => scrape.Total("akkakv_autoscale_state")));
+        Assert.Equal(1, scrapes.Sum(scrape => scrape.Total("akkakv_autoscale_state", ("state", "grow"))));
+    }
+
+    [Fact]
+    public void Docs_should_list_every_state()
+    {
+        var page = File.ReadAllText(ConfigFile.RepositoryFile("docs/operate/autoscaling.md"));
+        Assert.All(
+            Enum.GetValues<ScaleVerdict>(),
+            verdict => Assert.Contains($"`{AutoscalerStatus.NameOf(verdict)}`", page, StringComparison.Ordinal));
+    }
+}
