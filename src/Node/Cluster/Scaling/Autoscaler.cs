@@ -17,6 +17,9 @@ namespace AkkaKv.Node;
 /// <param name="settings">Thresholds, limits and durations.</param>
 internal sealed class Autoscaler(AutoscaleSettings settings)
 {
+    /// <summary>A move can take longer than estimated, and the trend lags behind a load that is accelerating.</summary>
+    private const double MoveTimeMargin = 1.5;
+
     /// <summary>The time allowed for the provider to start a node.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromMinutes(2);
 
@@ -57,7 +60,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         }
 
         Invariant.Assert(load.Reports.Length == load.Nodes);
-        var hotShare = load.DominantKeyShare();
+        var hotShare = load.HottestKeyShare();
         ImmutableArray<SignalForecast> signals = [.. _trackers.Select(tracker => tracker.Observe(load, hotShare, LeadTime(load), now))];
         var excess = signals.Where(each => each.Expected > each.Signal.High).MaxBy(each => each.NodesNeeded(load.Nodes));
         var spare = excess is null ? ReasonToShrink(load, signals) : null;
@@ -70,7 +73,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
     }
 
     /// <summary>The time from crossing a threshold until a new node has its data.</summary>
-    private TimeSpan LeadTime(ClusterLoad load) => settings.GrowAfter + StartTime + load.MoveTime;
+    private TimeSpan LeadTime(ClusterLoad load) => settings.GrowAfter + StartTime + (MoveTimeMargin * load.MoveTime);
 
     private ScaleDecision Grow(ClusterLoad load, SignalForecast excess, long now)
     {
@@ -78,7 +81,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         var reason = excess.Current > signal.High
             ? Above(signal, excess.Current)
             : $"{signal.Description} is {signal.Format(excess.Current)} and is expected to exceed {signal.Format(signal.High)} "
-                + Text($"within the {minutes:0} minutes that adding a node takes");
+                + Text($"within the {minutes:0} minutes that adding a node can take");
         // At most double the cluster in one step, because a burst is usually over by the time the new nodes are ready.
         var nodes = Math.Min(Math.Min(excess.NodesNeeded(load.Nodes), 2 * load.Nodes), settings.Most);
         if (nodes <= load.Nodes) return Stay(load, ScaleVerdict.AtMaximum, Text($"{reason}, but the maximum is {settings.Most} nodes"));

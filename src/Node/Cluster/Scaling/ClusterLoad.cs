@@ -22,15 +22,12 @@ internal sealed record ClusterLoad(
     public bool IsSaturated =>
         Reports.Average(node => Math.Max(node.CpuUtilization ?? 0, node.LoopUtilization ?? 0)) >= SaturatedUtilization;
 
-    /// <summary>
-    /// The fraction of all requests that go to one key, if it is at least half; otherwise 0. The same number of replicas serve that key in
-    /// a cluster of any size. Below half, new nodes can still take over most of their other work.
-    /// </summary>
-    public double DominantKeyShare()
+    /// <summary>The fraction of all requests that go to one key. N replicas serve that key in a cluster of any size.</summary>
+    public double HottestKeyShare()
     {
         var total = RequestsPerNode * Nodes;
         var hottest = Reports.Select(node => node.HottestKey).OfType<HotKeyInfo>().GroupBy(key => (key.Key, key.Key64))
             .Select(reports => reports.Sum(key => key.PerSecond)).DefaultIfEmpty().Max();
-        return total > 0 && hottest >= total / 2 ? Math.Min(hottest / total, 1) : 0;
+        return total > 0 ? Math.Min(hottest / total, 1) : 0;
     }
 }

@@ -25,22 +25,26 @@ internal sealed record SignalForecast(ScalingSignal Signal, SignalReading Readin
 /// <summary>Keeps the history of one signal, and forecasts the part of it that more nodes would share.</summary>
 internal sealed class SignalTracker(ScalingSignal signal)
 {
+    /// <summary>Below this share of the requests for one key, new nodes can still take over most of the work of its replicas.</summary>
+    private const double DominantShare = 0.5;
+
     /// <summary>Traffic follows a daily cycle, so its trend does not hold for long. Data grows more steadily.</summary>
     private readonly LoadTrend _trend = new(signal.Kind == SignalKind.Data ? TimeSpan.FromDays(1) : TimeSpan.FromHours(2));
 
     /// <summary>Records a measurement.</summary>
     /// <param name="load">The reports of all members.</param>
-    /// <param name="hotShare">The load's <see cref="ClusterLoad.DominantKeyShare"/>.</param>
+    /// <param name="hotShare">The load's <see cref="ClusterLoad.HottestKeyShare"/>.</param>
     /// <param name="leadTime">How far to look ahead.</param>
     /// <param name="now">Milliseconds of a monotonic clock.</param>
     public SignalForecast Observe(ClusterLoad load, double hotShare, TimeSpan leadTime, long now)
     {
         var reading = signal.Read(load);
-        if (signal.Kind == SignalKind.Latency) return new SignalForecast(signal, reading, hotShare > 0 ? 0 : reading.Demand, 0);
-        var current = signal.Kind == SignalKind.Traffic ? reading.Demand * (1 - hotShare) : reading.Demand;
+        var isDominated = hotShare >= DominantShare;
+        if (signal.Kind == SignalKind.Latency) return new SignalForecast(signal, reading, isDominated ? 0 : reading.Demand, 0);
+        var shared = signal.Kind == SignalKind.Traffic ? reading.Demand * (1 - hotShare) : reading.Demand;
         // The history holds cluster totals, so that it stays valid when the node count changes. A saturated cluster's total is its
         // capacity: recording that would make each growth look like rising demand, and cause more growth.
-        if (signal.Kind == SignalKind.Data || !load.IsSaturated) _trend.Add(now, current * load.Nodes);
-        return new SignalForecast(signal, reading, current, _trend.RiseWithin(leadTime) / load.Nodes);
+        if (signal.Kind == SignalKind.Data || !load.IsSaturated) _trend.Add(now, shared * load.Nodes);
+        return new SignalForecast(signal, reading, isDominated ? shared : reading.Demand, _trend.RiseWithin(leadTime) / load.Nodes);
     }
 }
