@@ -29,9 +29,6 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     /// </summary>
     private const int ReportsKept = 3;
 
-    /// <summary>The rate at which a node receives data while clients saturate the cluster.</summary>
-    private const double MoveBytesPerSecond = 30e6;
-
     private static readonly TimeSpan MinimumReportLifetime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
@@ -238,11 +235,8 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     }
 
     /// <summary>Estimates how long one more node takes to receive its share of the data under load.</summary>
-    private TimeSpan MoveTimeOf(ImmutableArray<NodeLoad> loads)
-    {
-        var bytes = loads.Sum(load => (double)load.DataBytes) / (loads.Length + 1);
-        return TimeSpan.FromSeconds(bytes / Math.Min(MoveBytesPerSecond, _node.Settings.Transfers.BytesPerSecond));
-    }
+    private TimeSpan MoveTimeOf(ImmutableArray<NodeLoad> loads) =>
+        MoveEstimate.UnderLoad(loads.Sum(load => (double)load.DataBytes) / (loads.Length + 1), _node.Settings.Transfers.BytesPerSecond);
 
     /// <summary>Publishes a state in which the load is not evaluated.</summary>
     private void PublishState(RingDocument ring, ScaleVerdict verdict, string reason)

@@ -14,8 +14,17 @@ internal static class MoveEstimate
     private const double SecondsPerTable = 0.02;
     private const double SecondsPerRow = 2.5e-6;
     private const double IdleBytesPerSecond = 200e6;
+    private const double AssumedRowBytes = 250;
 
     private static readonly TimeSpan Longest = TimeSpan.FromDays(3650);
+
+    /// <summary>The time in which a saturated node receives data whose row count is unknown, under a limit in bytes per second.</summary>
+    public static TimeSpan UnderLoad(double bytes, long limit)
+    {
+        var idleSeconds = (bytes / AssumedRowBytes * SecondsPerRow) + (bytes / IdleBytesPerSecond);
+        var seconds = Math.Max(idleSeconds / TimeShares.BusyShareOf(WorkClass.Move), bytes / limit);
+        return TimeSpan.FromSeconds(Math.Min(seconds, Longest.TotalSeconds));
+    }
 
     /// <summary>The time until the busiest node has sent or received all of its partitions.</summary>
     /// <param name="plan">The change.</param>
