@@ -81,4 +81,7 @@ public enum NodeFeature
 
     /// <summary>A node resends a forwarded write that its coordinator reports as overdue. No ring requires this feature.</summary>
     OverdueWrites = 21,
+
+    /// <summary>A node votes on <see cref="MessageKind.PartitionPrepare"/>. No ring requires this feature.</summary>
+    PartitionPromises = 25,
 }

@@ -96,6 +96,9 @@ public enum MessageKind
     /// <summary>A request for a node's keys in byte order.</summary>
     ReplicaKeyScan = 29,
 
+    /// <summary>A Paxos prepare request for all new strong keys of a partition.</summary>
+    PartitionPrepare = 30,
+
     /// <summary><see cref="Protocol.ReplicaRecord"/>.</summary>
     ReplicaRecord = 31,
 

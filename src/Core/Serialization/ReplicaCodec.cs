@@ -49,6 +49,11 @@ internal static class ReplicaCodec
 
     public static HintSettled FromWire(Wire.HintSettled wire) => new(wire.Key.Memory, new ReplicaId(wire.Target), wire.RecordHash);
 
+    public static Wire.PartitionPrepare ToWire(PartitionPrepare prepare) =>
+        new() { FirstToken = prepare.FirstToken, LastToken = prepare.LastToken, Round = prepare.Round };
+
+    public static PartitionPrepare FromWire(Wire.PartitionPrepare wire) => new(wire.FirstToken, wire.LastToken, wire.Round);
+
     public static Wire.HintReport ToWire(HintReport report) =>
         new() { Partitions = Wrap(report.Partitions), PartitionCount = (uint)report.PartitionCount };
 

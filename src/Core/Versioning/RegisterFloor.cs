@@ -4,7 +4,7 @@ namespace AkkaKv.Protocol;
 /// The high-water marks of all strong keys purged from a partition, which an owner keeps in place of their records. They prevent any
 /// earlier ballot, write or revision from being reused.
 /// </summary>
-/// <param name="Round">The highest round promised for any of them. A key without a record accepts only higher rounds.</param>
+/// <param name="Round">The highest round promised for any of them or for the partition. A new key accepts only higher rounds.</param>
 /// <param name="Stamp">The highest stamp of their writes.</param>
 /// <param name="Revision">Their highest revision.</param>
 internal readonly record struct RegisterFloor(ulong Round, ulong Stamp, ulong Revision)

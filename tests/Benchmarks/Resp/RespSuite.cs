@@ -9,6 +9,8 @@ internal static class RespSuite
     private const string AkkaKv = "AkkaKv", Release = "AkkaKv release", Valkey = "Valkey";
     private const string Throughput = "64 connections", Memory = "5,000 connections";
 
+    private sealed record Target(string System, ServerGroup Servers, int Port);
+
     public static async Task<int> RunAsync(RespOptions options)
     {
         string[] systems = options.ReleaseProgram is null ? [AkkaKv, Valkey] : [AkkaKv, Release, Valkey];
@@ -42,33 +44,37 @@ internal static class RespSuite
         await using var release = options.ReleaseProgram is null ? null
             : await StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
-        await ValkeyBenchmark.LoadAsync(valkey.Primary.Port, stop);
-        List<(string System, ServerGroup Servers, int Port, string[] Commands)> runs =
-        [
-            (Valkey, valkey, valkey.Primary.Port, ValkeyBenchmark.DurableSet),
-            (Valkey, valkey, valkey.Primary.Port, ValkeyBenchmark.Get),
-        ];
-        foreach (var (system, servers) in new[] { (AkkaKv, nodes), (Release, release) })
+        List<Target> targets = [new(Valkey, valkey, valkey.Primary.Port), new(AkkaKv, nodes, nodes.Nodes[0].RedisPort!.Value)];
+        if (release is not null) targets.Add(new Target(Release, release, release.Nodes[0].RedisPort!.Value));
+        foreach (var target in targets)
         {
-            if (servers?.Nodes[0].RedisPort is not { } port) continue;
-            await ValkeyBenchmark.LoadAsync(port, stop);
+            await ValkeyBenchmark.LoadAsync(target.Port, stop);
+            if (target.System == Valkey) continue;
             foreach (var command in new[] { ValkeyBenchmark.Set, ValkeyBenchmark.Get })
-            {
-                await ValkeyBenchmark.RunAsync(port, Connections, (options.WarmUpSeconds + 1) / 2, command, stop);
-                runs.Add((system, servers, port, command));
-            }
+                await ValkeyBenchmark.RunAsync(target.Port, Connections, (options.WarmUpSeconds + 1) / 2, command, stop);
         }
 
+        await MeasureAsync(report, options, targets, [("SET", ValkeyBenchmark.Set), ("GET", ValkeyBenchmark.Get)], stop);
+        // New keys come last, because they grow the data and evict the other keys from the caches.
+        await MeasureAsync(report, options, targets, [("SET on new keys", ValkeyBenchmark.SetNew)], stop);
+    }
+
+    private static async Task MeasureAsync(
+        Report report, RespOptions options, List<Target> targets, (string Name, string[] Command)[] workloads, CancellationToken stop)
+    {
+        var runs = targets.SelectMany(target => workloads.Select(workload => (target, workload))).ToList();
         for (var round = 0; round < options.Rounds; round++)
         {
-            foreach (var (system, servers, target, commands) in runs.Skip(round % runs.Count).Concat(runs.Take(round % runs.Count)))
+            foreach (var (target, (name, command)) in runs.Skip(round % runs.Count).Concat(runs.Take(round % runs.Count)))
             {
+                var (system, servers, port) = target;
+                var commands = system == Valkey && command[0] == "SET" ? ValkeyBenchmark.Durable(command) : command;
                 var cpuBefore = servers.CpuSeconds;
-                var rate = await ValkeyBenchmark.RunAsync(target, Connections, options.Seconds, commands, stop);
+                var rate = await ValkeyBenchmark.RunAsync(port, Connections, options.Seconds, commands, stop);
                 var cpu = 1e6 * (servers.CpuSeconds - cpuBefore) / (rate * options.Seconds);
-                await Console.Error.WriteLineAsync($"Round {round + 1}: {system}, {commands[0]}: {Report.Text(rate)} ops/s");
-                report.Add(Throughput, system, new Figure(commands[0], rate, "ops/s", MoreIsBetter: true));
-                report.Add(Throughput, system, new Figure($"{commands[0]} server CPU", cpu, "µs/op", MoreIsBetter: false));
+                await Console.Error.WriteLineAsync($"Round {round + 1}: {system}, {name}: {Report.Text(rate)} ops/s");
+                report.Add(Throughput, system, new Figure(name, rate, "ops/s", MoreIsBetter: true));
+                report.Add(Throughput, system, new Figure($"{name} server CPU", cpu, "µs/op", MoreIsBetter: false));
             }
         }
     }

@@ -14,8 +14,11 @@ internal static class ValkeyBenchmark
 
     public static string[] Get => ["GET", "key:__rand_int__"];
 
+    /// <summary>Writes a key that does not exist yet: the two random numbers allow 40 billion keys.</summary>
+    public static string[] SetNew => ["SET", "new:__rand_int__:__rand_int__", "__data__"];
+
     /// <summary>A write that is on the disks of the primary and one replica before the connection's next write.</summary>
-    public static string[] DurableSet => [.. Set, ";", "WAITAOF", "1", "1", "0"];
+    public static string[] Durable(string[] write) => [.. write, ";", "WAITAOF", "1", "1", "0"];
 
     /// <summary>Writes every key once.</summary>
     public static Task LoadAsync(int port, CancellationToken stop) =>

@@ -37,7 +37,7 @@ public class ProtocolCodecTests
         None=0 Put=1 Delete=2 Get=3 Scan=4 MultiGet=5 MultiPut=6 ClientRingQuery=7 Add=8 Acquire=9 Release=10
         Written=11 Deleted=12 Found=13 NotFound=14 ScanPage=15 Failure=16 MultiReply=17 ClientRing=18 Added=19 Acquired=20
         ReplicaRead=21 ReplicaStore=22 ReplicaScan=23 HintSettled=24 HintReport=25 RegisterPrepare=26 RegisterQuery=27 RegisterAccept=28
-        ReplicaKeyScan=29
+        ReplicaKeyScan=29 PartitionPrepare=30
         ReplicaRecord=31 ReplicaStored=32 ReplicaRows=33 ReplicaRefusal=34 RegisterVote=35 ReplicaKeys=36
         LaneHello=41 LaneWelcome=42 LaneRefused=43 LaneFrame=44 LaneAck=45
         SignOfLife=51
@@ -56,7 +56,7 @@ public class ProtocolCodecTests
     [Fact]
     public void Enumerations_on_the_wire_are_frozen()
     {
-        Assert.Equal("WantedReplicas=1 LargeRings=2 KeepConcurrent=3 MergedRecords=4 NodeReports=5 StrongKeys=6 CounterExpiry=7 StrongRecovery=8 RowStreams=9 KeyIndex=10 Gossip=11 Reclaim=12 AccessControl=13 Restore=15 ProtectedAkkaPort=16 Watch=17 Reservations=18 Channels=19 RestoreConflicts=20 OverdueWrites=21", string.Join(' ', Enum.GetValues<NodeFeature>().Select(feature => $"{feature}={(int)feature}")));
+        Assert.Equal("WantedReplicas=1 LargeRings=2 KeepConcurrent=3 MergedRecords=4 NodeReports=5 StrongKeys=6 CounterExpiry=7 StrongRecovery=8 RowStreams=9 KeyIndex=10 Gossip=11 Reclaim=12 AccessControl=13 Restore=15 ProtectedAkkaPort=16 Watch=17 Reservations=18 Channels=19 RestoreConflicts=20 OverdueWrites=21 PartitionPromises=25", string.Join(' ', Enum.GetValues<NodeFeature>().Select(feature => $"{feature}={(int)feature}")));
         Assert.Equal(
             "Overloaded=1 ReadOnly=2 Unreadable=3 StaleRing=4 Expired=5 Unreachable=6 TooManySiblings=7 Changed=20 Overdue=21 TreeNotReady=40 NotComparable=41 " +
             "StalePurge=50 VectorFull=51 Unconfirmed=60 Rebuilding=61 IndexNotReady=62",

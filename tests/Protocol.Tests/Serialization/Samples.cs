@@ -173,6 +173,7 @@ internal static class Samples
         ["replica-rows-read-to-v1"] = new ReplicaRows([new ReplicaRow(Bytes("row"), Bytes("record"))], IsEnd: false) { ReadTo = Bytes("row-2") },
         ["replica-refusal-v1"] = new ReplicaRefusal(RefusalReason.StaleRing, "epoch 6"),
         ["register-prepare-v1"] = new RegisterPrepare(Bytes("name"), new Ballot(7, 0x1122)),
+        ["partition-prepare-v1"] = new PartitionPrepare(1UL << 56, (2UL << 56) - 1, 7),
         ["register-query-v1"] = new RegisterQuery(Bytes("name")),
         ["register-accept-v1"] = new RegisterAccept(Bytes("name"), Bytes("record")),
         ["register-vote-v1"] = new RegisterVote(true, new Ballot(7, 0x1122)) { Record = Bytes("record") },

@@ -65,7 +65,7 @@ public sealed class ChangedRuleTests
         Become(ConflictPolicy.Strong);
         var id = new WriteId(Guid.Empty, HybridTimestamp.Of(1_800_000_000_000).Value);
         Start(Put() with { WriteId = id });
-        _port.Take<RegisterPrepare>(B);
+        _port.Take<RegisterQuery>(B);
         _port.Asks.Clear();
         Become(ConflictPolicy.Siblings);
         _port.Wait(1_000);

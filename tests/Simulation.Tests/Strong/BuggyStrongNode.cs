@@ -5,7 +5,8 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>
 /// Plants the run's bug around a coordinator: in its client requests, its replica requests, or the responses that it receives.
 /// </summary>
-internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug bug, WallClockLeases wallClock) : StrongNode(node, disks)
+internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug bug, WallClockLeases wallClock)
+    : StrongNode(node, disks, _ => { })
 {
     private readonly Dictionary<byte[], RegisterPromise> _used = new(RowKeyComparer.Instance);
     private readonly Dictionary<byte[], List<Action<ClientReply>>> _reading = new(RowKeyComparer.Instance);
@@ -26,8 +27,8 @@ internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug
         _used.Clear();
         _reading.Clear();
         _told.Clear();
-        // The planted read bugs assume that a read goes to all replicas.
-        environment = environment with { HedgeAfterMilliseconds = null };
+        // The planted read bugs assume that a read goes to all replicas, and the others that every round begins with a prepare.
+        environment = environment with { HedgeAfterMilliseconds = null, PartitionPromises = null };
         // When registers forget something, coordinators must not cache it.
         return base.Begin(IsForgetful ? environment with { PromisedBytesLimit = 0 } : environment);
     }

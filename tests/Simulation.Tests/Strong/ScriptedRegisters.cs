@@ -121,12 +121,21 @@ internal sealed class ScriptedRegisters : IRegisterPort
     /// <summary>Computes a replica's response and updates its row.</summary>
     private ReplicaReply Handle(ReplicaId owner, ReplicaRequest request)
     {
+        if (request is StoreChosenRegister chosen) return Learn(owner, chosen);
         var key = (owner, Convert.ToHexString(request is ReplicaRead read ? read.Key.Span : ((RegisterRequest)request).Key.Span));
         var row = _owners.Rows.TryGetValue(key, out var held) ? held : default(ReadOnlyMemory<byte>?);
         if (request is not RegisterRequest register) return ReplicaReads.ResponseTo((ReplicaRead)request, row, 0);
         var (vote, next) = RegisterAcceptor.Vote(register, row, default);
         if (next is { } record) _owners.Rows[key] = record;
         return vote;
+    }
+
+    private RegisterVote Learn(ReplicaId owner, StoreChosenRegister chosen)
+    {
+        var key = (owner, Convert.ToHexString(chosen.Key.Span));
+        var row = _owners.Rows.TryGetValue(key, out var held) ? held : default(ReadOnlyMemory<byte>?);
+        if (RegisterAcceptor.Learn(chosen.Record, row, default) is { } record) _owners.Rows[key] = record;
+        return new RegisterVote(true, default);
     }
 
     /// <summary>The replicas' rows and ring epoch.</summary>

@@ -106,4 +106,24 @@ internal enum StrongBug
 
     /// <summary>After a recovery, revisions continue from those that the survivors hold.</summary>
     RecoveredWithoutRevisionFloor,
+
+    // BuggyColdKeyNode plants the remaining bugs.
+
+    /// <summary>After a failed accept phase, the proposer finds the same implicit promise and uses it again.</summary>
+    FailedBallotReused,
+
+    /// <summary>A proposer without a cached promise uses the promise that came with another process's write.</summary>
+    ForeignPromiseUsed,
+
+    /// <summary>A proposer takes the promise and the register from one replica instead of a majority.</summary>
+    QueryTrustsOneOwner,
+
+    /// <summary>A floor that a purge or another process has raised counts as this process's partition promise.</summary>
+    ForeignFloorUsed,
+
+    /// <summary>A key that is created without a prepare does not continue from the revisions of purged keys.</summary>
+    QueryOmitsPurgedRevisions,
+
+    /// <summary>A restored disk responds to queries before it is verified.</summary>
+    UnverifiedDiskQueried,
 }

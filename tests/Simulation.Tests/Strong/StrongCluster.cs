@@ -7,9 +7,9 @@ internal sealed class StrongCluster
 {
     public const string Key = "key";
 
-    public StrongCluster(int seed = 1)
+    public StrongCluster(int seed = 1, int spares = 0)
     {
-        Simulation = Simulation.With(Faults.None, seed, nodes: 3, isModelled: false);
+        Simulation = Simulation.With(Faults.None, seed, nodes: 3, spares: spares, isModelled: false);
         Owners = [.. Simulation.OwnersOf(Key)];
         Stamps = new WriteIdSource(Simulation.Chance.Guid()) { Time = new NodeClock(Simulation.Events) };
         SetRule(ConflictPolicy.Strong);

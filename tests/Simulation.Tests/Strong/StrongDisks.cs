@@ -36,7 +36,9 @@ internal sealed class StrongDisks(StrongRun run)
 
     /// <summary>The rejection that a node's disk state causes for a request; null if there is none.</summary>
     public ReplicaRefusal? RefusalOf(SimNode node, ReplicaRequest request) =>
-        _lost == node ? new ReplicaRefusal(RefusalReason.Rebuilding, "its rows were lost")
+        _lost == node && request is not (StoreChosenRegister or PartitionPrepare)
+            ? new ReplicaRefusal(RefusalReason.Rebuilding, "its rows were lost")
+        : run.Bug == StrongBug.UnverifiedDiskQueried && request is RegisterQuery ? null
         : _restored is { } restored && restored.Node == node && run.Bug != StrongBug.UnverifiedDiskVotes ? restored.Gate.WhyNot(request)
         : null;
 

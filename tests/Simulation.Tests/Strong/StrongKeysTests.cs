@@ -33,7 +33,8 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     public void Every_history_should_be_linearizable() => Seeds.Run(
         output, "AKKAKV_STRONG_SEED", DefaultSeeds, (seed, trace) => StrongRun.Run(seed, trace: trace),
         "Found", "NotFound", "Written", "Deleted", "Added", "UnfitValue", "Acquired", "LeaseHeld", "PreconditionFailed", "NotEnoughReplicas",
-        "NoValue", "sent again", "given up", "partition pulled", "partition dropped", "purged", "disk lost", "disk restored", "recovered", "asked by an older ring");
+        "NoValue", "sent again", "given up", "partition pulled", "partition dropped", "purged", "disk lost", "disk restored", "recovered", "asked by an older ring",
+        "new key written without a prepare", "evicted key written without a prepare", "chosen register sent to the local replica");
 
     [Theory]
     [MemberData(nameof(Bugs))]

@@ -6,8 +6,10 @@ namespace AkkaKv.Simulation.Tests;
 /// Runs the real <see cref="RegisterCoordinator"/> in each process of a simulated node. It talks to each node's real
 /// <see cref="StoreReplica"/> over the simulated network.
 /// </summary>
-internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IRegisterSettler
+internal class StrongNode(SimNode node, StrongDisks disks, Action<string> cover) : IRegisterPort, IRegisterSettler
 {
+    /// <summary>The keys whose latest request to the replicas, other than a read, was a query.</summary>
+    private readonly HashSet<Token> _queried = [];
     private RegisterCoordinator? _coordinator;
     private int _incarnation;
     private long _sweepAt;
@@ -17,7 +19,7 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
     protected Simulation Simulation => node.Simulation;
 
     /// <summary>The coordinator of the node's current process, using the node's current ring.</summary>
-    private RegisterCoordinator Coordinator
+    protected RegisterCoordinator Coordinator
     {
         get
         {
@@ -31,6 +33,9 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
                     ResendMilliseconds = Simulation.Chance.OneOf([10, 50, 400]),
                     HedgeAfterMilliseconds = seed % 2 == 0 ? 5 : null,
                     PromisedBytesLimit = Simulation.Chance.OneOf([0, 1_000_000]),
+                    PurgeOf = token => node.Replica.Purges.Current.ValueOf(token),
+                    // Some processes always prepare, as earlier releases do.
+                    PartitionPromises = seed % 7 == 0 ? null : new PartitionPromises(),
                 });
             }
 
@@ -43,6 +48,18 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
     public void Start(ClientRequest request, Action<ClientReply> reply)
     {
         if (node.IsUp) Step(coordinator => Start(coordinator, request, reply));
+    }
+
+    /// <summary>Requests a partition's promise, as the write of another new key would.</summary>
+    public void PreparePartition(Token token)
+    {
+        if (!node.IsUp || node.IsPaused) return;
+        var floor = node.Replica.Purges.FloorOf(token).Round;
+        Step(coordinator =>
+        {
+            if (floor == 0 || coordinator.Environment.PartitionPromises?.RoundOf(token) < floor)
+                coordinator.ImplicitPromises?.Preparer.Prepare(coordinator.Ring.PartitionOf(token), floor);
+        });
     }
 
     public virtual Task SettleAsync(IReadOnlyCollection<ReadOnlyMemory<byte>> keys, CancellationToken cancellation)
@@ -62,7 +79,24 @@ internal class StrongNode(SimNode node, StrongDisks disks) : IRegisterPort, IReg
         return settled.Task;
     }
 
-    void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) => Ask(replica, number, request, ringEpoch);
+    void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
+    {
+        var token = request.RowToken!.Value;
+        if (request is RegisterQuery) _queried.Add(token);
+        if (request is RegisterPrepare) _queried.Remove(token);
+        if (request is StoreChosenRegister) cover("chosen register sent to the local replica");
+        if (request is RegisterAccept accept && _queried.Remove(token))
+        {
+            var ballot = RegisterCodec.BallotsOf(accept.Record).Accepted;
+            var environment = _coordinator!.Environment;
+            if (ballot.Proposer == _coordinator.Ids.Low && ballot.Round == environment.PartitionPromises?.RoundOf(token) + 1)
+                cover("new key written without a prepare");
+            else if (environment.PromisedBytesLimit == 0)
+                cover("evicted key written without a prepare");
+        }
+
+        Ask(replica, number, request, ringEpoch);
+    }
 
     /// <summary>Called when a process starts.</summary>
     protected virtual RegisterCoordinator Begin(RegisterEnvironment environment) => new(environment, this, node.Ring);

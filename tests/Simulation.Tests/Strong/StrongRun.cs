@@ -5,7 +5,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One seeded run of strong keys. Clients use one or two keys during a period of faults, in which members may join and leave. Then the
+/// One seeded run of strong keys. Clients use a few keys during a period of faults, in which members may join and leave. Then the
 /// faults end, and each majority of the replicas is read in turn. Each key's history must be linearizable.
 /// </summary>
 internal sealed class StrongRun
@@ -29,7 +29,7 @@ internal sealed class StrongRun
     private StrongRun(int seed, StrongBug bug, bool isTraced)
     {
         Bug = bug;
-        _shape = bug == StrongBug.None ? StrongShape.Draw(seed).WithOperator(seed) : StrongShape.Draw(seed).For(bug);
+        _shape = bug == StrongBug.None ? StrongShape.Draw(seed).WithOperator(seed).WithNewKeys(seed) : StrongShape.Draw(seed).For(bug);
         Simulation = Simulation.With(_shape.Faults, seed, _shape.Nodes, _shape.Replicas, InStores(bug), isTraced, _shape.Spares);
         Use(Simulation.Ring.Document with
         {
@@ -43,7 +43,10 @@ internal sealed class StrongRun
         Simulation.HandsOver = !_shape.HandsNothingOver;
         _disks = new StrongDisks(this);
         _nodes = Simulation.Nodes.ToDictionary(
-            node => node, node => bug == StrongBug.None ? new StrongNode(node, _disks) : new BuggyStrongNode(node, _disks, bug, WallClockLeases));
+            node => node,
+            node => bug == StrongBug.None ? new StrongNode(node, _disks, Cover)
+                : bug >= StrongBug.FailedBallotReused ? new BuggyColdKeyNode(node, _disks, bug)
+                : new BuggyStrongNode(node, _disks, bug, WallClockLeases));
     }
 
     public Simulation Simulation { get; }
@@ -153,9 +156,16 @@ internal sealed class StrongRun
             foreach (var key in Keys) FillMemory(key);
         }
 
+        foreach (var key in Keys.Where(_ => _shape.PreparePartitionEvery > 0))
+        {
+            PreparePartition(key);
+            Simulation.Wait(10);
+        }
+
         var faults = new FaultSchedule(Simulation);
         faults.Begin();
         var clients = StartClients();
+        NowAndThen(_shape.PreparePartitionEvery, () => PreparePartition(Chance.OneOf(Keys)));
         NowAndThen(_shape.PurgeEvery, () => new StrongPurges(this).Purge(Chance.OneOf(Keys)));
         NowAndThen(_shape.GiveEvery, () => Give(Chance.OneOf(Simulation.Nodes), Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
         NowAndThen(_shape.LoseEvery, () => _disks.Lose(Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
@@ -215,6 +225,12 @@ internal sealed class StrongRun
             foreach (var operation in history) Simulation.Trace.Add(operation.Describe(Trace.Short));
             throw new SimulationFault($"The history of {key} {fault}.");
         }
+    }
+
+    private void PreparePartition(string key)
+    {
+        var node = Chance.Of(0.8) ? Simulation.OwnersOf(key)[0] : Chance.OneOf(Simulation.Nodes);
+        _nodes[node].PreparePartition(Simulation.TokenOf(key));
     }
 
     private void Give(SimNode node, SimNode owner) => _ = SimRepair.GiveAsync(node, owner, node.Ring.PartitionOf(Simulation.TokenOf(Keys[0])));

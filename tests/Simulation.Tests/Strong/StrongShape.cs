@@ -43,6 +43,9 @@ internal sealed record StrongShape
     /// <summary>The mean time between purges, in milliseconds; 0 for never. The following intervals use the same convention.</summary>
     public int PurgeEvery { get; init; }
 
+    /// <summary>The mean time between requests for a partition promise, besides those that the clients' writes cause.</summary>
+    public int PreparePartitionEvery { get; init; }
+
     /// <summary>The mean time between handoffs to a replica.</summary>
     public int GiveEvery { get; init; }
 
@@ -94,6 +97,18 @@ internal sealed record StrongShape
         return PurgeEvery == 0 && chance.Of(0.5) ? this with { RestoreEvery = LoseEvery } : this;
     }
 
+    /// <summary>Lets some seeds obtain partition promises before their keys are first written.</summary>
+    public StrongShape WithNewKeys(int seed)
+    {
+        var chance = new Chance(seed ^ 0xc01d);
+        if (IsMemoryFull || chance.Of(0.3)) return this;
+        return this with
+        {
+            PreparePartitionEvery = chance.Between(5, 60),
+            Keys = Recoveries == 0 && chance.Of(0.3) ? ["strong", "strong too", "third", "fourth"] : Keys,
+        };
+    }
+
     /// <summary>Faults for strong keys.</summary>
     public static Faults DrawFaults(Chance chance)
     {
@@ -138,8 +153,13 @@ internal sealed record StrongShape
         var lossy = calm with { Faults = Lossy(calm.Faults) };
         var crashing = calm with { Requests = (4, 8), Faults = calm.Faults with { CrashEveryMilliseconds = 15, SyncMicroseconds = 20_000 } };
         var moving = calm with { Requests = (4, 8), Spares = 5, EditsAtOnce = 4, ReplaceChance = 0.3, Faults = calm.Faults with { RingChangeEveryMilliseconds = 30 } };
+        var cold = lossy with { PreparePartitionEvery = 3, StartsWithinMilliseconds = 50, IsMemoryFull = false };
         return bug switch
         {
+            StrongBug.FailedBallotReused => cold with { Workload = StrongWorkload.Counters, Faults = cold.Faults with { RefusalChance = 0.3 } },
+            StrongBug.ForeignPromiseUsed or StrongBug.QueryTrustsOneOwner => cold,
+            StrongBug.ForeignFloorUsed or StrongBug.QueryOmitsPurgedRevisions => cold with { PurgeEvery = 2 },
+            StrongBug.UnverifiedDiskQueried => cold with { RestoreEvery = 30 },
             StrongBug.LostAnswerCountsTwice => this with { Workload = StrongWorkload.Counters },
             StrongBug.LeaseEndsByWallClock => this with { Workload = StrongWorkload.Leases },
             StrongBug.PromiseToldBeforeSync or StrongBug.ShownBeforeSync => crashing,

@@ -28,6 +28,63 @@ public sealed class StrongStoreTests : IRateLimiter
     }
 
     [Fact]
+    public void Query_should_wait_for_the_disk_only_if_its_row_is_not_durable()
+    {
+        Node.Disk.IsStalled = true;
+        Ask(new RegisterPrepare(Key, new Ballot(1, 7)));
+        Ask(new RegisterQuery(Key));
+        Assert.Empty(_replies);
+        Ask(new RegisterQuery("other"u8.ToArray()));
+        Assert.Equal(default, Assert.IsType<RegisterVote>(Assert.Single(_replies)).Promised);
+    }
+
+    [Fact]
+    public void Queries_that_exceed_a_round_should_all_be_served()
+    {
+        var register = new Register { Revision = 1, IsDeleted = false, Value = new byte[300_000] };
+        var keys = Enumerable.Range(0, 17).Select(number => UnicodeText.ToUtf8($"key {number}")).ToList();
+        foreach (var key in keys) Ask(new RegisterAccept(key, RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(1, 7), register))));
+        _replies.Clear();
+        foreach (var key in keys) Node.Replica.Handle(new RegisterQuery(key), null, DotSet.Empty, (reply, _) => _replies.Add(reply));
+        _cluster.Settle();
+        Assert.Equal(keys.Count, _replies.Count);
+    }
+
+    [Fact]
+    public void Partition_round_should_be_granted_once_even_across_a_crash()
+    {
+        Ask(new PartitionPrepare(0, ulong.MaxValue, Round: 3));
+        Node.Crash();
+        Node.Start();
+        Ask(new PartitionPrepare(0, 9, Round: 3));
+        Ask(new RegisterPrepare(Key, new Ballot(3, 7)));
+        Ask(new PartitionPrepare(0, 9, Round: 4));
+        Assert.Equal([true, false, false, true], _replies.Cast<RegisterVote>().Select(vote => vote.IsGranted));
+    }
+
+    [Fact]
+    public void Partition_round_should_not_be_granted_if_the_owners_change_during_the_sync()
+    {
+        var ring = Node.Ring.Document;
+        Node.Replica.Handle(new PartitionPrepare(0, 9, Round: 3), null, DotSet.Empty, (reply, _) => _replies.Add(reply), ring.Epoch);
+        Node.Replica.Take(new Ring(StrongOwners.Renewed(ring, new Dictionary<int, long> { [0] = ring.Epoch })!));
+        _cluster.Settle();
+        Assert.Equal(RefusalReason.StaleRing, Assert.IsType<ReplicaRefusal>(Assert.Single(_replies)).Reason);
+    }
+
+    [Fact]
+    public void Chosen_register_should_be_stored_below_a_promise_but_not_after_a_purge()
+    {
+        var chosen = RegisterRecord.Proposed(new Ballot(4, 7), new Register { Revision = 3 });
+        Ask(new RegisterPrepare(Key, new Ballot(9, 7)));
+        Node.Replica.Purges.TryRaise(TokenRange.All, number: 1, id: 1);
+        Ask(new StoreChosenRegister(Key, chosen, PurgeNumber: 0));
+        Assert.Equal(RefusalReason.StalePurge, Assert.IsType<ReplicaRefusal>(_replies[^1]).Reason);
+        Ask(new StoreChosenRegister(Key, chosen, PurgeNumber: 1));
+        Assert.Equal((new Ballot(9, 7), chosen.Accepted), RegisterCodec.BallotsOf(Node.Disk.RowOf("key")!.Value));
+    }
+
+    [Fact]
     public void Row_that_is_written_again_should_keep_its_promise()
     {
         Ask(new RegisterAccept(Key, RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(4, 7), new Register { Revision = 3 }))));

@@ -27,6 +27,19 @@ internal sealed record RegisterQuery(ReadOnlyMemory<byte> Key) : RegisterRequest
 /// <param name="Record">The encoded record to store, including the request's ballot.</param>
 internal sealed record RegisterAccept(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Record) : RegisterRequest(Key);
 
+/// <summary>
+/// Paxos phase 1 for all keys of a partition that have no record: asks an owner to raise the round of its <see cref="RegisterFloor"/>. The
+/// response is a <see cref="RegisterVote"/>. An owner grants each round only once, so the request is not idempotent.
+/// </summary>
+/// <param name="FirstToken">The partition's lowest token.</param>
+/// <param name="LastToken">Its highest token.</param>
+/// <param name="Round">The new round.</param>
+internal sealed record PartitionPrepare(ulong FirstToken, ulong LastToken, ulong Round) : ReplicaRequest
+{
+    /// <inheritdoc/>
+    internal override Token? RowToken => new Token(FirstToken);
+}
+
 /// <summary>An owner's response to a <see cref="RegisterRequest"/>.</summary>
 /// <param name="IsGranted">True if the owner granted the request and the effect is durable.</param>
 /// <param name="Promised">The highest ballot that the owner has promised.</param>

@@ -63,7 +63,7 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     {
         var isRefused = !identity.IsVerified && request switch
         {
-            RegisterRequest => true,
+            RegisterRequest or PartitionPrepare => true,
             ReplicaRead read => Ring()?.Conflicts.IsStrong(read.Key.Span) == true,
             // A new replica settles only the strong keys that its source holds, and a stale source could be missing some.
             TransferQuery => Ring()?.Conflicts.HasStrong == true,

@@ -51,6 +51,9 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>True if a write of this round has used the row.</summary>
     public bool Contains(RowId row) => _rows.ContainsKey(row);
 
+    /// <summary>True if this round writes or removes the row.</summary>
+    public bool HasChanged(RowId row) => _rows.TryGetValue(row, out var used) && used.IsChanged;
+
     /// <summary>Returns the round's row for a key, adding it on first use. All writes to the key share the same object.</summary>
     /// <param name="id">The row.</param>
     /// <param name="before">The round that is being committed, if any.</param>

@@ -32,7 +32,7 @@ internal sealed record PurgeState(ulong Number, ulong Id, bool IsOpen)
 /// message cannot resurrect a deleted key.
 /// </summary>
 /// <remarks>
-/// <para>A number is durable before it is used or announced, and never decreases. The first purge creates the file <c>purges</c>, a
+/// <para>A number is durable before it is used or announced, and never decreases. The first change creates the file <c>purges</c>, a
 /// <see cref="CheckedFile"/> that wraps <c>PurgeNumbers</c>.</para>
 /// <para>Numbers are kept per token range: both halves of a split partition inherit its number, and a merged partition takes the higher of
 /// the two.</para>
@@ -146,6 +146,18 @@ internal sealed class PurgeTable
     public void RaiseFloor(TokenRange range, RegisterFloor floor)
     {
         lock (_gate) Change(range, state => state with { Floor = state.Floor.Merge(floor) });
+    }
+
+    /// <summary>Raises the round of a partition's floor for a <see cref="PartitionPrepare"/>. Durable on return.</summary>
+    /// <returns>False if any part of the range has already reached the round.</returns>
+    public bool TryPromise(TokenRange range, ulong round)
+    {
+        lock (_gate)
+        {
+            if (FloorOf(range).Round >= round) return false;
+            Change(range, state => state with { Floor = state.Floor with { Round = round } });
+            return true;
+        }
     }
 
     /// <summary>True if this purge has raised the partition to this number, and no later one has raised it since.</summary>

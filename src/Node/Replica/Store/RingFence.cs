@@ -51,6 +51,8 @@ internal sealed class RingFence
         ReplicaStore store => One(store.Key),
         AssignDotRequest dotRequest => One(dotRequest.Key),
         RegisterRequest register => One(register.Key),
+        StoreChosenRegister chosen => One(chosen.Key),
+        PartitionPrepare prepare => new TokenRange(new Token(prepare.FirstToken), new Token(prepare.LastToken)),
         IngestRequest ingest => ingest.Tokens,
         ReplicaScan { From.Length: >= RowKey.TokenBytes } scan => new TokenRange(RowKey.TokenOf(scan.From.Span), LastOf(scan)),
         ReplicaKeyScan => new TokenRange(default, new Token(ulong.MaxValue)),

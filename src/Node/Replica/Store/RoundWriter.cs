@@ -138,6 +138,7 @@ internal sealed class RoundWriter(
             else if (write.Work.Request is AssignDotRequest dotRequest) AssignDot(round, write, row, dotRequest);
             else if (write.Work.Request is ReplicaStore store) Store(round, write, row, store);
             else if (write.Work.Request is RegisterRequest register) Vote(round, write, row, register);
+            else if (write.Work.Request is StoreChosenRegister chosen) Learn(round, write, row, chosen);
             else if (write.Work.Request is RewriteRequest) Rewrite(round, write, row);
             else if (write.Work.Request is RemoveRequest remove) Remove(round, write, row, remove);
             else if (write.Work.Request is PruneRequest prune) Prune(round, write, row, prune);
@@ -294,14 +295,27 @@ internal sealed class RoundWriter(
 
     /// <summary>
     /// Votes on a Paxos request for a strong key. A grant is sent once it is durable. A rejection promises nothing, so it is sent
-    /// immediately.
+    /// immediately, as is the response to a query of a row that is already durable.
     /// </summary>
     private void Vote(CommitRound round, in PendingWrite write, RoundRow row, RegisterRequest request)
     {
         var (vote, next) = RegisterAcceptor.Vote(request, row.Borrowed, merge.Purges.FloorOf(row.Id.Token));
         if (next is { } record) round.Replace(row, record, isVisible: request is RegisterAccept && !KeepsWatchedValue(row, record));
-        if (vote.IsGranted) round.ReplyAfterCommit(write, vote);
+        var isDurable = request is RegisterQuery && !row.IsChanged && _committing?.HasChanged(row.Id) != true;
+        if (vote.IsGranted && !isDurable) round.ReplyAfterCommit(write, vote);
         else ReplyNow(write, vote);
+    }
+
+    private void Learn(CommitRound round, in PendingWrite write, RoundRow row, StoreChosenRegister chosen)
+    {
+        if (merge.CheckPurgeNumber(row.Id.Token, chosen.PurgeNumber) is { } refusal)
+        {
+            ReplyNow(write, refusal);
+            return;
+        }
+
+        if (RegisterAcceptor.Learn(chosen.Record, row.Borrowed, merge.Purges.FloorOf(row.Id.Token)) is { } next) round.Replace(row, next);
+        round.ReplyAfterCommit(write, new RegisterVote(true, default));
     }
 
     /// <summary>

@@ -18,6 +18,8 @@ namespace AkkaKv.Node;
 /// AssignDotRequest                     -> DotAssigned when applied, then ReplicaStored when durable
 /// ReplicaStore                         -> ReplicaStored when durable
 /// RegisterRequest                      -> RegisterVote; a grant waits until it is durable
+/// PartitionPrepare                     -> RegisterVote when the floor is durable
+/// StoreChosenRegister                  -> RegisterVote when durable
 /// StoreHintsRequest, StoreRegisterHint -> ReplicaStored when durable
 /// RemoveHintRequest, HintSettled       -> ReplicaStored when durable
 /// ReplicaScan                          -> ReplicaRows
@@ -40,6 +42,9 @@ internal sealed class StoreReplica
 {
     /// <summary>The most reads that wait for a purge number. Further reads are served under the old number, which is safe.</summary>
     private const int WaitingReadLimit = 4_096;
+
+    /// <summary>The most partition promises that wait for the disk. Further requests are rejected.</summary>
+    private const int WaitingPromiseLimit = 256;
 
     private static readonly ReplicaStored Stored = new();
 
@@ -68,6 +73,7 @@ internal sealed class StoreReplica
     private bool _isExclusive;
     private bool _isDrainScheduled;
     private int _waitingReads;
+    private int _waitingPromises;
 
     /// <summary>The ingestion that is being committed, if any.</summary>
     private (object Caller, ulong Number, IngestRequest Request)? _ingesting;
@@ -185,6 +191,8 @@ internal sealed class StoreReplica
         }
 
         if (!_isCommitting) Commit();
+        // Queries and rejected writes can fill a round without causing a commit, whose completion would drain the rest.
+        if (!_isCommitting && _exclusives.Count == 0) ScheduleDrain();
     }
 
     /// <summary>Called when the in-flight commit or range drop has completed or failed.</summary>
@@ -278,7 +286,8 @@ internal sealed class StoreReplica
         }
 
         // Writes are checked against the ring when they are applied.
-        if (work.Request is ReplicaRead or ReplicaScan or ReplicaKeyScan && _fence.Refusal(work.Request, work.RingEpoch) is { } refusal)
+        if (work.Request is ReplicaRead or ReplicaScan or ReplicaKeyScan or PartitionPrepare
+            && _fence.Refusal(work.Request, work.RingEpoch) is { } refusal)
         {
             _port.Respond(caller, new WorkResponse(work.Number, refusal));
             return;
@@ -307,6 +316,12 @@ internal sealed class StoreReplica
                 break;
             case RegisterRequest register:
                 Enqueue(caller, work, RowId.Of(register.Key));
+                break;
+            case PartitionPrepare prepare when prepare.FirstToken <= prepare.LastToken:
+                PromisePartition(caller, work, prepare);
+                break;
+            case StoreChosenRegister chosen:
+                Enqueue(caller, work, RowId.Of(chosen.Key));
                 break;
             case StoreHintsRequest hints:
                 Enqueue(caller, work, RowId.Of(hints.Store.Key));
@@ -355,6 +370,27 @@ internal sealed class StoreReplica
             _waitingReads--;
             if (failure is null) Handle(caller, work);
             else Reject(caller, work.Number, RefusalReason.Unreadable, failure.Message);
+        });
+    }
+
+    private void PromisePartition(object caller, ReplicaWork work, PartitionPrepare prepare)
+    {
+        if (_waitingPromises == WaitingPromiseLimit)
+        {
+            Reject(caller, work.Number, RefusalReason.Overloaded, "too many promises are waiting for the disk");
+            return;
+        }
+
+        var (range, isGranted) = (new TokenRange(new Token(prepare.FirstToken), new Token(prepare.LastToken)), false);
+        _waitingPromises++;
+        _port.WriteMetadata(() => isGranted = _merge.Purges.TryPromise(range, prepare.Round), failure =>
+        {
+            _waitingPromises--;
+            // Check the ring again: a move that began meanwhile may have streamed the old floor.
+            ReplicaReply? refusal =
+                failure is null ? _fence.Refusal(prepare, work.RingEpoch) : new ReplicaRefusal(RefusalReason.ReadOnly, failure.Message);
+            var vote = new RegisterVote(isGranted, _merge.Purges.FloorOf(range).Promised);
+            _port.Respond(caller, new WorkResponse(work.Number, refusal ?? vote));
         });
     }
 

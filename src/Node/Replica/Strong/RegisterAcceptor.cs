@@ -28,6 +28,9 @@ internal static class RegisterAcceptor
             return (new RegisterVote(true, next), ballot == accepted ? default(ReadOnlyMemory<byte>?) : accept.Record);
         }
 
+        if (request is RegisterQuery && row is { } stored && RegisterCodec.BallotsOf(stored) is var ballots && ballots.Accepted != default)
+            return (new RegisterVote(true, ballots.Promised) { Record = stored.ToArray() }, null);
+
         var held = HeldOf(row, floor);
         switch (request)
         {
@@ -72,6 +75,18 @@ internal static class RegisterAcceptor
     }
 
     /// <summary>
+    /// Stores a chosen register even below the replica's promise, which stays in force. This is safe because every proposal with a higher
+    /// ballot already builds on that register. Returns the new row, or null if nothing changes.
+    /// </summary>
+    public static byte[]? Learn(RegisterRecord chosen, ReadOnlyMemory<byte>? row, RegisterFloor floor)
+    {
+        var held = HeldOf(row, floor);
+        if (chosen.Accepted <= held.Accepted) return null;
+        if (held is { HasAccepted: false, Register.Before: { } before } && RegisterInheritance.Supersedes(before, chosen)) return null;
+        return RegisterCodec.Encode(chosen with { Promised = RegisterRecord.Higher(held.Promised, RegisterRecord.Next(chosen.Accepted)) });
+    }
+
+    /// <summary>
     /// Merges a copy from before the key became strong into the row. Returns null if nothing changes. Once the replica has accepted a
     /// register, that register already reflects every write that was acknowledged earlier.
     /// </summary>
@@ -101,6 +116,6 @@ internal static class RegisterAcceptor
     private static (Ballot Promised, Ballot Accepted) BallotsOf(ReadOnlyMemory<byte>? row, RegisterFloor floor)
     {
         if (row is { } bytes && RegisterCodec.BallotsOf(bytes) is { Accepted: var accepted } ballots && accepted != default) return ballots;
-        return (HeldOf(row, floor).Promised, default);
+        return (row is null ? floor.Promised : HeldOf(row, floor).Promised, default);
     }
 }

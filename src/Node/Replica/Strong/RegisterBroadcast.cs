@@ -11,6 +11,9 @@ internal interface IBroadcastListener
 
     /// <summary>A majority is no longer possible, or the deadline has passed.</summary>
     void OnFailure(RegisterTally tally);
+
+    /// <summary>True if the responses so far make the remaining ones useless, so that the broadcast should fail now.</summary>
+    bool ShouldAbort(RegisterTally tally) => false;
 }
 
 /// <summary>An in-flight request to the replicas of a strong key. <see cref="RegisterBroadcaster"/> owns and reuses it.</summary>
@@ -23,7 +26,7 @@ internal sealed class RegisterBroadcast
 
     public IBroadcastListener Listener => _listener!;
 
-    /// <summary>All replicas of the key.</summary>
+    /// <summary>The replicas that may be sent the request.</summary>
     public ImmutableArray<ReplicaId> Owners { get; private set; }
 
     public long RingEpoch { get; private set; }
@@ -48,11 +51,13 @@ internal sealed class RegisterBroadcast
     /// <summary>When to hedge, resend or give up, in monotonic milliseconds.</summary>
     public long DueAt { get; set; }
 
-    public void Begin(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
+    public void Begin(
+        long ringEpoch, ImmutableArray<ReplicaId> owners, QuorumRequirement quorum, ReplicaRequest request, long deadline,
+        IBroadcastListener listener)
     {
         (_request, _listener) = (request, listener);
-        (Owners, RingEpoch, Deadline) = (ring.WriteOwnerIdsOf(partition), ring.Epoch, deadline);
-        Tally.Begin(ring.MajorityOf(partition));
+        (Owners, RingEpoch, Deadline) = (owners, ringEpoch, deadline);
+        Tally.Begin(quorum);
     }
 
     public void Clear()

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -62,8 +63,17 @@ internal sealed class RegisterBroadcaster
         Send(broadcast, broadcast.Owners.AsSpan());
     }
 
+    /// <summary>Sends a request that succeeds only if each of the given replicas grants it.</summary>
+    public void SendToEach(ImmutableArray<ReplicaId> owners, ReplicaRequest request, long deadline, IBroadcastListener listener)
+    {
+        var all = new QuorumRequirement(Consistency.All, [new QuorumGroup("", owners, owners.Length)]);
+        var broadcast = Rent();
+        broadcast.Begin(_ring.Epoch, owners, all, request, deadline, listener);
+        Send(broadcast, owners.AsSpan());
+    }
+
     /// <summary>Sends a read to a bare majority if possible, and to the other replicas only if one of those fails or is slow.</summary>
-    public void SendToMajority(int partition, ReplicaRead read, long deadline, IBroadcastListener listener)
+    public void SendToMajority(int partition, ReplicaRequest read, long deadline, IBroadcastListener listener)
     {
         var broadcast = Begin(_ring, partition, read, deadline, listener);
         // With several data centers, the fastest majority is not known in advance. During a move, there are two majorities.
@@ -102,6 +112,10 @@ internal sealed class RegisterBroadcaster
             if (broadcast.FirstAttempts > 0 && !broadcast.CanHedge) AvoidLaggingOwners(broadcast);
             End(broadcast, hasMajority: true);
         }
+        else if (broadcast.Listener.ShouldAbort(tally))
+        {
+            End(broadcast, hasMajority: false);
+        }
         else if (tally.HasRefusal)
         {
             if (tally.IsImpossible) End(broadcast, hasMajority: false);
@@ -138,8 +152,14 @@ internal sealed class RegisterBroadcaster
 
     private RegisterBroadcast Begin(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
     {
+        var broadcast = Rent();
+        broadcast.Begin(ring.Epoch, ring.WriteOwnerIdsOf(partition), ring.MajorityOf(partition), request, deadline, listener);
+        return broadcast;
+    }
+
+    private RegisterBroadcast Rent()
+    {
         var broadcast = _idle.TryPop(out var idle) ? idle : new RegisterBroadcast();
-        broadcast.Begin(ring, partition, request, deadline, listener);
         broadcast.IntervalMilliseconds = _environment.ResendMilliseconds;
         return broadcast;
     }

@@ -14,7 +14,7 @@ namespace AkkaKv.Node;
 internal static class RegisterCodec
 {
     /// <summary>How many bits of a ballot's proposer fit into a counter.</summary>
-    private const int ProposerBits = 20;
+    public const int ProposerBits = 20;
 
     /// <summary>Encodes a record.</summary>
     public static byte[] Encode(RegisterRecord record)

@@ -14,7 +14,7 @@ internal interface IRegisterPort
 
 /// <summary>The node services and settings that a <see cref="RegisterCoordinator"/> uses.</summary>
 /// <param name="Self">This node's replica.</param>
-/// <param name="Process">The proposer ID in this process's ballots: a nonzero random number generated at startup.</param>
+/// <param name="Process">The source of this process's <see cref="ProposerIds"/>: a nonzero random number generated at startup.</param>
 /// <param name="Time">The clock, for deadlines.</param>
 /// <param name="Clocks">Decides whether this node's clock is accurate enough to expire values.</param>
 /// <param name="Random">The source of backoff jitter for coordinators that compete for a key.</param>
@@ -41,6 +41,15 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     /// <summary>Whether a replica may have missed writes. Reads prefer the others.</summary>
     public Func<ReplicaId, bool> IsBehind { get; init; } = _ => false;
 
+    /// <summary>Whether every member of the ring supports a feature.</summary>
+    public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
+
+    /// <summary>The local purge number and floor of a token's partition.</summary>
+    public Func<Token, PurgeState> PurgeOf { get; init; } = _ => PurgeState.None;
+
+    /// <summary>The node's partition promises; null to prepare every key that has no cached promise.</summary>
+    public PartitionPromises? PartitionPromises { get; init; }
+
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }
 
@@ -60,8 +69,8 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
 /// that value and writes nothing. Otherwise it is unknown whether the newest value was chosen, so the read runs as a no-op proposal on the
 /// replica that orders the key's writes (<see cref="ContendedRead"/>).</para>
 /// <para>The key's <see cref="RegisterProposer"/> does everything else.</para>
-/// <para>Invariant: a process never reuses a ballot. New ballots therefore come from one round counter that all keys share and that
-/// outlives individual proposers.</para>
+/// <para>Invariant: a process never reuses a ballot for a key. Prepared ballots therefore come from one round counter that all keys share
+/// and that outlives individual proposers. For the others, see <see cref="FailedProposals"/>.</para>
 /// <para>A pure state machine; not thread-safe. Memory is bounded by the in-flight requests, which the caller limits, and by the size of
 /// <see cref="Promises"/>.</para>
 /// </remarks>
@@ -85,7 +94,15 @@ internal sealed class RegisterCoordinator
         Broadcaster = new RegisterBroadcaster(environment, port, ring);
         Promises = new RegisterPromises(environment.PromisedBytesLimit);
         Leases = new LeaseArbiter(environment.MinimumFencingToken);
+        Ids = ProposerIds.Of(environment.Process);
+        FirstRingEpoch = ring.Epoch;
+        ImplicitPromises = environment.PartitionPromises is { } partitions ? new ImplicitPromises(this, partitions) : null;
     }
+
+    public ProposerIds Ids { get; }
+
+    /// <summary>The epoch of the ring with which this coordinator started.</summary>
+    public long FirstRingEpoch { get; }
 
     public RegisterEnvironment Environment { get; }
 
@@ -98,6 +115,9 @@ internal sealed class RegisterCoordinator
 
     /// <summary>Cached promises that let a key's next write skip the prepare phase.</summary>
     public RegisterPromises Promises { get; }
+
+    /// <summary>Finds the promises that are not cached; null if they are not used.</summary>
+    public ImplicitPromises? ImplicitPromises { get; }
 
     /// <summary>Decides when leases expire, and which waiter is next.</summary>
     public LeaseArbiter Leases { get; }
@@ -112,6 +132,14 @@ internal sealed class RegisterCoordinator
     public long Now => Monotonic.Milliseconds(Environment.Time);
 
     internal RegisterBroadcaster Broadcaster { get; }
+
+    /// <summary>
+    /// The round that a ballot must exceed, so that it still bounds a revision that jumps to the minimum fencing token or to the ring's
+    /// revision floor.
+    /// </summary>
+    internal ulong RevisionFloorRound =>
+        (Math.Max(Environment.MinimumFencingToken, (ulong)Ring.Document.RevisionFloor) + RegisterInheritance.RevisionsPerRound - 1)
+        / RegisterInheritance.RevisionsPerRound;
 
     /// <summary>Starts a request.</summary>
     public void Start(RegisterCall call)
@@ -140,10 +168,13 @@ internal sealed class RegisterCoordinator
         {
             Deadline = Now + Environment.DefaultTimeoutMilliseconds,
         };
+        // Read the purge number first, so that the register cannot be stored after the key has been deleted and purged.
+        var purgeNumber = Environment.PurgeOf(Token.Of(key.Span)).Number;
         Broadcast(new RegisterQuery(key), call.Deadline.Value, tally =>
         {
-            if (tally.IsSettled) then(null);
-            else Propose(call);
+            if (!tally.IsSettled) Propose(call);
+            else if (tally.NewestMissingAt(Environment.Self) is { } chosen) Learn(new StoreChosenRegister(key, chosen, purgeNumber), then);
+            else then(null);
         }, _ => Propose(call));
     }
 
@@ -199,21 +230,21 @@ internal sealed class RegisterCoordinator
     /// <summary>Returns an unused ballot that is higher than every ballot this process has seen.</summary>
     internal Ballot NewBallot()
     {
-        // A revision that jumps to the minimum fencing token or to the ring's revision floor must still be bounded by its round.
-        var jump = Math.Max(Environment.MinimumFencingToken, (ulong)Ring.Document.RevisionFloor);
-        _lastRound = Math.Max(_lastRound, (jump + RegisterInheritance.RevisionsPerRound - 1) / RegisterInheritance.RevisionsPerRound);
-        _lastRound = Math.Max(_lastRound, Broadcaster.HighestRound) + 1;
-        return new Ballot(_lastRound, Environment.Process);
+        SkipRoundsUpTo(Math.Max(RevisionFloorRound, Broadcaster.HighestRound));
+        return new Ballot(++_lastRound, Ids.High);
     }
+
+    /// <summary>Makes all later prepares use a higher round.</summary>
+    internal void SkipRoundsUpTo(ulong round) => _lastRound = Math.Max(_lastRound, round);
 
     /// <summary>
     /// Reserves the ballot for the write that follows a proposal. Replicas promise it implicitly when they accept that proposal.
     /// </summary>
     internal Ballot BallotAfter(Ballot accepted)
     {
-        Invariant.Assert(accepted.Proposer == Environment.Process);
+        Invariant.Assert(Ids.Contains(accepted.Proposer));
         var next = RegisterRecord.Next(accepted);
-        _lastRound = Math.Max(_lastRound, next.Round);
+        SkipRoundsUpTo(next.Round);
         return next;
     }
 
@@ -239,6 +270,17 @@ internal sealed class RegisterCoordinator
 
     private void Broadcast(ReplicaRequest request, long deadline, Action<RegisterTally> then, Action<RegisterTally> otherwise) =>
         Broadcaster.SendToAll(Ring, Ring.PartitionOf(request.RowToken!.Value), request, deadline, new Callbacks(then, otherwise));
+
+    /// <summary>
+    /// Completes the local replica, whose floor or promise may have rejected the copy of a settled key. If that fails, the key is still
+    /// settled, and the next repair tries again.
+    /// </summary>
+    private void Learn(StoreChosenRegister request, Action<RequestFailure?> then)
+    {
+        var (self, deadline) = (Environment.Self, Now + Environment.DefaultTimeoutMilliseconds);
+        if (!Ring.WriteOwnerIdsOf(Ring.PartitionOf(request.RowToken!.Value)).Contains(self)) then(null);
+        else Broadcaster.SendToEach([self], request, deadline, new Callbacks(_ => then(null), _ => then(null)));
+    }
 
     private void Read(RegisterCall call)
     {

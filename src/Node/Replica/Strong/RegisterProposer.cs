@@ -9,6 +9,8 @@ namespace AkkaKv.Node;
 /// <code>
 /// Start     requests are waiting; with a cached promise ---------+
 ///   |                                                            |
+/// Query     if a majority shows an implicit promise -------------+
+///   |                                                            |
 /// Prepare   replicas promise a ballot and return their records   |
 ///   |                                                            v
 /// Accept    apply the waiting requests to the newest register, and ask all replicas to accept the result
@@ -43,8 +45,14 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     /// <summary>The record in the current accept phase; null in any other phase.</summary>
     private byte[]? _proposed;
 
-    /// <summary>The number of requests that were waiting when the prepare was sent.</summary>
+    /// <summary>The number of requests that were waiting when the prepare or the query was sent.</summary>
     private int _queuedAtPrepare;
+
+    /// <summary>True during the query phase.</summary>
+    private bool _isQuerying;
+
+    /// <summary>True once a query has found no promise, so that retries do not repeat it.</summary>
+    private bool _needsPrepare;
     private int _failures;
     private long _sentAt;
 
@@ -65,7 +73,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     public void Begin(byte[] rowKey, RegisterCall call)
     {
         Invariant.Assert(_ring is null && _waiting.Count == 0);
-        (RowKey, _failures, _roundTripMilliseconds) = (rowKey, 0, 1);
+        (RowKey, _failures, _roundTripMilliseconds, _needsPrepare) = (rowKey, 0, 1, false);
         _waiting.Add(call);
         Start();
     }
@@ -87,13 +95,35 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     void IBroadcastListener.OnMajority(RegisterTally tally)
     {
         _roundTripMilliseconds = Math.Max(1, coordinator.Now - _sentAt);
-        if (_proposed is null) Accept(_promised, tally.Newest, tally.IsAgreed ? _queuedAtPrepare : 0);
-        else Finish(_promised, _proposed);
+        if (_isQuerying)
+        {
+            OnQueried(tally, ImplicitBallotOf(tally));
+        }
+        else if (_proposed is null)
+        {
+            Accept(_promised, tally.Newest, tally.IsAgreed ? _queuedAtPrepare : 0);
+        }
+        else
+        {
+            coordinator.ImplicitPromises?.Failed.Remove(RowKey);
+            Finish(_promised, _proposed);
+        }
     }
+
+    /// <summary>The local replica usually responds first, so a key that needs a prepare loses no round trip to the query.</summary>
+    bool IBroadcastListener.ShouldAbort(RegisterTally tally) => _isQuerying && !tally.Records.IsEmpty && ImplicitBallotOf(tally) is null;
 
     /// <summary>Retries a failed round. If too few replicas have responded, rejects the requests that cannot have taken effect.</summary>
     void IBroadcastListener.OnFailure(RegisterTally tally)
     {
+        if (_isQuerying && tally.Failure is null)
+        {
+            OnQueried(tally, ballot: null);
+            return;
+        }
+
+        _isQuerying = false;
+        if (_proposed is not null) coordinator.ImplicitPromises?.Failed.Add(RowKey, RegisterCodec.BallotsOf(_proposed).Accepted);
         _waiting.InsertRange(0, _batch);
         ClearBatch();
         if (tally.Failure is { } failure) Reject(failure, onlyExpired: coordinator.Now >= _deadline);
@@ -130,8 +160,38 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
 
         if (coordinator.Promises.Take(RowKey) is { } promise && ring.PartitionAt(_partition).ChangedInEpoch <= promise.RingEpoch)
             Accept(promise.Ballot, promise.DecodeRegister(), informed: 0);
+        else if (CanQuery())
+            Query();
         else
             Prepare();
+    }
+
+    /// <summary>A read gets here only if it needs a new ballot, for example to settle the key.</summary>
+    private bool CanQuery() =>
+        !_needsPrepare && coordinator.ImplicitPromises is { } promises && !promises.Failed.Contains(RowKey)
+        && _ring!.PartitionAt(_partition).Phase == MovePhase.None && _waiting.TrueForAll(static call => call.Request is WriteRequest);
+
+    private void Query()
+    {
+        (_isQuerying, _queuedAtPrepare) = (true, _waiting.Count);
+        Broadcast(new RegisterQuery(Key), _waiting);
+    }
+
+    private Ballot? ImplicitBallotOf(RegisterTally tally) =>
+        coordinator.ImplicitPromises!.BallotOf(_ring!, Node.RowKey.TokenOf(RowKey), tally.Records);
+
+    private void OnQueried(RegisterTally tally, Ballot? ballot)
+    {
+        _isQuerying = false;
+        if (ballot is { } promised)
+        {
+            Accept(promised, tally.Newest, _queuedAtPrepare);
+            return;
+        }
+
+        _needsPrepare = true;
+        coordinator.ImplicitPromises!.OnMissing(Node.RowKey.TokenOf(RowKey), tally.Records);
+        Start();
     }
 
     private void Prepare()
@@ -199,7 +259,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     /// <param name="record">The replicas' newest register, to cache with the promise; null to discard the promise.</param>
     private void Finish(Ballot promised, byte[]? record)
     {
-        _failures = 0;
+        (_failures, _needsPrepare) = (0, false);
         if (record is not null) coordinator.Promises.Keep(RowKey, new RegisterPromise(_ring!.Epoch, promised, record));
         var now = coordinator.Now;
         var reservation = _batch is [.., { IsOver: false } last] && ReservedFor(last) > 0 ? last : null;
@@ -271,12 +331,13 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         RemoveEnded();
     }
 
-    /// <summary>Sends a request to all replicas, and waits until the latest deadline among the calls.</summary>
+    /// <summary>Sends a request to the replicas, and waits until the latest deadline among the calls.</summary>
     private void Broadcast(ReplicaRequest request, List<RegisterCall> calls)
     {
         _sentAt = coordinator.Now;
         _deadline = _sentAt + BackoffFrom(coordinator.Environment.ResendMilliseconds);
         foreach (var call in calls) _deadline = Math.Max(_deadline, call.Deadline!.Value);
-        coordinator.Broadcaster.SendToAll(_ring!, _partition, request, _deadline, this);
+        if (_isQuerying) coordinator.Broadcaster.SendToMajority(_partition, request, _deadline, this);
+        else coordinator.Broadcaster.SendToAll(_ring!, _partition, request, _deadline, this);
     }
 }

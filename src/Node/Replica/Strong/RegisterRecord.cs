@@ -19,6 +19,9 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     /// <summary>True if the replica has accepted a register.</summary>
     public bool HasAccepted => Accepted != default;
 
+    /// <summary>True if the promise comes from a floor instead of a request for this key.</summary>
+    public bool HasFloorPromise => Promised.Proposer == ulong.MaxValue;
+
     /// <summary>The bounds that stand in for this record once the deleted key is purged.</summary>
     public RegisterFloor Floor =>
         new(Promised.Round, Math.Max(Register.Remembered.HighestStamp(), Register.ForgottenUpTo), Register.Revision);

@@ -110,10 +110,14 @@ internal sealed class RegisterTally
 
     /// <summary>
     /// True if the register is chosen and no proposal prepared before this request can still succeed, because the responding majority has
-    /// made no further promise.
+    /// made no further promise for this key.
     /// </summary>
     public bool IsSettled => IsAgreed
-        && _records.TrueForAll(record => record.Promised <= record.Accepted || record.Promised == RegisterRecord.Next(record.Accepted));
+        && _records.TrueForAll(record => record.Promised <= record.Accepted || record.Promised == RegisterRecord.Next(record.Accepted)
+            || record is { HasAccepted: true, HasFloorPromise: true });
+
+    /// <summary>The records that the replicas have returned.</summary>
+    public ReadOnlySpan<RegisterRecord> Records => CollectionsMarshal.AsSpan(_records);
 
     private QuorumRequirement Majority => _majority!;
 
@@ -135,6 +139,13 @@ internal sealed class RegisterTally
 
     /// <summary>True if a replica has granted the request.</summary>
     public bool IsGrantedBy(ReplicaId owner) => VoteOf(owner).Vote == Vote.Yes;
+
+    /// <summary>The record with the highest accepted ballot, unless a replica has reported that it holds it; otherwise null.</summary>
+    public RegisterRecord? NewestMissingAt(ReplicaId owner)
+    {
+        var ballot = RegisterInheritance.NewestOf(Records).Accepted;
+        return ballot == default || VoteOf(owner).Record?.Accepted == ballot ? null : _records.Find(record => record.Accepted == ballot);
+    }
 
     /// <summary>Adds a replica's response. Only its first response counts as a vote.</summary>
     public void Add(ReplicaId owner, ReplicaReply reply)

@@ -63,11 +63,17 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>The number of coordinators on this node, which share its memory limits.</summary>
     public int Coordinators { get; init; } = 1;
 
+    /// <summary>The promises for new strong keys, which this node's coordinators share.</summary>
+    public PartitionPromises PartitionPromises { get; init; } = new();
+
     /// <summary>The subset that the coordinator of strong keys depends on.</summary>
     public RegisterEnvironment Registers => new(Self, Process, Time, Clocks, Random)
     {
         IsReachable = IsReachable,
         IsBehind = IsBehind,
+        AllNodesSupport = AllNodesSupport,
+        PurgeOf = PurgeOf,
+        PartitionPromises = PartitionPromises,
         MinimumFencingToken = MinimumFencingToken,
         PromisedBytesLimit = RegisterEnvironment.NodePromisedBytes / Coordinators,
         HintAfterMilliseconds = HintAfterMilliseconds,

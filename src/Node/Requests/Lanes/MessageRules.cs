@@ -45,7 +45,7 @@ internal static class MessageRules
         MessageKind.ReplicaRead or MessageKind.ReplicaStore or MessageKind.ReplicaScan or MessageKind.ReplicaKeyScan
             or MessageKind.ReplicaRecord or MessageKind.ReplicaStored or MessageKind.ReplicaRows or MessageKind.ReplicaKeys
             or MessageKind.ReplicaRefusal or MessageKind.HintSettled or MessageKind.HintReport or MessageKind.RegisterPrepare
-            or MessageKind.RegisterQuery or MessageKind.RegisterAccept or MessageKind.RegisterVote
+            or MessageKind.RegisterQuery or MessageKind.RegisterAccept or MessageKind.RegisterVote or MessageKind.PartitionPrepare
             or MessageKind.SignOfLife => MessageRule.NodesOnly,
 
         // The change feed

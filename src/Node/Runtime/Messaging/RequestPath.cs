@@ -22,6 +22,9 @@ internal sealed class RequestPath
 
     public ImmutableArray<IActorRef> Coordinators { get; set; } = [];
 
+    /// <summary>Shared by the coordinators. This is safe only because <see cref="CoordinatorOf"/> gives each key one of them.</summary>
+    public PartitionPromises PartitionPromises { get; } = new();
+
     /// <summary>The storage actors, one for each store.</summary>
     public ImmutableArray<IActorRef> Stores { get; set; } = [];
 
