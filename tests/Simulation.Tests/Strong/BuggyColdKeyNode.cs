@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>Plants the run's bug in the use of implicit promises. The coordinator caches no promise, so every key is cold.</summary>
-internal sealed class BuggyColdKeyNode(SimNode node, StrongDisks disks, StrongBug bug) : StrongNode(node, disks, _ => { })
+internal sealed class BuggyColdKeyNode(SimNode node, StrongDisks disks, StrongRun run, StrongBug bug) : StrongNode(node, disks, run)
 {
     protected override RegisterCoordinator Begin(RegisterEnvironment environment) =>
         base.Begin(environment with { PromisedBytesLimit = 0, PartitionPromises = new PartitionPromises() });

@@ -5,8 +5,8 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>
 /// Plants the run's bug around a coordinator: in its client requests, its replica requests, or the responses that it receives.
 /// </summary>
-internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongBug bug, WallClockLeases wallClock)
-    : StrongNode(node, disks, _ => { })
+internal sealed class BuggyStrongNode(SimNode node, StrongDisks disks, StrongRun run, StrongBug bug, WallClockLeases wallClock)
+    : StrongNode(node, disks, run)
 {
     private readonly Dictionary<byte[], RegisterPromise> _used = new(RowKeyComparer.Instance);
     private readonly Dictionary<byte[], List<Action<ClientReply>>> _reading = new(RowKeyComparer.Instance);

@@ -21,7 +21,7 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
         [StrongBug.RecoveredWithoutGathering] = 799,
         [StrongBug.RecoveredWithoutRevisionFloor] = 69,
         [StrongBug.RepairIgnoresPromises] = 253,
-        [StrongBug.RestoredCopyKeepsRows] = 167,
+        [StrongBug.RestoredCopyKeepsRows] = 265,
         [StrongBug.ShorterListNotPulled] = 539,
         [StrongBug.ShownBeforeSync] = 299,
     };

@@ -6,7 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 /// Runs the real <see cref="RegisterCoordinator"/> in each process of a simulated node. It talks to each node's real
 /// <see cref="StoreReplica"/> over the simulated network.
 /// </summary>
-internal class StrongNode(SimNode node, StrongDisks disks, Action<string> cover) : IRegisterPort, IRegisterSettler
+internal class StrongNode(SimNode node, StrongDisks disks, StrongRun run) : IRegisterPort, IRegisterSettler
 {
     /// <summary>The keys whose latest request to the replicas, other than a read, was a query.</summary>
     private readonly HashSet<Token> _queried = [];
@@ -84,15 +84,16 @@ internal class StrongNode(SimNode node, StrongDisks disks, Action<string> cover)
         var token = request.RowToken!.Value;
         if (request is RegisterQuery) _queried.Add(token);
         if (request is RegisterPrepare) _queried.Remove(token);
-        if (request is StoreChosenRegister) cover("chosen register sent to the local replica");
+        if (request is StoreChosenRegister) run.Cover("chosen register sent to the local replica");
+        if (request is RegisterAccept proposal && _coordinator!.ImplicitPromises is not null) run.CheckUnique(proposal, _coordinator.Ids);
         if (request is RegisterAccept accept && _queried.Remove(token))
         {
             var ballot = RegisterCodec.BallotsOf(accept.Record).Accepted;
             var environment = _coordinator!.Environment;
             if (ballot.Proposer == _coordinator.Ids.Low && ballot.Round == environment.PartitionPromises?.RoundOf(token) + 1)
-                cover("new key written without a prepare");
+                run.Cover("new key written without a prepare");
             else if (environment.PromisedBytesLimit == 0)
-                cover("evicted key written without a prepare");
+                run.Cover("evicted key written without a prepare");
         }
 
         Ask(replica, number, request, ringEpoch);

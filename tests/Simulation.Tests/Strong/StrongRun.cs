@@ -21,6 +21,7 @@ internal sealed class StrongRun
     private readonly Dictionary<string, List<RegisterOperation>> _histories = [];
     private readonly Dictionary<SimNode, StrongNode> _nodes;
     private readonly SortedDictionary<string, int> _coverage = new(StringComparer.Ordinal);
+    private readonly Dictionary<(Token Token, Ballot Ballot), RegisterAccept> _proposals = [];
     private readonly StrongDisks _disks;
     private readonly StrongShape _shape;
     private int _lastValue;
@@ -44,9 +45,9 @@ internal sealed class StrongRun
         _disks = new StrongDisks(this);
         _nodes = Simulation.Nodes.ToDictionary(
             node => node,
-            node => bug == StrongBug.None ? new StrongNode(node, _disks, Cover)
-                : bug >= StrongBug.FailedBallotReused ? new BuggyColdKeyNode(node, _disks, bug)
-                : new BuggyStrongNode(node, _disks, bug, WallClockLeases));
+            node => bug == StrongBug.None ? new StrongNode(node, _disks, this)
+                : bug >= StrongBug.FailedBallotReused ? new BuggyColdKeyNode(node, _disks, this, bug)
+                : new BuggyStrongNode(node, _disks, this, bug, WallClockLeases));
     }
 
     public Simulation Simulation { get; }
@@ -98,6 +99,15 @@ internal sealed class StrongRun
     public string NextValue() => $"v{++_lastValue}";
 
     public void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
+
+    /// <summary>A key has at most one proposal per ballot, and at most one with a low proposer ID per round.</summary>
+    public void CheckUnique(RegisterAccept accept, ProposerIds ids)
+    {
+        var ballot = RegisterCodec.BallotsOf(accept.Record).Accepted;
+        var slot = (accept.RowToken!.Value, ballot.Proposer == ids.Low ? ballot with { Proposer = 0 } : ballot);
+        if (!_proposals.TryAdd(slot, accept) && !ReferenceEquals(_proposals[slot], accept))
+            throw new SimulationFault($"A key has two proposals in round {ballot.Round}.");
+    }
 
     /// <summary>Sends a request to a node, usually the first replica. If that node is down or crashes, there is no response.</summary>
     public void Submit(ClientRequest request, Action<ClientReply> reply)
@@ -209,6 +219,7 @@ internal sealed class StrongRun
         CheckHistories();
         var recovery = new StrongRecovery(this, Keys[0]);
         recovery.Recover();
+        _proposals.Clear();
         NowAndThen(15, Simulation.Moves.Step);
         WaitFor(StartClients());
         recovery.CheckRevisions();

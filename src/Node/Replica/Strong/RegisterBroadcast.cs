@@ -14,6 +14,9 @@ internal interface IBroadcastListener
 
     /// <summary>True if the responses so far make the remaining ones useless, so that the broadcast should fail now.</summary>
     bool ShouldAbort(RegisterTally tally) => false;
+
+    /// <summary>True if the remaining responses are worth a short wait, although a majority has granted the request.</summary>
+    bool ShouldWait(RegisterTally tally) => false;
 }
 
 /// <summary>An in-flight request to the replicas of a strong key. <see cref="RegisterBroadcaster"/> owns and reuses it.</summary>

@@ -108,6 +108,7 @@ internal sealed class RegisterBroadcaster
         HighestRound = Math.Max(HighestRound, tally.HighestRound);
         if (tally.IsEnough)
         {
+            if (TryWaitForOthers(broadcast)) return;
             if (broadcast.Request is RegisterAccept accept) TrackLaggingOwners(broadcast, accept.Key);
             if (broadcast.FirstAttempts > 0 && !broadcast.CanHedge) AvoidLaggingOwners(broadcast);
             End(broadcast, hasMajority: true);
@@ -143,8 +144,9 @@ internal sealed class RegisterBroadcaster
         {
             var isExpired = now >= broadcast.Deadline;
             if (isExpired) broadcast.Tally.Close();
+            if (broadcast.Tally.IsEnough) End(broadcast, hasMajority: true);
             // After a rejection, a higher ballot may succeed without the silent replicas.
-            if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, hasMajority: false);
+            else if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, hasMajority: false);
             else if (broadcast.CanHedge) Hedge(broadcast);
             else Send(broadcast, [.. broadcast.Tally.Reopen()]);
         }
@@ -180,6 +182,14 @@ internal sealed class RegisterBroadcaster
     private bool IsResponsive(ReplicaId owner, long now) =>
         _environment.IsReachable(owner) && !_environment.IsBehind(owner)
         && !(_avoidedUntil.TryGetValue(owner, out var until) && now < until);
+
+    private bool TryWaitForOthers(RegisterBroadcast broadcast)
+    {
+        if (_environment.HedgeAfterMilliseconds is not { } delay || !broadcast.Listener.ShouldWait(broadcast.Tally)) return false;
+        if (!broadcast.Attempts.Exists(attempt => _inFlight.ContainsKey(attempt.Number))) return false;
+        Schedule(broadcast, Math.Min(broadcast.DueAt, Now + delay));
+        return true;
+    }
 
     private void Hedge(RegisterBroadcast broadcast) =>
         Send(broadcast, [.. broadcast.Owners.Except(broadcast.Attempts.Select(attempt => attempt.Owner))]);

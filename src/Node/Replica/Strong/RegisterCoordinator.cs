@@ -169,13 +169,9 @@ internal sealed class RegisterCoordinator
             Deadline = Now + Environment.DefaultTimeoutMilliseconds,
         };
         // Read the purge number first, so that the register cannot be stored after the key has been deleted and purged.
-        var purgeNumber = Environment.PurgeOf(Token.Of(key.Span)).Number;
-        Broadcast(new RegisterQuery(key), call.Deadline.Value, tally =>
-        {
-            if (!tally.IsSettled) Propose(call);
-            else if (tally.NewestMissingAt(Environment.Self) is { } chosen) Learn(new StoreChosenRegister(key, chosen, purgeNumber), then);
-            else then(null);
-        }, _ => Propose(call));
+        var token = Token.Of(key.Span);
+        var settlement = new Settlement(this, call, Environment.PurgeOf(token).Number, then);
+        Broadcaster.SendToAll(Ring, Ring.PartitionOf(token), new RegisterQuery(key), call.Deadline.Value, settlement);
     }
 
     /// <summary>Performs a linearizable read that returns the whole register, including its lease.</summary>
@@ -318,6 +314,22 @@ internal sealed class RegisterCoordinator
             if (tally.Failure is { } failure) call.Respond(failure);
             else coordinator.Propose(call);
         }
+    }
+
+    private sealed class Settlement(RegisterCoordinator coordinator, RegisterCall call, ulong purgeNumber, Action<RequestFailure?> then)
+        : IBroadcastListener
+    {
+        /// <summary>The first majority may include a replica that lacks the key, and a round costs far more than the wait.</summary>
+        public bool ShouldWait(RegisterTally tally) => !tally.IsAgreed;
+
+        public void OnMajority(RegisterTally tally)
+        {
+            if (!tally.IsSettled) coordinator.Propose(call);
+            else if (tally.NewestMissingAt(coordinator.Environment.Self) is not { } chosen) then(null);
+            else coordinator.Learn(new StoreChosenRegister(call.Request.Key, chosen, purgeNumber), then);
+        }
+
+        public void OnFailure(RegisterTally tally) => coordinator.Propose(call);
     }
 
     private sealed class Callbacks(Action<RegisterTally> then, Action<RegisterTally> otherwise) : IBroadcastListener

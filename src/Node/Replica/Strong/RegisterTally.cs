@@ -110,11 +110,11 @@ internal sealed class RegisterTally
 
     /// <summary>
     /// True if the register is chosen and no proposal prepared before this request can still succeed, because the responding majority has
-    /// made no further promise for this key.
+    /// made no further promise. A floor's promise serves only keys that a majority lacks.
     /// </summary>
     public bool IsSettled => IsAgreed
         && _records.TrueForAll(record => record.Promised <= record.Accepted || record.Promised == RegisterRecord.Next(record.Accepted)
-            || record is { HasAccepted: true, HasFloorPromise: true });
+            || (record.HasFloorPromise && RegisterInheritance.NewestOf(Records).Accepted != default));
 
     /// <summary>The records that the replicas have returned.</summary>
     public ReadOnlySpan<RegisterRecord> Records => CollectionsMarshal.AsSpan(_records);
