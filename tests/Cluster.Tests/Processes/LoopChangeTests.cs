@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Cluster.Tests;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Numerics;
-using AkkaKv.Node;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;

@@ -4,7 +4,6 @@ using System.Text;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 using Microsoft.Extensions.Time.Testing;
-using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
