@@ -49,9 +49,15 @@ internal sealed class TimeShares
     public double MillisecondsOf(WorkClass work, double now) => AccountAt(work, now).Total;
 
     /// <summary>The time to wait before the next slice. The caller need not ask again: an overdraft lengthens later pauses.</summary>
-    public double PauseBefore(WorkClass work, double now) => AccountAt(work, now) is { Credit: < 0, Share: < 1 } account
-        ? Math.Min(LongestPauseMilliseconds, (BurstMilliseconds - account.Credit) / account.Share)
-        : 0;
+    public double PauseBefore(WorkClass work, double now)
+    {
+        var account = AccountAt(work, now);
+        if (account.Share == 1) return 0;
+        // The tasks of a class resume together, so that their slices overlap.
+        if (now >= account.ResumesAt && account.Credit < 0)
+            account.ResumesAt = now + Math.Min(LongestPauseMilliseconds, (BurstMilliseconds - account.Credit) / account.Share);
+        return Math.Max(0, account.ResumesAt - now);
+    }
 
     public void Begin(WorkClass work, double now) => AccountAt(work, now).Starts.Add(now);
 
@@ -87,6 +93,8 @@ internal sealed class TimeShares
         public List<double> Starts { get; } = [];
 
         public double Share { get; set; }
+
+        public double ResumesAt { get; set; }
 
         public double Credit { get; private set; } = BurstMilliseconds;
 
