@@ -14,10 +14,15 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     private static readonly Dictionary<StrongBug, int> LikelySeeds = new()
     {
         [StrongBug.ConsentToldBeforeSync] = 416,
+        [StrongBug.FailedBallotReused] = 37,
+        [StrongBug.ForeignFloorUsed] = 32,
+        [StrongBug.ForeignPromiseUsed] = 163,
         [StrongBug.MovedUnsettled] = 55,
         [StrongBug.OldOwnersDecide] = 1_126,
         [StrongBug.PulledBeforeFence] = 1_812,
         [StrongBug.PurgedBesideStrayCopy] = 472,
+        [StrongBug.QueryTrustsOneOwner] = 59,
+        [StrongBug.ReadJoinsEarlierOne] = 192,
         [StrongBug.RecoveredWithoutGathering] = 799,
         [StrongBug.RecoveredWithoutRevisionFloor] = 69,
         [StrongBug.RepairIgnoresPromises] = 253,

@@ -159,7 +159,14 @@ internal sealed record StrongShape
             StrongBug.FailedBallotReused => cold with { Workload = StrongWorkload.Counters, Faults = cold.Faults with { RefusalChance = 0.3 } },
             StrongBug.ForeignPromiseUsed or StrongBug.QueryTrustsOneOwner => cold,
             StrongBug.ForeignFloorUsed or StrongBug.QueryOmitsPurgedRevisions => cold with { PurgeEvery = 2 },
-            StrongBug.UnverifiedDiskQueried => cold with { RestoreEvery = 30 },
+            StrongBug.UnverifiedDiskQueried => cold with
+            {
+                Workload = StrongWorkload.Counters,
+                Keys = ["strong", "strong too", "third", "fourth"],
+                PreparePartitionEvery = 200,
+                RestoreEvery = 60,
+                Faults = Faults.None with { CutEveryMilliseconds = 20, RefusalChance = 0.1 },
+            },
             StrongBug.LostAnswerCountsTwice => this with { Workload = StrongWorkload.Counters },
             StrongBug.LeaseEndsByWallClock => this with { Workload = StrongWorkload.Leases },
             StrongBug.PromiseToldBeforeSync or StrongBug.ShownBeforeSync => crashing,

@@ -117,7 +117,8 @@ internal sealed class SimLane : ILanePort
     void ILanePort.ToRepair(ReplicaWork work)
     {
         var (push, known) = ((RecordPush)work.Request, Taken(work.Number, work.Request).Known);
-        if (push.Rows.Any(row => RegisterCodec.IsRegister(row.Record))) StoreAndSettle();
+        if (_node.Mover.Repair.RefusalOf(push.Range, fenceEpoch: null) is { } refusal) Answer(work.Number, refusal, null);
+        else if (push.Rows.Any(row => RegisterCodec.IsRegister(row.Record))) StoreAndSettle();
         else _node.Replica.Handle(push, known, work.RingEpoch, reply => Answer(work.Number, reply, null));
 
         async void StoreAndSettle()
