@@ -121,7 +121,7 @@ public sealed class ColdKeyTests
         Assert.Equal(requests, port.Asks.Count);
     }
 
-    /// <summary>The other proposer knows nothing of partition promises, as in earlier releases, and uses the lowest possible ballot.</summary>
+    /// <summary>A proposer therefore needs no knowledge of partition promises, which earlier releases lack.</summary>
     [Fact]
     public void Every_ballot_that_can_be_prepared_should_preempt_the_first_ballot_of_a_key()
     {

@@ -29,6 +29,7 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
         [StrongBug.RestoredCopyKeepsRows] = 265,
         [StrongBug.ShorterListNotPulled] = 539,
         [StrongBug.ShownBeforeSync] = 299,
+        [StrongBug.UnverifiedDiskQueried] = 271,
     };
 
     public static TheoryData<string> Bugs =>

@@ -156,7 +156,8 @@ internal sealed record StrongShape
         var cold = lossy with { PreparePartitionEvery = 3, StartsWithinMilliseconds = 50, IsMemoryFull = false };
         return bug switch
         {
-            StrongBug.FailedBallotReused => cold with { Workload = StrongWorkload.Counters, Faults = cold.Faults with { RefusalChance = 0.3 } },
+            StrongBug.FailedBallotReused =>
+                cold with { Workload = StrongWorkload.Counters, Faults = cold.Faults with { RefusalChance = 0.3 } },
             StrongBug.ForeignPromiseUsed or StrongBug.QueryTrustsOneOwner => cold,
             StrongBug.ForeignFloorUsed or StrongBug.QueryOmitsPurgedRevisions => cold with { PurgeEvery = 2 },
             StrongBug.UnverifiedDiskQueried => cold with
