@@ -22,17 +22,14 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
         await RequireAsync("become idle", async () => await ObserveAsync(Window / 2) < IdleCores);
         PageCache.Fill(cluster.Tables);
         var moves = await AdmitNodeAsync();
-        var (clock, cpuBefore) = (Stopwatch.StartNew(), cluster.Servers.CpuSeconds);
+        var cpuBefore = cluster.Servers.CpuSeconds;
         var megabytes = await AwaitBalanceAsync(moves);
         log.Cost("CPU until balanced", 1e3 * (cluster.Servers.CpuSeconds - cpuBefore) / megabytes, "ms/MB");
 
         // Deferred work counts too: the previous owners compact their tables and sweep their key indexes.
         await ObserveAsync(options.Cleanup);
-        var (seconds, cpuSeconds) = (clock.Elapsed.TotalSeconds, cluster.Servers.CpuSeconds - cpuBefore);
-        var idleCores = await ObserveAsync(Window);
-        log.Cost("CPU with cleanup", 1e3 * cpuSeconds / megabytes, "ms/MB");
-        log.Cost("CPU with cleanup, above idle", 1e3 * (cpuSeconds - (idleCores * seconds)) / megabytes, "ms/MB");
-        log.Cost("idle CPU afterward", idleCores, "cores");
+        log.Cost("CPU with cleanup", 1e3 * (cluster.Servers.CpuSeconds - cpuBefore) / megabytes, "ms/MB");
+        log.Cost("CPU afterward", await ObserveAsync(Window), "cores");
     }
 
     public async Task RunLoadedAsync()

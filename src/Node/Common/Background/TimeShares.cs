@@ -7,8 +7,8 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <para>Work runs in short slices. A class is charged for the elapsed time in which at least one of its slices runs, whether that slice
-/// computes, waits for the disk or waits for an event loop. Clients have the node to themselves for the rest of the time, so they keep that
-/// part of their throughput whichever resource is scarce.</para>
+/// computes, waits for the disk or waits for an event loop. The pauses therefore leave the rest of the time to clients,
+/// whichever resource is scarce.</para>
 /// <para>A class may use all the time in which clients are idle, and <see cref="BusyShareOf"/> the rest. What the classes of higher
 /// priority have recently used is deducted, down to <see cref="GuaranteedPart"/>.</para>
 /// </remarks>
