@@ -78,6 +78,12 @@ public interface IStorageEngine : IAsyncDisposable
     IEnumerable<StorageRow> Scan(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ScanDirection direction = ScanDirection.Forward);
 
+    /// <summary>
+    /// Like a forward <see cref="Scan"/>, but the memory of each row is valid only until the next row is requested. It is cheaper for long
+    /// scans, because it does not allocate memory for each row.
+    /// </summary>
+    IEnumerable<StorageRow> ScanTransient(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => Scan(from, until);
+
     /// <summary>Takes a point-in-time snapshot that serves any number of reads until it is disposed.</summary>
     ISnapshot TakeSnapshot();
 

@@ -232,6 +232,10 @@ public sealed class LsmStore : IStorageEngine
         new RowScan(_reader.TakeSnapshot(), from, until, direction);
 
     /// <inheritdoc/>
+    public IEnumerable<StorageRow> ScanTransient(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
+        new RowScan(_reader.TakeSnapshot(), from, until, ScanDirection.Forward) { IsTransient = true };
+
+    /// <inheritdoc/>
     public ISnapshot TakeSnapshot() => _reader.TakeSnapshot();
 
     /// <inheritdoc/>

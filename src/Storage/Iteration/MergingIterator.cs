@@ -4,32 +4,25 @@ namespace AkkaKv.Storage;
 /// Merges sorted sources and returns every row of each. Rows with the same key are ordered by descending sequence number, or the reverse
 /// when iterating backward.
 /// </summary>
-internal sealed class MergingIterator : RowIterator
+internal sealed class MergingIterator(IReadOnlyList<RowIterator> sources) : RowIterator
 {
-    private readonly IReadOnlyList<RowIterator> _sources;
+    /// <summary>A binary heap of the sources that are not exhausted. Comparisons read the keys only if their prefixes are equal.</summary>
+    private readonly Head[] _heap = new Head[sources.Count];
 
-    /// <summary>The sources that are not exhausted, ordered by their current rows.</summary>
-    private readonly PriorityQueue<RowIterator, RowIterator> _heap;
-
-    private RowIterator? _front;
+    private int _count;
     private bool _backward;
 
-    public MergingIterator(IReadOnlyList<RowIterator> sources)
-    {
-        _sources = sources;
-        _heap = new PriorityQueue<RowIterator, RowIterator>(
-            Comparer<RowIterator>.Create((one, other) => _backward ? Compare(other, one) : Compare(one, other)));
-    }
+    public override bool IsValid => _count > 0;
 
-    public override bool IsValid => _front is not null;
+    public override ReadOnlySpan<byte> Key => Front.Key;
 
-    public override ReadOnlySpan<byte> Key => _front!.Key;
+    public override ulong Sequence => Front.Sequence;
 
-    public override ulong Sequence => _front!.Sequence;
+    public override RowKind Kind => Front.Kind;
 
-    public override RowKind Kind => _front!.Kind;
+    public override ReadOnlySpan<byte> Value => Front.Value;
 
-    public override ReadOnlySpan<byte> Value => _front!.Value;
+    private RowIterator Front => _heap[0].Rows;
 
     public override void Seek(ReadOnlySpan<byte> key) => Begin(key, backward: false);
 
@@ -37,28 +30,26 @@ internal sealed class MergingIterator : RowIterator
 
     public override void MoveNext()
     {
-        // The front is outside the heap, so moving it cannot break the heap's order.
-        _front!.MoveNext();
+        Front.MoveNext();
         ChooseFront();
     }
 
     public override void MovePrevious()
     {
-        _front!.MovePrevious();
+        Front.MovePrevious();
         ChooseFront();
     }
 
     public override void Close()
     {
-        foreach (var source in _sources)
+        foreach (var source in sources)
             source.Close();
     }
 
     private void Begin(ReadOnlySpan<byte> key, bool backward)
     {
-        _heap.Clear();
-        _backward = backward;
-        foreach (var source in _sources)
+        (_count, _backward) = (0, backward);
+        foreach (var source in sources)
         {
             if (backward)
                 source.SeekBefore(key);
@@ -66,18 +57,38 @@ internal sealed class MergingIterator : RowIterator
                 source.Seek(key);
 
             if (source.IsValid)
-                _heap.Enqueue(source, source);
+                _heap[_count++] = new Head(source, KeyOrder.PrefixOf(source.Key));
         }
 
-        _heap.TryDequeue(out _front, out _);
+        for (var parent = (_count / 2) - 1; parent >= 0; parent--)
+            SiftDown(parent);
     }
 
     private void ChooseFront()
     {
-        if (!_front!.IsValid)
-            _heap.TryDequeue(out _front, out _);
-        else if (_heap.Count > 0)
-            _front = _heap.EnqueueDequeue(_front, _front);
+        if (!Front.IsValid)
+            _heap[0] = _heap[--_count];
+        else if (_count > 1)
+            _heap[0].Prefix = KeyOrder.PrefixOf(Front.Key);
+        SiftDown(0);
+    }
+
+    private void SiftDown(int parent)
+    {
+        for (var child = (2 * parent) + 1; child < _count; (parent, child) = (child, (2 * child) + 1))
+        {
+            if (child + 1 < _count && Precedes(_heap[child + 1], _heap[child]))
+                child++;
+            if (!Precedes(_heap[child], _heap[parent]))
+                return;
+            (_heap[parent], _heap[child]) = (_heap[child], _heap[parent]);
+        }
+    }
+
+    private bool Precedes(in Head one, in Head other)
+    {
+        var order = one.Prefix == other.Prefix ? Compare(one.Rows, other.Rows) : one.Prefix.CompareTo(other.Prefix);
+        return _backward ? order > 0 : order < 0;
     }
 
     private static int Compare(RowIterator one, RowIterator other)
@@ -85,4 +96,6 @@ internal sealed class MergingIterator : RowIterator
         var order = one.Key.SequenceCompareTo(other.Key);
         return order != 0 ? order : other.Sequence.CompareTo(one.Sequence);
     }
+
+    private record struct Head(RowIterator Rows, ulong Prefix);
 }

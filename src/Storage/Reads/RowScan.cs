@@ -32,6 +32,9 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
         _direction = direction;
     }
 
+    /// <summary>True to copy every row into the same buffer. Only for forward scans.</summary>
+    public bool IsTransient { get; init; }
+
     public StorageRow Current { get; private set; }
 
     object IEnumerator.Current => Current;
@@ -151,9 +154,14 @@ internal sealed class RowScan : IEnumerable<StorageRow>, IEnumerator<StorageRow>
         var value = row.Value;
         var length = key.Length + value.Length;
         if (_spare.Length < length)
-            _spare = new byte[length <= SharedArrayBytes / 8 && !Current.Key.IsEmpty ? SharedArrayBytes : length];
+        {
+            var isShared = length <= SharedArrayBytes / 8 && !Current.Key.IsEmpty;
+            _spare = new byte[IsTransient ? 2 * length : isShared ? SharedArrayBytes : length];
+        }
+
         var bytes = _spare[..length];
-        _spare = _spare[length..];
+        if (!IsTransient)
+            _spare = _spare[length..];
         key.CopyTo(bytes.Span);
         value.CopyTo(bytes.Span[key.Length..]);
         return new StorageRow(bytes[..key.Length], bytes[key.Length..]);
