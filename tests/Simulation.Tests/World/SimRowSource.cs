@@ -21,7 +21,7 @@ internal sealed class SimRowSource(SimNode node) : IRowSource
         {
             var reply = await simulation.Network.CallAsync(node, other, "next frame", () => Task.FromResult(Next()));
             var frame = reply as ReplicaRows ?? throw new RefusalException((ReplicaRefusal)reply);
-            if (!frame.Rows.IsEmpty) _received[move] = frame.Rows[^1].RowKey;
+            if (!frame.Rows.IsEmpty) _received[move] = frame.Rows[^1].RowKey.ToArray();
             yield return frame;
         }
 

@@ -24,6 +24,9 @@ internal interface IKeyIndexStore
     /// <summary>The keys in [from, until), in ascending order. An empty bound means unbounded.</summary>
     IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
+    /// <summary>The keys from a bound on. The memory of each is valid only until the next one is requested.</summary>
+    IEnumerable<ReadOnlyMemory<byte>> ScanTransient(ReadOnlyMemory<byte> from) => Scan(from, default);
+
     /// <summary>True if scanning [from, until), which holds the given keys, mostly reads removed entries.</summary>
     bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IReadOnlyList<ReadOnlyMemory<byte>> keys);
 

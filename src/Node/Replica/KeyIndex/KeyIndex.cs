@@ -376,7 +376,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     /// <summary>Commits changes, except for removals in a range that was being loaded when the previous state was committed.</summary>
     private void Commit(IEnumerable<KeyChange> changes, KeyIndexState next)
     {
-        if (_state is { Loading: { IsEmpty: false } loading })
+        if (_state is { Loading: { IsEmpty: false } loading } && changes.Any(change => !change.IsAdded))
         {
             var isDeferred = changes.ToLookup(change => !change.IsAdded && loading.Contains(Token.Of(change.Key.Span)));
             var tokens = isDeferred[true].Select(change => Token.Of(change.Key.Span));

@@ -41,14 +41,15 @@ internal sealed class KeyIndexSteps(int rowLimit = 8_192)
         if (state.Sweeping.IsEmpty) state = state with { Sweeping = state.Stale, Stale = TokenSet.Empty };
         var changes = new List<KeyChange>();
         var (count, bytes) = (0, 0L);
-        foreach (var key in entries.Scan(state.SweepFrom, default))
+        foreach (var key in entries.ScanTransient(state.SweepFrom))
         {
             bytes += key.Length;
             if (state.Sweeping.Contains(Token.Of(key.Span)))
             {
-                var row = rows.Get(RowKey.Of(key.Span));
+                var rowKey = RowKey.Of(key.Span);
+                var row = rows.Get(rowKey);
                 if (row is not null) bytes += Math.Max(row.Value.Length, LookupBytes);
-                if (row is null || !RecordOutline.Of(row.Value.Span).IsIndexed) changes.Add(new KeyChange(key, IsAdded: false));
+                if (row is null || !RecordOutline.Of(row.Value.Span).IsIndexed) changes.Add(new KeyChange(RowKey.KeyOf(rowKey), IsAdded: false));
             }
 
             if (++count == EntriesPerRow * rowLimit || changes.Count == rowLimit || bytes >= ByteLimit)

@@ -97,6 +97,10 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         Engine.Scan(RowKeyOf(from.Span), EndOf(until.Span)).Select(row => row.Key[1..]);
 
     /// <inheritdoc/>
+    public IEnumerable<ReadOnlyMemory<byte>> ScanTransient(ReadOnlyMemory<byte> from) =>
+        Engine.ScanTransient(RowKeyOf(from.Span), StateKey).Select(row => row.Key[1..]);
+
+    /// <inheritdoc/>
     public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IReadOnlyList<ReadOnlyMemory<byte>> keys)
     {
         var liveBytes = keys.Sum(key => (long)key.Length + RowOverheadBytes);

@@ -9,6 +9,9 @@ internal interface IReplicaRows
     /// <summary>The rows in [from, until), in order. If <paramref name="until"/> is empty there is no upper bound.</summary>
     IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
+    /// <inheritdoc cref="IStorageEngine.ScanTransient"/>
+    IEnumerable<StorageRow> ScanTransient(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => Scan(from, until);
+
     /// <summary>The row's value; null if the row does not exist.</summary>
     ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey);
 }
@@ -19,6 +22,10 @@ internal sealed class StoreRows(ImmutableArray<IStorageEngine> stores) : IReplic
 {
     /// <inheritdoc/>
     public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => StoreScan.Of(stores, from, until);
+
+    /// <inheritdoc/>
+    public IEnumerable<StorageRow> ScanTransient(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
+        StoreScan.Of(stores, store => store.ScanTransient(from, until));
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey) =>

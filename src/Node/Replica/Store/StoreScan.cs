@@ -45,10 +45,11 @@ internal static class StoreScan
 
     /// <summary>The rows in [from, until), in order. Reads the disk on the thread that enumerates them.</summary>
     public static IEnumerable<StorageRow> Of(ImmutableArray<IStorageEngine> stores, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
-    {
-        if (stores.Length == 1) return stores[0].Scan(from, until);
-        return Merge(stores, from, until);
-    }
+        => Of(stores, store => store.Scan(from, until));
+
+    /// <summary>Merges one scan of each store. A scan advances only when the row after its current one is requested.</summary>
+    public static IEnumerable<StorageRow> Of(ImmutableArray<IStorageEngine> stores, Func<IStorageEngine, IEnumerable<StorageRow>> scan) =>
+        stores.Length == 1 ? scan(stores[0]) : Merge(stores, scan);
 
     private static byte[] WithoutValues(ReadOnlyMemory<byte> record)
     {
@@ -58,14 +59,13 @@ internal static class StoreScan
         return RegisterCodec.Encode(held with { Register = register });
     }
 
-    private static IEnumerable<StorageRow> Merge(
-        ImmutableArray<IStorageEngine> stores, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    private static IEnumerable<StorageRow> Merge(ImmutableArray<IStorageEngine> stores, Func<IStorageEngine, IEnumerable<StorageRow>> scan)
     {
         var byKey = Comparer<ReadOnlyMemory<byte>>.Create((x, y) => x.Span.SequenceCompareTo(y.Span));
         var heads = new PriorityQueue<IEnumerator<StorageRow>, ReadOnlyMemory<byte>>(byKey);
         try
         {
-            foreach (var store in stores) Advance(store.Scan(from, until).GetEnumerator());
+            foreach (var store in stores) Advance(scan(store).GetEnumerator());
             while (heads.TryDequeue(out var head, out _))
             {
                 yield return head.Current;

@@ -123,16 +123,16 @@ public sealed class RowStreamTests : IDisposable
     public void Frames_should_carry_the_purge_number_of_their_snapshot()
     {
         for (var key = 100; key < 600; key++) _rows.Add($"key-{key}", new byte[10]);
-        var frames = new List<(int Scan, ReplicaRows Frame)>();
+        var keys = new List<string>();
         foreach (var frame in FrameScan.Frames(_rows, _purges, Everything with { FrameBytes = 1 }))
         {
-            frames.Add((_rows.Scans, frame));
+            Assert.Equal((ulong)_rows.Scans - 1, frame.PurgeNumber);
+            keys.AddRange(frame.Rows.Select(row => Convert.ToHexString(row.RowKey.Span)));
             _purges.Adopt(TokenRange.All, (ulong)_rows.Scans);
         }
 
         Assert.Equal(3, _rows.Scans);
-        Assert.All(frames, entry => Assert.Equal((ulong)entry.Scan - 1, entry.Frame.PurgeNumber));
-        Assert.Equal(_rows.Keys, frames.SelectMany(entry => entry.Frame.Rows).Select(row => Convert.ToHexString(row.RowKey.Span)));
+        Assert.Equal(_rows.Keys, keys);
     }
 
     private async Task<List<string>> KeysAsync(RowStreamRequest request, List<string>? keys = null)

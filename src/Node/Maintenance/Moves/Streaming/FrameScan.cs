@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
@@ -33,13 +32,13 @@ internal static class FrameScan
         }
     }
 
-    /// <summary>Reads the frames for a request. Uses the disk on the enumerating thread.</summary>
+    /// <summary>Reads the frames for a request on the enumerating thread. Each frame reuses the memory of the previous one.</summary>
     public static IEnumerable<ReplicaRows> Frames(IReplicaRows rows, PurgeTable purges, RowStreamRequest request)
     {
         var partition = TokenRange.Of(request.Partition);
         if (request.PurgeNumber > purges.Of(partition).Number) purges.Adopt(partition, request.PurgeNumber);
         var (from, until) = request.Bounds;
-        var found = ImmutableArray.CreateBuilder<ReplicaRow>();
+        var found = new FrameBuffer();
         ulong purgeNumber;
         int frames;
         do
@@ -49,9 +48,9 @@ internal static class FrameScan
             frames = 0;
             if (request.Filter == RowFilter.None || from.Span.SequenceCompareTo(until.Span) >= 0) break;
             var bytes = 0L;
-            foreach (var row in rows.Scan(from, until))
+            foreach (var row in rows.ScanTransient(from, until))
             {
-                if (IsSent(request, row.Key, row.Value)) found.Add(new ReplicaRow(row.Key, row.Value));
+                if (IsSent(request, row.Key, row.Value)) found.Add(row.Key.Span, row.Value.Span);
                 bytes += row.Key.Length + row.Value.Length;
                 if (bytes < request.FrameBytes) continue;
                 yield return Frame(isEnd: false);
@@ -64,12 +63,7 @@ internal static class FrameScan
         yield return Frame(isEnd: true);
 
         // The floor is read after the rows, so it covers every strong key that a purge has removed from them.
-        ReplicaRows Frame(bool isEnd)
-        {
-            var frame = new ReplicaRows(found.ToImmutable(), isEnd) { PurgeNumber = purgeNumber, Floor = purges.FloorOf(partition) };
-            found.Clear();
-            return frame;
-        }
+        ReplicaRows Frame(bool isEnd) => new(found.Take(), isEnd) { PurgeNumber = purgeNumber, Floor = purges.FloorOf(partition) };
     }
 
     /// <summary>A record that is too large to send does not block a move. The old owner keeps the partition because of it.</summary>
