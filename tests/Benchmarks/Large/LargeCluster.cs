@@ -109,6 +109,33 @@ internal sealed class LargeCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Polls until a step is done, by default for <see cref="ServerGroup.StartLimit"/>, and fails otherwise.</summary>
+    public async Task RequireAsync(string step, Func<Task<bool>> isDoneAsync, TimeSpan? limit = null)
+    {
+        if (!await PollAsync(isDoneAsync, limit ??= ServerGroup.StartLimit))
+            throw new InvalidOperationException($"The cluster did not {step} within {limit}.");
+    }
+
+    /// <summary>Starts another node, and waits until it asks to join.</summary>
+    public async Task<NodeSlot> StartWaitingNodeAsync()
+    {
+        var node = Servers.AddNode();
+        _log.Progress($"starting {node.Name}");
+        Servers.Start(node);
+        await RequireAsync(
+            $"find {node.Name}",
+            async () => (await Api.GetAsync(Servers.Nodes[0], "cluster/plan")).GetProperty("waiting").GetArrayLength() > 0);
+        return node;
+    }
+
+    /// <summary>Reads the first node's ring. This is cheaper than <c>cluster/moves</c>, which makes every node compile a report.</summary>
+    public async Task<(int Members, int Partitions, int Moving)> RingAsync()
+    {
+        var ring = await Api.GetAsync(Servers.Nodes[0], "cluster/ring?form=short");
+        return (ring.GetProperty("members").GetArrayLength(), ring.GetProperty("owners").GetArrayLength(),
+            ring.GetProperty("next").GetPropertyCount());
+    }
+
     /// <summary>Awaits an operation, and cancels it if a node exits or the disk is nearly full.</summary>
     /// <param name="operation">An operation that ends when <see cref="Stop"/> is canceled.</param>
     /// <param name="sample">Called several times a second meanwhile.</param>
@@ -170,12 +197,16 @@ internal sealed class LargeCluster : IAsyncDisposable
     /// <summary>Reads rows from all of their replicas, starting at a random row, until all are checked or the time is up.</summary>
     /// <param name="phase">The prefix of the figure's name.</param>
     /// <param name="isSettled">Whether the replicas have had time to converge, so that any difference is an error.</param>
-    public async Task VerifyAsync(string phase, bool isSettled)
+    public Task VerifyAsync(string phase, bool isSettled) => VerifyAsync(phase, _options.LimitOf(LargePhase.Verify), _ => isSettled);
+
+    /// <summary>The same check with another time limit, in which only the replicas of some rows must agree.</summary>
+    public async Task VerifyAsync(string phase, TimeSpan limit, Func<int, bool> mustAgree)
     {
         var (count, first, wrong) = (Client.Count, Random.Shared.Next(Client.Count), 0);
-        var sweep = await SweepAsync(count, _options.LimitOf(LargePhase.Verify), async number =>
+        var sweep = await SweepAsync(count, limit, async number =>
         {
-            var failure = await Client.VerifyAsync((first + number) % count, mustAgree: isSettled);
+            var row = (first + number) % count;
+            var failure = await Client.VerifyAsync(row, mustAgree(row));
             if (failure != CheckedClient.WrongValue)
                 return failure;
             Interlocked.Increment(ref wrong);

@@ -70,6 +70,9 @@ internal sealed class LargeRows(int capacity, int valueBytes)
     /// <summary>Call this before a read, and pass the result to <see cref="Check"/>.</summary>
     public int Acknowledged(int row) => Volatile.Read(ref _states[row]) >> FlagBits;
 
+    /// <summary>True if nothing but the row's first version was ever submitted.</summary>
+    public bool IsOriginal(int row) => Volatile.Read(ref _states[row]) == 1 << FlagBits;
+
     /// <summary>Returns what is wrong with a read's result, or null if it is correct.</summary>
     /// <param name="row">The row that was read.</param>
     /// <param name="acknowledged">The acknowledged version when the read began.</param>

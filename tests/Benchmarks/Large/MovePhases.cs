@@ -21,7 +21,8 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
         var copyRate = CopyTables();
         log.Rate("plain synced copy", copyRate / 1e6, "MB/s");
 
-        var receiver = await StartFourthNodeAsync();
+        cluster.Client.IsStrict = true;
+        var receiver = await cluster.StartWaitingNodeAsync();
         var plan = await cluster.Api.PostAsync(Admin, $"cluster/plan:join?node={receiver.Name}");
         var estimate = plan.GetProperty("seconds").GetDouble();
         log.Cost("join: plan's estimate", estimate, "s");
@@ -52,8 +53,7 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
         cluster.Servers.Start(node);
         var before = WrittenBytes();
         var epoch = 0L;
-        if (!await cluster.PollAsync(IsReplacedAsync, ServerGroup.StartLimit))
-            throw new InvalidOperationException($"{node.Name} did not replace its lost replica within {ServerGroup.StartLimit}.");
+        await cluster.RequireAsync($"replace the lost replica of {node.Name}", IsReplacedAsync);
         log.Cost("rebuild: from start until the ring changes", clock.Elapsed.TotalSeconds, "s");
 
         var move = await AwaitMoveAsync(epoch, PartitionsOf(plan, node), options.LimitOf(LargePhase.Rebuild));
@@ -70,18 +70,6 @@ internal sealed class MovePhases(LargeCluster cluster, LargeOptions options, Fig
             return ring.GetProperty("members").EnumerateArray().Any(member =>
                 member.GetProperty("name").GetString() == node.Name && member.GetProperty("replicaId").GetString() != lostReplica);
         }
-    }
-
-    private async Task<NodeSlot> StartFourthNodeAsync()
-    {
-        var node = cluster.Servers.AddNode();
-        log.Progress($"starting {node.Name}");
-        cluster.Servers.Start(node);
-        cluster.Client.IsStrict = true;
-        var isWaiting = await cluster.PollAsync(
-            async () => (await cluster.Api.GetAsync(Admin, "cluster/plan")).GetProperty("waiting").GetArrayLength() > 0,
-            ServerGroup.StartLimit);
-        return isWaiting ? node : throw new InvalidOperationException($"{node.Name} did not ask to join within {ServerGroup.StartLimit}.");
     }
 
     private async Task<Move> CommitAsync(JsonElement plan, TimeSpan limit)

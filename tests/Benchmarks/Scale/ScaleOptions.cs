@@ -6,11 +6,12 @@ namespace AkkaKv.Benchmarks;
 internal sealed record ScaleOptions
 {
     public const string Usage = """
-        scale [--rows N] [--value-bytes N] [--only idle|loaded] [--writes PERCENT] [--release PATH] [--program PATH] [--systems A,B]
+        scale [--rows N] [--value-bytes N] [--only PART] [--writes PERCENT] [--release PATH] [--program PATH] [--systems A,B]
               [--set KEY=VALUE] [--warm-up N] [--limit N] [--cleanup N] [--keep DIR] [--port N] [--json FILE] [--directory DIR]
           --rows         Number of rows on each of the three nodes (default: 1 GB of keys and values)
           --value-bytes  Size of each random value (default 1,000)
-          --only         Run one part: the join of an idle cluster, which measures its CPU, or the join under saturating load
+          --only         Run one part: idle (the CPU of a join), loaded (a join under saturating load), or faults, which runs only on
+                         request (a join, a replacement, a leave and a rebuild under that load, each with two killed nodes)
           --writes       Percentage of writes in that load (default 0)
           --release      Also measure another build (akkakv.dll or akkakv). Every run starts from a copy of the same rows
           --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, instead of this build
@@ -20,7 +21,7 @@ internal sealed record ScaleOptions
           --limit        Seconds after which a join is reported as partial (default 900)
           --cleanup      Seconds for which the idle cluster is observed after the join (default 60)
           --keep         Keep the loaded rows in this directory, and reuse them in later runs. It must be on the disk of --directory
-          --port         The first of nine loopback ports (default 24000)
+          --port         The first of eleven loopback ports (default 24000)
           --json         Also write the results to a JSON file
           --directory    Data directory, on the disk to be measured (default: the temporary directory)
         """;
@@ -64,7 +65,7 @@ internal sealed record ScaleOptions
             {
                 ("--rows", { } text) => options with { Rows = Number(text, 1_000) },
                 ("--value-bytes", { } text) => options with { ValueBytes = Number(text, LargeRows.MinimumValueBytes) },
-                ("--only", ("idle" or "loaded") and var part) => options with { Parts = [part] },
+                ("--only", ("idle" or "loaded" or "faults") and var part) => options with { Parts = [part] },
                 ("--writes", { } text) => options with { WritePercent = Number(text, 0, 100) },
                 ("--release", { } path) => options with { ReleaseProgram = ClusterOptions.ExistingFile(path) },
                 ("--program", { } path) => options with { Program = ClusterOptions.ExistingFile(path) },
@@ -74,7 +75,7 @@ internal sealed record ScaleOptions
                 ("--limit", { } text) => options with { Limit = TimeSpan.FromSeconds(Number(text)) },
                 ("--cleanup", { } text) => options with { Cleanup = TimeSpan.FromSeconds(Number(text)) },
                 ("--keep", { } directory) => options with { KeptDirectory = Path.GetFullPath(directory) },
-                ("--port", { } text) => options with { FirstPort = Number(text, 1_024, 65_527) },
+                ("--port", { } text) => options with { FirstPort = Number(text, 1_024, 65_525) },
                 ("--json", { } file) => options with { JsonFile = file },
                 ("--directory", { } directory) => options with { Directory = Path.GetFullPath(directory) },
                 _ => throw new ArgumentException($"Unknown or incomplete option {args[at]}.\n{Usage}"),

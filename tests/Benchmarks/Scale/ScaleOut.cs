@@ -18,8 +18,8 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
     public async Task RunIdleAsync()
     {
         await UnderLoadAsync(AwaitDecisionAsync());
-        await StartNodeAsync();
-        await RequireAsync("become idle", async () => await ObserveAsync(Window / 2) < IdleCores);
+        await cluster.StartWaitingNodeAsync();
+        await cluster.RequireAsync("become idle", async () => await ObserveAsync(Window / 2) < IdleCores);
         PageCache.Fill(cluster.Tables);
         var moves = await AdmitNodeAsync();
         var cpuBefore = cluster.Servers.CpuSeconds;
@@ -49,7 +49,7 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
         async Task GrowAsync()
         {
             await AwaitDecisionAsync();
-            await StartNodeAsync();
+            await cluster.StartWaitingNodeAsync();
             moves = await AdmitNodeAsync();
         }
     }
@@ -57,14 +57,7 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
     private Task AwaitDecisionAsync()
     {
         provider.Report(nodes: 3);
-        return RequireAsync("request a node", () => Task.FromResult(provider.IsNodeRequested));
-    }
-
-    private Task StartNodeAsync()
-    {
-        cluster.Servers.Start(cluster.Servers.AddNode());
-        return RequireAsync(
-            "find the new node", async () => (await cluster.Api.GetAsync(Admin, "cluster/plan")).GetProperty("waiting").GetArrayLength() > 0);
+        return cluster.RequireAsync("request a node", () => Task.FromResult(provider.IsNodeRequested));
     }
 
     /// <summary>Previews the join for its estimate, and waits for the autoscaler to commit it. Returns the number of moves.</summary>
@@ -74,7 +67,7 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
         await cluster.Api.PostAsync(Admin, "cluster/plan:clear");
         _estimatedSeconds = plan.GetProperty("seconds").GetDouble();
         provider.Report(nodes: 4);
-        await RequireAsync("admit the new node", async () => (await RingAsync()).Members == 4);
+        await cluster.RequireAsync("admit the new node", async () => (await cluster.RingAsync()).Members == 4);
         return plan.GetProperty("moves").GetInt32();
     }
 
@@ -83,28 +76,14 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
     {
         log.Progress("moving");
         var (clock, readBefore) = (Stopwatch.StartNew(), cluster.Processes.Sum(process => process.ReadBytes));
-        var isPartial = !await cluster.PollAsync(async () => (await RingAsync()).Moving == 0, options.Limit);
-        var (seconds, ring) = (clock.Elapsed.TotalSeconds, await RingAsync());
+        var isPartial = !await cluster.PollAsync(async () => (await cluster.RingAsync()).Moving == 0, options.Limit);
+        var (seconds, ring) = (clock.Elapsed.TotalSeconds, await cluster.RingAsync());
         var megabytes = cluster.LiveBytes / 1e6 * (moves - ring.Moving) / ring.Partitions;
         log.Cost("time until balanced", seconds, "s", isPartial);
         log.Rate("move rate", megabytes / seconds, "MB/s", isPartial);
         log.Cost("time over the plan's estimate", seconds * moves / (moves - ring.Moving) / _estimatedSeconds, "x", isPartial);
         log.Cost("disk reads", (cluster.Processes.Sum(process => process.ReadBytes) - readBefore) / 1e6, "MB", isPartial);
         return megabytes;
-    }
-
-    /// <summary>Polls the ring, because <c>cluster/moves</c> makes every node compile a report.</summary>
-    private async Task<(int Members, int Partitions, int Moving)> RingAsync()
-    {
-        var ring = await cluster.Api.GetAsync(Admin, "cluster/ring?form=short");
-        return (ring.GetProperty("members").GetArrayLength(), ring.GetProperty("owners").GetArrayLength(),
-            ring.GetProperty("next").GetPropertyCount());
-    }
-
-    private async Task RequireAsync(string step, Func<Task<bool>> isDoneAsync)
-    {
-        if (!await cluster.PollAsync(isDoneAsync, ServerGroup.StartLimit))
-            throw new InvalidOperationException($"The cluster did not {step} within {ServerGroup.StartLimit}.");
     }
 
     /// <summary>Returns the cores that the nodes use during a period.</summary>

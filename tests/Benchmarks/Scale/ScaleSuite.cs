@@ -2,7 +2,7 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Loads three nodes once, and runs each build's <see cref="ScaleOut"/> on a copy of their data directories.</summary>
+/// <summary>Loads three nodes once, and runs each part and build on a copy of their data directories.</summary>
 internal sealed class ScaleSuite(ScaleOptions options, Report report, string root, CancellationToken stop)
 {
     private static readonly TimeSpan LoadLimit = TimeSpan.FromDays(1);
@@ -53,16 +53,21 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
     private async Task RunPartAsync(string part, string system)
     {
         var log = new FigureLog(report, system, options.JsonFile) { Table = part };
-        using var provider = new ScaleProvider(options.FirstPort + 8);
+        using var provider = new ScaleProvider(options.FirstPort + 10);
         var program = system == "release" ? options.ReleaseProgram : options.Program;
-        await using var cluster = await StartAsync(program, provider.Settings + options.Settings, log);
+        await using var cluster = await StartAsync(program, (part == "faults" ? "" : provider.Settings) + options.Settings, log);
         for (var row = 0; row < options.Rows; row++)
             cluster.Rows.EndWrite(row, version: 1);
         (cluster.Client.Count, cluster.Client.IsStrict) = (options.Rows, true);
         await cluster.Servers.WaitUntilHealthyAsync(stop);
 
         var scaleOut = new ScaleOut(cluster, provider, options, log);
-        await (part == "idle" ? scaleOut.RunIdleAsync() : scaleOut.RunLoadedAsync());
+        await (part switch
+        {
+            "idle" => scaleOut.RunIdleAsync(),
+            "loaded" => scaleOut.RunLoadedAsync(),
+            _ => new MoveFaults(cluster, options, log).RunAsync(),
+        });
         await cluster.VerifyAsync("afterward", isSettled: part == "idle");
         foreach (var wrong in cluster.Client.WrongReads)
             log.Failure("value check", wrong);

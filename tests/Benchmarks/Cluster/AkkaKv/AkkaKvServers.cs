@@ -152,6 +152,21 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
 
     public ValueTask StopAsync(NodeSlot node) => _running.Remove(node, out var process) ? StopAsync(process) : ValueTask.CompletedTask;
 
+    /// <summary>Stops watching a node's process, which the caller must then dispose of.</summary>
+    public ServerProcess Detach(NodeSlot node)
+    {
+        var process = _running[node];
+        _running.Remove(node);
+        Remove(process);
+        return process;
+    }
+
+    public async Task KillAsync(NodeSlot node)
+    {
+        await using var process = Detach(node);
+        await process.KillAsync();
+    }
+
     /// <summary>There is no leader. The first node is spared, because it receives the administrative requests.</summary>
     public Task<ServerProcess> ChooseVictimAsync(CancellationToken stop) => Task.FromResult(ProcessOf(_nodes[Replicas - 1]));
 

@@ -39,10 +39,12 @@ internal abstract class ServerGroup : IAsyncDisposable
 
     protected void Add(ServerProcess process) => _processes = _processes.Add(process);
 
+    protected void Remove(ServerProcess process) => _processes = _processes.Remove(process);
+
     /// <summary>Stops one process. Do not call this during a measurement.</summary>
     protected ValueTask StopAsync(ServerProcess process)
     {
-        _processes = _processes.Remove(process);
+        Remove(process);
         return process.DisposeAsync();
     }
 
