@@ -7,6 +7,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- scale [--value-bytes N] [--release PATH] [--only PART] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- size [--nodes N,M] [--program PATH] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- watch [--watchers N] [--only WORKLOAD] [--systems A,B] [--quick] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- redis [--rounds N] [--seconds N] [--only PART] [--json FILE]
 return args switch
@@ -19,6 +20,7 @@ return args switch
     ["scale", .. var rest] => await ScaleSuite.RunAsync(ScaleOptions.Parse(rest)),
     ["backup", .. var rest] => await BackupSuite.RunAsync(rest),
     ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
+    ["size", .. var rest] => await SizeSuite.RunAsync(SizeOptions.Parse(rest)),
     ["watch", .. var rest] => await WatchSuite.RunAsync(WatchOptions.Parse(rest)),
     ["redis", .. var rest] => await RespSuite.RunAsync(RespOptions.Parse(rest)),
     _ => Usage(),
@@ -44,6 +46,7 @@ static int Usage()
     Console.Error.WriteLine(ScaleOptions.Usage);
     Console.Error.WriteLine(BackupOptions.Usage);
     Console.Error.WriteLine(IdleOptions.Usage);
+    Console.Error.WriteLine(SizeOptions.Usage);
     Console.Error.WriteLine(WatchOptions.Usage);
     Console.Error.WriteLine(RespOptions.Usage);
     return 2;

@@ -89,6 +89,9 @@ public sealed class LaneOutbox
     /// <summary>Bytes queued.</summary>
     public int QueuedBytes { get; private set; }
 
+    /// <summary>The number of messages sent in all sessions. Each chunk of a large message counts as one.</summary>
+    internal long SentMessages { get; private set; }
+
     /// <summary>
     /// The largest message that the peer reassembles: <see cref="LaneInbox.MaximumMessageBytes"/>, unless its features allow more.
     /// </summary>
@@ -206,6 +209,7 @@ public sealed class LaneOutbox
         if (smallGoesFirst && _packedItems == 0) AddChunk(now, ringEpoch, ref frameEpoch, ref capacity);
         if (_packedItems == 0) return null;
 
+        SentMessages += _packedItems;
         var sequence = NextSequence(_settings.FrameBytes - capacity);
         // Requesting an acknowledgment at half the window frees space before it is needed.
         var needsAck = _windowUsed >= _settings.WindowBytes / 2 || now - _lastAckRequestAt >= AckMilliseconds;

@@ -131,7 +131,7 @@ internal sealed class Report(ReportHead head)
     private static string Ratio(Row? numerator, Row? denominator) =>
         Text(denominator is { Median: not 0 } ? numerator?.Median / denominator.Median : null);
 
-    private static double Median(IEnumerable<double> values)
+    public static double Median(IEnumerable<double> values)
     {
         var sorted = values.Order().ToList();
         return (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;

@@ -64,6 +64,10 @@ internal static class NodeGauges
             "akkakv.lane.queued",
             () => parts.Peers.Outboxes.Select(lane => new Measurement<int>(lane.Value.QueuedBytes, Of(parts, "peer", lane.Key))),
             "By", "Bytes queued for a member");
+        meter.CreateObservableCounter(
+            "akkakv.lane.messages",
+            () => parts.Peers.Outboxes.Select(lane => new Measurement<long>(lane.Value.SentMessages, Of(parts, "peer", lane.Key))),
+            "{message}", "Requests and responses sent to a member");
         meter.CreateObservableGauge(
             "akkakv.lane.open",
             () => parts.Peers.States.Select(peer => new Measurement<int>(peer.Value.IsOpen ? 1 : 0, Of(parts, "peer", peer.Key))),

@@ -1,0 +1,41 @@
+using System.Globalization;
+
+namespace AkkaKv.Benchmarks;
+
+/// <summary>Measures the CPU time of the nodes' threads from its creation on.</summary>
+internal sealed class ThreadMeter(AkkaKvServers servers)
+{
+    private readonly Dictionary<string, (string Name, double Seconds)> _before = Read(servers);
+    private readonly double _totalBefore = servers.CpuSeconds;
+
+    /// <summary>The CPU seconds so far: in total, and of the event loops, the commit logs and the JIT compiler.</summary>
+    /// <remarks>A thread that has ended counts only toward the total. The JIT's thread ends after four idle seconds.</remarks>
+    public (double Total, double Loops, double Logs, double Jit) Elapsed()
+    {
+        var total = servers.CpuSeconds - _totalBefore;
+        var threads = Read(servers);
+        return (total, Of("akkakv-loop"), Of("log of"), Of(".NET Tiered"));
+
+        double Of(string prefix) => threads.Where(thread => thread.Value.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Sum(thread => thread.Value.Seconds - _before.GetValueOrDefault(thread.Key).Seconds);
+    }
+
+    private static Dictionary<string, (string Name, double Seconds)> Read(AkkaKvServers servers)
+    {
+        var threads = new Dictionary<string, (string, double)>();
+        foreach (var folder in servers.Running.SelectMany(process => Directory.GetDirectories($"/proc/{process.Id}/task")))
+        {
+            try
+            {
+                var nanoseconds = long.Parse(File.ReadAllText($"{folder}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture);
+                threads[folder] = (File.ReadAllText($"{folder}/comm"), nanoseconds / 1e9);
+            }
+            catch (IOException)
+            {
+                // The thread has just ended.
+            }
+        }
+
+        return threads;
+    }
+}
