@@ -10,7 +10,7 @@ internal sealed record SizeOptions
              [--json FILE] [--directory DIR]
           --nodes      Comma-separated cluster sizes, each at least 3; the others are compared with the first (default 3,6,9,12)
           --in-flight  Writes in flight per node (default 21)
-          --warm-up    Seconds of load per node before measuring, because the nodes share the CPUs for JIT compilation (default 4)
+          --warm-up    Seconds of load per node before measuring, because the nodes share the CPUs for JIT compilation (default 9)
           --seconds    Length of a measurement window (default 3)
           --windows    Number of windows per cluster (default 3)
           --program    Run this akkakv.dll or akkakv, such as a ReadyToRun publish, instead of this build
@@ -24,7 +24,7 @@ internal sealed record SizeOptions
 
     public int InFlightPerNode { get; init; } = 21;
 
-    public int WarmUpSecondsPerNode { get; init; } = 4;
+    public int WarmUpSecondsPerNode { get; init; } = 9;
 
     public int Seconds { get; init; } = 3;
 

@@ -38,7 +38,6 @@ internal sealed class WriteCosts(AkkaKvServers servers, ILoadTarget rows, SizeOp
         try
         {
             await PassAsync(TimeSpan.FromSeconds(options.WarmUpSecondsPerNode * servers.Nodes.Count));
-            //EXP
             await MeasureWindowsAsync();
         }
         finally
@@ -86,7 +85,7 @@ internal sealed class WriteCosts(AkkaKvServers servers, ILoadTarget rows, SizeOp
         await PassAsync(Window);
         var (total, _, _, jit) = meter.Elapsed();
         var writesPerSecond = _figures.Where(figure => figure.MoreIsBetter).Average(figure => figure.Value);
-        Add("idle CPU per write, included", 1e6 * (total - jit) / elapsed.Elapsed.TotalSeconds / writesPerSecond, "us");
+        Add("CPU without load, per write", 1e6 * (total - jit) / elapsed.Elapsed.TotalSeconds / writesPerSecond, "us");
     }
 
     private Task<LoadResult> RunAsync(int inFlight, LoadLength length) =>

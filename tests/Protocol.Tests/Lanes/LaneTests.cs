@@ -37,6 +37,22 @@ public class LaneTests
     }
 
     [Fact]
+    public void Sent_messages_should_be_counted_across_sessions_without_expired_ones()
+    {
+        foreach (var session in (ulong[])[7, 8])
+        {
+            _outbox.Open(session);
+            _outbox.TryEnqueue(1, MessageKind.Put, new byte[10], deadline: 5);
+            _outbox.TryEnqueue(2, MessageKind.Put, new byte[10], long.MaxValue);
+            _outbox.TryEnqueue(3, MessageKind.Put, new byte[10], long.MaxValue);
+            _outbox.NextFrame(now: 10, ringEpoch: 1, clock: default);
+            _outbox.Close();
+        }
+
+        Assert.Equal(4, _outbox.SentMessages);
+    }
+
+    [Fact]
     public void Every_queued_message_arrives_intact_at_most_once_and_in_time() =>
         LaneRun.Runs.Sample(run => run.Check(), iter: 200);
 
