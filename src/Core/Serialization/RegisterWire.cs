@@ -29,11 +29,12 @@ internal static class RegisterWire
         writer.Flag(Wire.RegisterVote.IsGrantedFieldNumber, vote.IsGranted);
         Write(ref writer, Wire.RegisterVote.PromisedFieldNumber, vote.Promised);
         writer.Bytes(Wire.RegisterVote.RecordFieldNumber, vote.Record.Span);
+        writer.Flag(Wire.RegisterVote.IsNewKeyFieldNumber, vote.IsNewKey);
     }
 
     public static RegisterVote ReadVote(WireReader reader)
     {
-        var (isGranted, promised) = (false, default(Ballot));
+        var (isGranted, promised, isNewKey) = (false, default(Ballot), false);
         ReadOnlyMemory<byte> record = default;
         while (reader.Next())
         {
@@ -48,13 +49,16 @@ internal static class RegisterWire
                 case (Wire.RegisterVote.RecordFieldNumber, WireType.Bytes):
                     record = reader.Bytes();
                     break;
+                case (Wire.RegisterVote.IsNewKeyFieldNumber, WireType.Varint):
+                    isNewKey = reader.Flag();
+                    break;
                 default:
                     reader.Skip();
                     break;
             }
         }
 
-        return new RegisterVote(isGranted, promised) { Record = record };
+        return new RegisterVote(isGranted, promised) { Record = record, IsNewKey = isNewKey };
     }
 
     /// <summary>Writes a ballot as a field of a message, even the default one.</summary>

@@ -216,12 +216,14 @@ internal static class GeneratedRegisters
 
     public static Wire.RegisterVote ToWire(RegisterVote vote) => new()
     {
+        IsNewKey = vote.IsNewKey,
         IsGranted = vote.IsGranted,
         Promised = ToWire(vote.Promised),
         Record = UnsafeByteOperations.UnsafeWrap(vote.Record),
     };
 
-    public static RegisterVote FromWire(Wire.RegisterVote wire) => new(wire.IsGranted, FromWire(wire.Promised)) { Record = wire.Record.Memory };
+    public static RegisterVote FromWire(Wire.RegisterVote wire) =>
+        new(wire.IsGranted, FromWire(wire.Promised)) { Record = wire.Record.Memory, IsNewKey = wire.IsNewKey };
 
     private static Wire.Ballot ToWire(Ballot ballot) => new() { Round = ballot.Round, Proposer = ballot.Proposer };
 

@@ -105,7 +105,8 @@ internal sealed class BuggyStorage(SimNode node) : SimStorage(node)
 
     /// <summary>True for a strong key's record that promises a new ballot without accepting a value.</summary>
     private static bool IsPromise(KeyValuePair<byte[], Row?> row) =>
-        row.Value is { } value && RegisterCodec.BallotsOf(value.Value) is var (promised, accepted) && promised != RegisterRecord.Next(accepted);
+        row.Value is { } value && RegisterCodec.BallotsOf(value.Value) is var (promised, accepted)
+        && !new RegisterRecord(promised, accepted, new Register()).HasSuccessorPromise;
 
     private static Row? WithoutSiblings(KeyValuePair<byte[], Row?> row) =>
         row.Value is { } value && RowKey.IsRecord(row.Key) && value.Record is { Siblings.Length: > 1 } record

@@ -77,7 +77,7 @@ public sealed class ColdKeyTests
     public void Partition_promise_should_be_renewed_when_failed_proposals_are_forgotten()
     {
         for (var number = 0; number <= FailedProposals.Limit; number++)
-            Registers.ImplicitPromises!.Failed.Add(RowKey.Of(BitConverter.GetBytes(number)), new Ballot(2, Registers.Ids.Low));
+            Registers.ImplicitPromises!.Failed.Add(RowKey.Of(BitConverter.GetBytes(number)), new Ballot(1, RegisterFloor.Proposer));
         Assert.Equal(2, Write(NewKey()).Syncs);
         Assert.Equal(1, Write(NewKey()).Syncs);
     }
@@ -129,9 +129,32 @@ public sealed class ColdKeyTests
         Write(key);
         var first = RegisterCodec.BallotsOf(First.Disk.RowOf(key)!.Value).Accepted;
         var missed = RegisterRecord.Of(null, First.Replica.Purges.FloorOf(Token));
-        Assert.Null(missed.Promise(new Ballot(first.Round - 1, ulong.MaxValue - 1)));
-        var promised = missed.Promise(new Ballot(first.Round, ProposerIds.Of(1).High))!.Promised;
+        Assert.Null(missed.Promise(new Ballot(first.Round, ProposerIds.Of(ulong.MaxValue).Preparing)));
+        var promised = missed.Promise(new Ballot(first.Round + 1, Proposer: 1))!.Promised;
         Assert.True(RegisterCodec.CounterOf(promised) > RegisterCodec.CounterOf(first));
+    }
+
+    [Fact]
+    public void Copy_of_a_new_key_should_keep_the_promise_to_its_creator_but_not_a_later_one()
+    {
+        var key = NewKey();
+        Write(key);
+        var created = RegisterCodec.Decode(First.Disk.RowOf(key)!.Value);
+        var prepared = created.Promise(new Ballot(created.Promised.Round, Proposer: ulong.MaxValue - 2))!;
+        Assert.Equal(Registers.Ids.Creating, created.AsCopy.Promised.Proposer);
+        Assert.False(prepared.HasSuccessorPromise);
+        Assert.Equal(RegisterRecord.Next(created.Accepted), prepared.AsCopy.Promised);
+    }
+
+    [Fact]
+    public void Partition_promise_should_be_renewed_when_a_key_of_its_round_is_purged_as_an_ordinary_key()
+    {
+        var key = NewKey();
+        Write(key);
+        var floor = RegisterInheritance.FloorOf(RecordCodec.Decode(First.Disk.RowOf(key)!.Value));
+        foreach (var owner in _cluster.Owners) owner.Replica.Purges.RaiseFloor(Token, floor);
+        Assert.Equal(2, Write(NewKey()).Syncs);
+        Assert.Equal(1, Write(NewKey()).Syncs);
     }
 
     private string NewKey()

@@ -126,4 +126,10 @@ internal enum StrongBug
 
     /// <summary>A restored disk responds to queries before it is verified.</summary>
     UnverifiedDiskQueried,
+
+    /// <summary>A key is created in the round above the floor, with an ID that only those of released processes can precede.</summary>
+    CreatedAboveReleasedBallot,
+
+    /// <summary>A key whose row holds only a promise counts as new, although a released process may have proposed with it.</summary>
+    PromisedKeyCountsAsNew,
 }

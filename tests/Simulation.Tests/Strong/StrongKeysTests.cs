@@ -14,11 +14,13 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     private static readonly Dictionary<StrongBug, int> LikelySeeds = new()
     {
         [StrongBug.ConsentToldBeforeSync] = 416,
+        [StrongBug.CreatedAboveReleasedBallot] = 317,
         [StrongBug.FailedBallotReused] = 37,
         [StrongBug.ForeignFloorUsed] = 32,
         [StrongBug.ForeignPromiseUsed] = 163,
         [StrongBug.MovedUnsettled] = 55,
         [StrongBug.OldOwnersDecide] = 1_126,
+        [StrongBug.PromisedKeyCountsAsNew] = 284,
         [StrongBug.PulledBeforeFence] = 1_812,
         [StrongBug.PurgedBesideStrayCopy] = 472,
         [StrongBug.QueryTrustsOneOwner] = 59,

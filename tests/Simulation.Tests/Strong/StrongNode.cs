@@ -28,14 +28,16 @@ internal class StrongNode(SimNode node, StrongDisks disks, StrongRun run) : IReg
                 (_incarnation, _sweepAt) = (node.Incarnation, long.MaxValue);
                 // So small that all ballots of a round share a counter (RegisterCodec.CounterOf), as one pair in a million does.
                 var (process, seed) = (Simulation.Chance.Between(1, int.MaxValue - 1), Simulation.Chance.Between(0, int.MaxValue - 1));
-                _coordinator = Begin(new RegisterEnvironment(node.Id, (ulong)process, node.Time, node.Clocks, new Random(seed))
+                // A released process always prepares. Its ID may sort just above one floor or just below the next.
+                var isReleased = IsReleased(seed);
+                var id = isReleased && process % 2 == 0 ? ulong.MaxValue - (ulong)process : (ulong)process;
+                _coordinator = Begin(new RegisterEnvironment(node.Id, id, node.Time, node.Clocks, new Random(seed))
                 {
                     ResendMilliseconds = Simulation.Chance.OneOf([10, 50, 400]),
                     HedgeAfterMilliseconds = seed % 2 == 0 ? 5 : null,
                     PromisedBytesLimit = Simulation.Chance.OneOf([0, 1_000_000]),
                     PurgeOf = token => node.Replica.Purges.Current.ValueOf(token),
-                    // Some processes always prepare, as earlier releases do.
-                    PartitionPromises = seed % 7 == 0 ? null : new PartitionPromises(),
+                    PartitionPromises = isReleased ? null : new PartitionPromises(),
                 });
             }
 
@@ -85,19 +87,20 @@ internal class StrongNode(SimNode node, StrongDisks disks, StrongRun run) : IReg
         if (request is RegisterQuery) _queried.Add(token);
         if (request is RegisterPrepare) _queried.Remove(token);
         if (request is StoreChosenRegister) run.Cover("chosen register sent to the local replica");
-        if (request is RegisterAccept proposal && _coordinator!.ImplicitPromises is not null) run.CheckUnique(proposal, _coordinator.Ids);
+        if (request is RegisterAccept proposal && run.Bug is StrongBug.None or >= StrongBug.FailedBallotReused) run.CheckUnique(proposal);
         if (request is RegisterAccept accept && _queried.Remove(token))
         {
-            var ballot = RegisterCodec.BallotsOf(accept.Record).Accepted;
-            var environment = _coordinator!.Environment;
-            if (ballot.Proposer == _coordinator.Ids.Low && ballot.Round == environment.PartitionPromises?.RoundOf(token) + 1)
+            if (RegisterRecord.IsCreation(RegisterCodec.BallotsOf(accept.Record).Accepted))
                 run.Cover("new key written without a prepare");
-            else if (environment.PromisedBytesLimit == 0)
+            else if (_coordinator!.Environment.PromisedBytesLimit == 0)
                 run.Cover("evicted key written without a prepare");
         }
 
         Ask(replica, number, request, ringEpoch);
     }
+
+    /// <summary>Decides from a random number whether a process proposes as those of earlier releases do.</summary>
+    protected virtual bool IsReleased(int seed) => seed % 7 == 0 && run.Bug == StrongBug.None;
 
     /// <summary>Called when a process starts.</summary>
     protected virtual RegisterCoordinator Begin(RegisterEnvironment environment) => new(environment, this, node.Ring);

@@ -21,7 +21,7 @@ internal sealed class StrongRun
     private readonly Dictionary<string, List<RegisterOperation>> _histories = [];
     private readonly Dictionary<SimNode, StrongNode> _nodes;
     private readonly SortedDictionary<string, int> _coverage = new(StringComparer.Ordinal);
-    private readonly Dictionary<(Token Token, Ballot Ballot), RegisterAccept> _proposals = [];
+    private readonly Dictionary<(Token Token, ulong Counter), List<(Ballot Ballot, RegisterAccept Request)>> _proposals = [];
     private readonly StrongDisks _disks;
     private readonly StrongShape _shape;
     private int _lastValue;
@@ -100,13 +100,17 @@ internal sealed class StrongRun
 
     public void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
 
-    /// <summary>A key has at most one proposal per ballot, and at most one with a low proposer ID per round.</summary>
-    public void CheckUnique(RegisterAccept accept, ProposerIds ids)
+    /// <summary>A key has at most one proposal per ballot, and no other with the counter of the ballot that creates it.</summary>
+    public void CheckUnique(RegisterAccept accept)
     {
         var ballot = RegisterCodec.BallotsOf(accept.Record).Accepted;
-        var slot = (accept.RowToken!.Value, ballot.Proposer == ids.Low ? ballot with { Proposer = 0 } : ballot);
-        if (!_proposals.TryAdd(slot, accept) && !ReferenceEquals(_proposals[slot], accept))
+        var slot = (accept.RowToken!.Value, RegisterCodec.CounterOf(ballot));
+        if (!_proposals.TryGetValue(slot, out var proposals)) _proposals.Add(slot, proposals = []);
+        if (proposals.Exists(other => ReferenceEquals(other.Request, accept))) return;
+        var isCreation = RegisterRecord.IsCreation(ballot);
+        if (proposals.Exists(other => other.Ballot == ballot || isCreation || RegisterRecord.IsCreation(other.Ballot)))
             throw new SimulationFault($"A key has two proposals in round {ballot.Round}.");
+        proposals.Add((ballot, accept));
     }
 
     /// <summary>Sends a request to a node, usually the first replica. If that node is down or crashes, there is no response.</summary>
@@ -166,7 +170,7 @@ internal sealed class StrongRun
             foreach (var key in Keys) FillMemory(key);
         }
 
-        foreach (var key in Keys.Where(_ => _shape.PreparePartitionEvery > 0))
+        foreach (var key in Keys.Where(_ => _shape is { PreparePartitionEvery: > 0, PreparesPartitionsFirst: true }))
         {
             PreparePartition(key);
             Simulation.Wait(10);

@@ -46,6 +46,9 @@ internal sealed record StrongShape
     /// <summary>The mean time between requests for a partition promise, besides those that the clients' writes cause.</summary>
     public int PreparePartitionEvery { get; init; }
 
+    /// <summary>True if the first of those requests precede the clients' requests.</summary>
+    public bool PreparesPartitionsFirst { get; init; } = true;
+
     /// <summary>The mean time between handoffs to a replica.</summary>
     public int GiveEvery { get; init; }
 
@@ -154,12 +157,24 @@ internal sealed record StrongShape
         var crashing = calm with { Requests = (4, 8), Faults = calm.Faults with { CrashEveryMilliseconds = 15, SyncMicroseconds = 20_000 } };
         var moving = calm with { Requests = (4, 8), Spares = 5, EditsAtOnce = 4, ReplaceChance = 0.3, Faults = calm.Faults with { RingChangeEveryMilliseconds = 30 } };
         var cold = lossy with { PreparePartitionEvery = 3, StartsWithinMilliseconds = 50, IsMemoryFull = false };
+        var racing = cold with
+        {
+            Workload = StrongWorkload.Counters,
+            Keys = ["strong"],
+            Requests = (1, 2),
+            StartsWithinMilliseconds = 5,
+            PreparePartitionEvery = 1_000,
+            Faults = Faults.None with { SlowChance = 0.3, SlowMicroseconds = 15_000 },
+        };
         return bug switch
         {
             StrongBug.FailedBallotReused =>
                 cold with { Workload = StrongWorkload.Counters, Faults = cold.Faults with { RefusalChance = 0.3 } },
             StrongBug.ForeignPromiseUsed or StrongBug.QueryTrustsOneOwner => cold,
             StrongBug.ForeignFloorUsed or StrongBug.QueryOmitsPurgedRevisions => cold with { PurgeEvery = 2 },
+            StrongBug.CreatedAboveReleasedBallot => racing,
+            StrongBug.PromisedKeyCountsAsNew =>
+                racing with { PreparePartitionEvery = 2, PreparesPartitionsFirst = false, StartsWithinMilliseconds = 20 },
             StrongBug.UnverifiedDiskQueried => cold with
             {
                 Workload = StrongWorkload.Counters,

@@ -49,4 +49,7 @@ internal sealed record RegisterVote(bool IsGranted, Ballot Promised) : ReplicaRe
     /// The owner's encoded record, for a granted <see cref="RegisterPrepare"/> and a <see cref="RegisterQuery"/>; otherwise empty.
     /// </summary>
     public ReadOnlyMemory<byte> Record { get; init; }
+
+    /// <summary>True if a queried key has no row, not even a promise. Earlier releases never set this.</summary>
+    public bool IsNewKey { get; init; }
 }

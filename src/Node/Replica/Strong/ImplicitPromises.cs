@@ -31,24 +31,27 @@ internal sealed class ImplicitPromises
     /// <summary>The highest round that cannot be used without a prepare.</summary>
     private ulong UnusableUpTo => Math.Max(_coordinator.RevisionFloorRound, Failed.ForgottenUpTo);
 
-    /// <summary>The ballot that all of the records promise to this process; null if there is none.</summary>
-    /// <remarks>The ballot may be used if the records are those of a majority, and the key is not in <see cref="Failed"/>.</remarks>
-    public Ballot? BallotOf(Ring ring, Token token, ReadOnlySpan<RegisterRecord> records)
+    /// <summary>The ballot that all responses to a query promise to this process; null if there is none.</summary>
+    /// <remarks>The ballot may be used if they are those of a majority, and the key is not in <see cref="Failed"/>.</remarks>
+    public Ballot? BallotOf(Ring ring, Token token, RegisterTally tally)
     {
-        var first = records[0];
+        var records = tally.Records;
+        var (first, revision) = (records[0], 0ul);
         foreach (var record in records)
         {
             if (record.Promised != first.Promised || record.Accepted != first.Accepted || record.Register.Before is not null) return null;
+            revision = Math.Max(revision, record.Register.Revision);
         }
 
         var (promised, ids) = (first.Promised, _coordinator.Ids);
         if (!first.HasAccepted)
         {
-            var isOwn = first.HasFloorPromise && promised.Round == _partitions.RoundOf(token);
-            return isOwn && promised.Round >= UnusableUpTo ? new Ballot(promised.Round + 1, ids.Low) : null;
+            // The floor hides a row's lower promise, whose proposal could have the same counter as the floor's ballot.
+            var isOwn = tally.IsNewKey && first.HasFloorPromise && promised.Round == _partitions.RoundOf(token);
+            return isOwn && promised.Round > UnusableFor(revision) ? promised : null;
         }
 
-        if (promised != RegisterRecord.Next(first.Accepted) || !ids.Contains(promised.Proposer)) return null;
+        if (!first.HasSuccessorPromise || !ids.Contains(promised.Proposer)) return null;
         return promised.Round > Math.Max(UnusableUpTo, InheritedFloorOf(ring, token)) ? promised : null;
     }
 
@@ -58,15 +61,21 @@ internal sealed class ImplicitPromises
         var partition = _coordinator.Ring.PartitionOf(token);
         // Other nodes coordinate only during a failover, and would take the promise from the first owner.
         if (records.IsEmpty || _coordinator.Ring.OwnerIdsOf(partition)[0] != _coordinator.Environment.Self) return;
-        var floor = UnusableUpTo;
+        var (floor, unusable) = (0ul, 0ul);
         foreach (var record in records)
         {
             if (record.HasAccepted || record.Register.Before is not null || (record.Promised != default && !record.HasFloorPromise)) return;
-            floor = Math.Max(floor, record.Promised.Round);
+            (floor, unusable) = (Math.Max(floor, record.Promised.Round), Math.Max(unusable, UnusableFor(record.Register.Revision)));
         }
 
-        if (_partitions.RoundOf(token) < Math.Max(floor, 1)) Preparer.Prepare(partition, floor);
+        if (_partitions.RoundOf(token) < Math.Max(floor, unusable + 1)) Preparer.Prepare(partition, Math.Max(floor, unusable));
     }
+
+    /// <summary>
+    /// The highest round that cannot create a key after a floor's revision. Purging a key that has become ordinary raises that revision to
+    /// the bound of the key's last round, but may leave the floor's round unchanged.
+    /// </summary>
+    private ulong UnusableFor(ulong revision) => Math.Max(UnusableUpTo, RegisterInheritance.RoundBounding(revision));
 
     /// <summary>A new owner has promised this round for every key. A lower ballot would be safe, but would leave it behind.</summary>
     private ulong InheritedFloorOf(Ring ring, Token token)

@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The floors that this node has raised on all owners of a partition (<see cref="PartitionPreparer"/>). No other process may use the round
-/// above such a floor without a prepare.
+/// The floors that this node has raised on all owners of a partition (<see cref="PartitionPreparer"/>). No other process may propose with
+/// the ballot of such a floor.
 /// </summary>
 /// <remarks>
 /// A node's coordinators share one instance, or they would keep preempting each other. This requires that each key has only one of them.

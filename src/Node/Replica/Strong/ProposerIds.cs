@@ -1,18 +1,22 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The two proposer IDs of a process. Within a round, every low ID has a lower <see cref="RegisterCodec.CounterOf">counter</see> than every
-/// high one, so no prepared ballot lies between a partition's floor and the first ballot of a new key.
+/// The two proposer IDs of a process. Every release prepares only with odd IDs, so a promise to an even one always came with an accept.
 /// </summary>
-/// <param name="Low">For a key that is created under a partition promise, until its first prepare.</param>
-/// <param name="High">For prepared ballots and their successors.</param>
-internal readonly record struct ProposerIds(ulong Low, ulong High)
+/// <param name="Preparing">Odd. For prepared ballots and their successors.</param>
+/// <param name="Creating">Even. For the successors of a ballot that has created a key under a partition promise.</param>
+internal readonly record struct ProposerIds(ulong Preparing, ulong Creating)
 {
-    private const ulong FirstHigh = 1UL << (64 - RegisterCodec.ProposerBits);
-
     /// <summary>Derives both IDs from a random number.</summary>
-    public static ProposerIds Of(ulong process) =>
-        new((process ^ (process >> RegisterCodec.ProposerBits)) % FirstHigh, process < FirstHigh ? process + FirstHigh : process);
+    public static ProposerIds Of(ulong process)
+    {
+        var odd = Math.Min(process | 1, RegisterFloor.Proposer - 2);
+        return new ProposerIds(odd, odd - 1);
+    }
 
-    public bool Contains(ulong proposer) => proposer == Low || proposer == High;
+    public static bool IsCreating(ulong proposer) => proposer % 2 == 0;
+
+    public bool Contains(ulong proposer) => proposer == Preparing || proposer == Creating;
 }

@@ -39,7 +39,7 @@ internal static class RegisterAcceptor
                 var record = RegisterCodec.Encode(promising);
                 return (new RegisterVote(true, promising.Promised) { Record = record }, record);
             case RegisterQuery:
-                return (new RegisterVote(true, held.Promised) { Record = RegisterCodec.Encode(held) }, null);
+                return (new RegisterVote(true, held.Promised) { Record = RegisterCodec.Encode(held), IsNewKey = row is null }, null);
             default:
                 return (new RegisterVote(false, held.Promised), null);
         }
@@ -68,7 +68,7 @@ internal static class RegisterAcceptor
 
         if (sent.Accepted <= held.Accepted) return (null, false);
         var isForbidden = !held.Accepts(sent);
-        return (isForbidden ? null : RowOf(RegisterRecord.Proposed(sent.Accepted, sent.Register)), isForbidden);
+        return (isForbidden ? null : RowOf(sent.AsCopy), isForbidden);
 
         // Do not return an array: a null array would become an empty row.
         static ReadOnlyMemory<byte>? RowOf(RegisterRecord next) => RegisterCodec.Encode(next);
@@ -83,7 +83,7 @@ internal static class RegisterAcceptor
         var held = HeldOf(row, floor);
         if (chosen.Accepted <= held.Accepted) return null;
         if (held is { HasAccepted: false, Register.Before: { } before } && RegisterInheritance.Supersedes(before, chosen)) return null;
-        return RegisterCodec.Encode(chosen with { Promised = RegisterRecord.Higher(held.Promised, RegisterRecord.Next(chosen.Accepted)) });
+        return RegisterCodec.Encode(chosen with { Promised = RegisterRecord.Higher(held.Promised, chosen.AsCopy.Promised) });
     }
 
     /// <summary>

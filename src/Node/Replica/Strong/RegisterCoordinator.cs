@@ -138,8 +138,7 @@ internal sealed class RegisterCoordinator
     /// revision floor.
     /// </summary>
     internal ulong RevisionFloorRound =>
-        (Math.Max(Environment.MinimumFencingToken, (ulong)Ring.Document.RevisionFloor) + RegisterInheritance.RevisionsPerRound - 1)
-        / RegisterInheritance.RevisionsPerRound;
+        RegisterInheritance.RoundBounding(Math.Max(Environment.MinimumFencingToken, (ulong)Ring.Document.RevisionFloor));
 
     /// <summary>Starts a request.</summary>
     public void Start(RegisterCall call)
@@ -227,7 +226,7 @@ internal sealed class RegisterCoordinator
     internal Ballot NewBallot()
     {
         SkipRoundsUpTo(Math.Max(RevisionFloorRound, Broadcaster.HighestRound));
-        return new Ballot(++_lastRound, Ids.High);
+        return new Ballot(++_lastRound, Ids.Preparing);
     }
 
     /// <summary>Makes all later prepares use a higher round.</summary>
@@ -238,8 +237,9 @@ internal sealed class RegisterCoordinator
     /// </summary>
     internal Ballot BallotAfter(Ballot accepted)
     {
-        Invariant.Assert(Ids.Contains(accepted.Proposer));
-        var next = RegisterRecord.Next(accepted);
+        // The floor's ID belongs to no process, so the key continues under one that does.
+        var next = RegisterRecord.Next(RegisterRecord.IsCreation(accepted) ? accepted with { Proposer = Ids.Creating } : accepted);
+        Invariant.Assert(Ids.Contains(next.Proposer));
         SkipRoundsUpTo(next.Round);
         return next;
     }

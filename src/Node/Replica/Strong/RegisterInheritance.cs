@@ -13,6 +13,9 @@ internal static class RegisterInheritance
     /// <summary>An upper bound on the revisions that one round adds. Stored data depends on it, so it must never be lowered.</summary>
     public const ulong RevisionsPerRound = 1024;
 
+    /// <summary>The lowest round that bounds a revision. A write that follows the revision needs a higher round.</summary>
+    public static ulong RoundBounding(ulong revision) => (revision + RevisionsPerRound - 1) / RevisionsPerRound;
+
     /// <summary>Upper bounds on the rounds, stamps and revisions that an ordinary record's key has had.</summary>
     public static RegisterFloor FloorOf(Record record)
     {

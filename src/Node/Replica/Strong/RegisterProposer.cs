@@ -178,7 +178,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     }
 
     private Ballot? ImplicitBallotOf(RegisterTally tally) =>
-        coordinator.ImplicitPromises!.BallotOf(_ring!, Node.RowKey.TokenOf(RowKey), tally.Records);
+        coordinator.ImplicitPromises!.BallotOf(_ring!, Node.RowKey.TokenOf(RowKey), tally);
 
     private void OnQueried(RegisterTally tally, Ballot? ballot)
     {
@@ -250,7 +250,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
 
         foreach (var call in _batch) call.MayTakeEffect();
         _promised = coordinator.BallotAfter(ballot);
-        _proposed = RegisterCodec.Encode(RegisterRecord.Proposed(ballot, next));
+        _proposed = RegisterCodec.Encode(new RegisterRecord(_promised, ballot, next));
         Broadcast(new RegisterAccept(Key, _proposed), _batch);
     }
 

@@ -20,7 +20,14 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     public bool HasAccepted => Accepted != default;
 
     /// <summary>True if the promise comes from a floor instead of a request for this key.</summary>
-    public bool HasFloorPromise => Promised.Proposer == ulong.MaxValue;
+    public bool HasFloorPromise => Promised.Proposer == RegisterFloor.Proposer;
+
+    /// <summary>True if the promise is the one that came with the accepted register, and not that of a later prepare.</summary>
+    public bool HasSuccessorPromise => HasAccepted && Promised.Round == Accepted.Round + 1
+        && (Promised.Proposer == Accepted.Proposer || (IsCreation(Accepted) && ProposerIds.IsCreating(Promised.Proposer)));
+
+    /// <summary>The record for a replica that copies this one's register. It omits the promises of later prepares.</summary>
+    public RegisterRecord AsCopy => HasSuccessorPromise ? this : Proposed(Accepted, Register);
 
     /// <summary>The bounds that stand in for this record once the deleted key is purged.</summary>
     public RegisterFloor Floor =>
@@ -47,6 +54,9 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     /// can sort between the two.
     /// </summary>
     public static Ballot Next(Ballot ballot) => ballot with { Round = ballot.Round + 1 };
+
+    /// <summary>True for the ballot of a floor, with which the holder of a partition promise creates keys.</summary>
+    public static bool IsCreation(Ballot ballot) => ballot.Proposer == RegisterFloor.Proposer;
 
     public static Ballot Higher(Ballot one, Ballot other) => one > other ? one : other;
 

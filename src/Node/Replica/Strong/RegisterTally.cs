@@ -18,6 +18,7 @@ internal sealed class RegisterTally
     private (ReadOnlyMemory<byte> Bytes, RegisterRecord? Record) _decoded;
     private QuorumRequirement? _majority;
     private bool _isClosed;
+    private int _newKeyVotes;
 
     private enum Vote
     {
@@ -113,11 +114,14 @@ internal sealed class RegisterTally
     /// made no further promise. A floor's promise serves only keys that a majority lacks.
     /// </summary>
     public bool IsSettled => IsAgreed
-        && _records.TrueForAll(record => record.Promised <= record.Accepted || record.Promised == RegisterRecord.Next(record.Accepted)
+        && _records.TrueForAll(record => record.Promised <= record.Accepted || record.HasSuccessorPromise
             || (record.HasFloorPromise && RegisterInheritance.NewestOf(Records).Accepted != default));
 
     /// <summary>The records that the replicas have returned.</summary>
     public ReadOnlySpan<RegisterRecord> Records => CollectionsMarshal.AsSpan(_records);
+
+    /// <summary>True if every replica that has returned a record has no row for the key.</summary>
+    public bool IsNewKey => _newKeyVotes == _records.Count;
 
     private QuorumRequirement Majority => _majority!;
 
@@ -134,7 +138,7 @@ internal sealed class RegisterTally
     {
         _votes.Clear();
         _records.Clear();
-        (_majority, _decoded, _isClosed, HighestRound) = (null, default, false, 0);
+        (_majority, _decoded, _isClosed, _newKeyVotes, HighestRound) = (null, default, false, 0, 0);
     }
 
     /// <summary>True if a replica has granted the request.</summary>
@@ -163,6 +167,7 @@ internal sealed class RegisterTally
         {
             _votes.Add(new ReplicaVote(owner, cast.Vote, cast.Record));
             if (cast.Record is not null) _records.Add(cast.Record);
+            if (cast.Record is not null && reply is RegisterVote { IsNewKey: true }) _newKeyVotes++;
         }
 
         var promised = cast.Record?.Promised ?? (reply as RegisterVote)?.Promised ?? default;
