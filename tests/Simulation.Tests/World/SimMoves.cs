@@ -121,11 +121,13 @@ internal sealed class SimMoves
     private RingEdit Draw(Queue<SimNode> spares)
     {
         var members = Document.Members.Where(member => member.TakesShare).ToList();
+        // A real node has at least as many Merkle tree leaves as a ring can have partitions. A simulated one has fewer.
+        var doubled = Math.Min(Document.Partitions.Length * 2, SimRepair.Shape.Leaves);
         return Chance.Between(0, 5) switch
         {
             0 when spares.TryDequeue(out var spare) => new JoinEdit(CardOf(spare)),
             1 => new LeaveEdit(Chance.OneOf(members).Name),
-            3 => new PartitionsEdit(Chance.Of(0.5) ? Document.Partitions.Length * 2 : Document.Partitions.Length / 2),
+            3 => new PartitionsEdit(Chance.Of(0.5) ? doubled : Document.Partitions.Length / 2),
             2 when spares.TryDequeue(out var spare) => new ReplaceEdit(Chance.OneOf(members).ReplicaId, CardOf(spare), IsLost: false),
             4 => new ReplicasEdit(Chance.Between(1, 4)),
             _ => new WeightEdit(Chance.OneOf(members).Name, Chance.Between(1, 3)),
