@@ -49,7 +49,8 @@ internal sealed class KeyIndexSteps(int rowLimit = 8_192)
                 var rowKey = RowKey.Of(key.Span);
                 var row = rows.Get(rowKey);
                 if (row is not null) bytes += Math.Max(row.Value.Length, LookupBytes);
-                if (row is null || !RecordOutline.Of(row.Value.Span).IsIndexed) changes.Add(new KeyChange(RowKey.KeyOf(rowKey), IsAdded: false));
+                if (row is null || !RecordOutline.Of(row.Value.Span).IsIndexed)
+                    changes.Add(new KeyChange(RowKey.KeyOf(rowKey), IsAdded: false));
             }
 
             if (++count == EntriesPerRow * rowLimit || changes.Count == rowLimit || bytes >= ByteLimit)
