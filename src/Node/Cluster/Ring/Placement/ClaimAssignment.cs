@@ -5,9 +5,9 @@ namespace AkkaKv.Node;
 /// Each node gets exactly its target number of partitions, and as few partitions as possible move from their current owners.
 /// </summary>
 /// <remarks>
-/// <para>Current owners stay where the rules allow. A free slot goes to a node below its target: preferably one that already shares
-/// partitions with the other owners (<see cref="Copysets"/>), and among those the one that is furthest below. A new ring therefore consists
-/// of groups of about N nodes.</para>
+/// <para>Current owners stay where the rules allow. Free slots go to the nodes that are furthest below their targets. Ties are broken in a
+/// pseudo-random order that varies by partition, so each node shares its keys with many others and no single node absorbs the whole load of
+/// a failed one.</para>
 /// <para>If only nodes that have reached their targets fit a free slot, a chain of swaps (<see cref="SwapChain"/>) frees capacity. Chains
 /// of partitions assigned in this run are preferred, because they move no additional data. Finally, cycles of swaps undo unnecessary moves
 /// (<see cref="SwapCycle"/>).</para>
@@ -22,7 +22,6 @@ internal sealed class ClaimAssignment
     private readonly List<int>[] _owners;
     private readonly List<int>[] _held;
     private readonly int[] _rackLeft;
-    private readonly Copysets _copysets;
 
     // Indexed by [from, to]: how many leading entries in the first node's partition list the second node cannot take. Without this, every
     // swap search would examine the same partitions again.
@@ -43,7 +42,6 @@ internal sealed class ClaimAssignment
         _owners = [.. kept.Select(_ => new List<int>(replicas))];
         _held = [.. nodes.Select(_ => new List<int>())];
         _rackLeft = new int[_racks];
-        _copysets = new Copysets(nodes.Count);
         _skipped = new int[nodes.Count, nodes.Count];
         for (var partition = 0; partition < kept.Count; partition++)
         {
@@ -86,14 +84,10 @@ internal sealed class ClaimAssignment
     {
         var candidates = Enumerable.Range(0, _nodes.Count).Where(node => Fits(partition, -1, node)).ToList();
         var left = _owners.Length - partition;
-        // With too few nodes for two groups, all nodes become partners anyway.
-        var formsGroups = _nodes.Count >= 2 * _replicas;
         var best = candidates.Where(node => Lacks(node) > 0)
             .DefaultIfEmpty(-1)
-            .MaxBy(node => node < 0 ? default : (
-                MustBeIn(node, left),
-                formsGroups ? _copysets.PartnersAmong(_owners[partition], node) : 0,
-                (Lacks(node) - Mix(partition, _nodes[node].Place)) / _targets[node]));
+            .MaxBy(
+                node => node < 0 ? default : (MustBeIn(node, left), (Lacks(node) - Mix(partition, _nodes[node].Place)) / _targets[node]));
         if (best >= 0)
         {
             Apply(new SwapChain.Link(partition, -1, best));
@@ -250,7 +244,6 @@ internal sealed class ClaimAssignment
         }
 
         _held[link.To].Add(link.Partition);
-        _copysets.Add(_owners[link.Partition], link.To);
         ResetSkips(link.Partition);
     }
 
@@ -272,7 +265,7 @@ internal sealed class ClaimAssignment
 
     /// <summary>
     /// A pseudo-random number in [0, 1) that is the same on every machine (the SplitMix64 finalizer; Steele et al., 2014).
-    /// It varies the order of the owners, so that no single node takes over all requests of a failed one.
+    /// Without it, nodes with equal targets would always be assigned together and share all their keys.
     /// </summary>
     private static double Mix(int partition, int index)
     {
