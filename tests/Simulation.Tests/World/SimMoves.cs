@@ -30,6 +30,9 @@ internal sealed class SimMoves
     /// <summary>The maximum number of edits in one ring change.</summary>
     public int EditsAtOnce { get; set; } = 1;
 
+    /// <summary>The limit for splitting partitions. As on real nodes, it must not exceed the number of Merkle tree leaves.</summary>
+    public int MaximumPartitions { get; set; } = SimRepair.Shape.Leaves;
+
     /// <summary>The probability that a change replaces as many members as allowed.</summary>
     public double ReplaceChance { get; set; }
 
@@ -121,8 +124,7 @@ internal sealed class SimMoves
     private RingEdit Draw(Queue<SimNode> spares)
     {
         var members = Document.Members.Where(member => member.TakesShare).ToList();
-        // A real node has at least as many Merkle tree leaves as a ring can have partitions. A simulated one has fewer.
-        var doubled = Math.Min(Document.Partitions.Length * 2, SimRepair.Shape.Leaves);
+        var doubled = Math.Min(Document.Partitions.Length * 2, MaximumPartitions);
         return Chance.Between(0, 5) switch
         {
             0 when spares.TryDequeue(out var spare) => new JoinEdit(CardOf(spare)),

@@ -48,6 +48,9 @@ internal sealed class Simulation
     /// <summary>With <see cref="HasShortHistories"/>, how many requests a key receives.</summary>
     private const int RequestsPerKey = 7;
 
+    /// <summary>The partition count in seeds that test moves. They have few keys, and empty partitions only cost time.</summary>
+    private const int FewPartitions = PartitionCut.Least;
+
     private int _lastWrite;
     private int _requests;
     private bool _isListing;
@@ -55,7 +58,7 @@ internal sealed class Simulation
     private Simulation(
         int seed, Faults? faults, IReadOnlyList<string> names, int replicas, int writeQuorum, int readQuorum,
         PlantedBug bug, bool isTraced, bool isScripted, bool looksInside = true, int dataCenters = 1, int spares = 0, bool isModelled = true,
-        WatchShape? watches = null)
+        WatchShape? watches = null, int partitions = 16)
     {
         // Continuations between events must also run on this thread, not on a test runner thread.
         SynchronizationContext.SetSynchronizationContext(null);
@@ -77,7 +80,7 @@ internal sealed class Simulation
         var ids = Enumerable.Range(1, names.Count).Select(place => new ReplicaId((ulong)place)).ToList();
         if (!isScripted) Chance.Shuffle(ids);
         Nodes = [.. ids.Select((id, place) => new SimNode(this, names[place], id) { DataCenter = $"dc{place % dataCenters + 1}" })];
-        var document = RingOf([.. Nodes.Take(names.Count - spares)], replicas, writeQuorum, readQuorum, isScripted);
+        var document = RingOf([.. Nodes.Take(names.Count - spares)], partitions, replicas, writeQuorum, readQuorum, isScripted);
         Ring = new Ring(document);
         RingWithoutPolicies = new Ring(document with { ConflictRules = [] });
         foreach (var node in Nodes) node.Disk.Ring = Ring;
@@ -216,7 +219,8 @@ internal sealed class Simulation
         var faults = (hasFaults ? Faults.Draw(new Chance(seed)) : Faults.None) with { RingChangeEveryMilliseconds = shape.Between(60, 400) };
         var simulation = new Simulation(
             seed, faults, Names(shape.Between(3, 5) + spares), replicas: 3, writeQuorum: 2, readQuorum: 2, bug, trace is not null, isScripted: false,
-            spares: spares);
+            spares: spares, partitions: FewPartitions);
+        simulation.Moves.MaximumPartitions = 2 * FewPartitions;
         // The planted bug is found when members join or leave one at a time.
         if (bug != PlantedBug.None) return Run(simulation, trace);
         (simulation.Moves.EditsAtOnce, simulation.Moves.ReplaceChance) = (shape.OneOf([1, 1, 4]), shape.OneOf([0, 0, 0.3]));
@@ -239,10 +243,15 @@ internal sealed class Simulation
         };
         var simulation = new Simulation(
             seed, faults, Names(replicas + 4), replicas, (replicas / 2) + 1, (replicas + 1) / 2, bug, trace is not null, isScripted: false,
-            looksInside: false, spares: 3);
+            looksInside: false, spares: 3, partitions: FewPartitions);
+        simulation.Moves.MaximumPartitions = 2 * FewPartitions;
         (simulation.Moves.EditsAtOnce, simulation.Moves.ReplaceChance) = (2, 0.5);
         simulation.Moves.HandoffDelayMicroseconds = shape.OneOf([0, 500_000, 500_000]);
-        simulation.Keys = [.. Enumerable.Range(0, 1_000).Select(number => $"key{number}").Where(key => simulation.Ring.PartitionOf(TokenOf(key)) == seed % 16).Take(10)];
+        simulation.Keys =
+        [
+            .. Enumerable.Range(0, 1_000).Select(number => $"key{number}")
+                .Where(key => simulation.Ring.PartitionOf(TokenOf(key)) == seed % FewPartitions).Take(10),
+        ];
         return Run(simulation, trace);
     }
 
@@ -348,9 +357,9 @@ internal sealed class Simulation
         }
     }
 
-    private static RingDocument RingOf(IReadOnlyList<SimNode> nodes, int replicas, int writeQuorum, int readQuorum, bool isScripted)
+    private static RingDocument RingOf(
+        IReadOnlyList<SimNode> nodes, int partitions, int replicas, int writeQuorum, int readQuorum, bool isScripted)
     {
-        const int Partitions = 16;
         var members = nodes.Select(node =>
             new RingMember(node.Name, node.Id, node.Name, 1, node.DataCenter, "", 1, RingMemberState.Member)).ToList();
         var wished = ClaimPlanner.ReplicasOf(members, replicas, new Dictionary<string, int>());
@@ -363,7 +372,7 @@ internal sealed class Simulation
                 return Enumerable.Range(partition, dataCenter.Replicas).Select(turn => places[turn % places.Count]);
             }),
         ];
-        var owners = isScripted ? [.. Enumerable.Range(0, Partitions).Select(InTurn)] : ClaimPlanner.Claim(members, Partitions, wished);
+        var owners = isScripted ? [.. Enumerable.Range(0, partitions).Select(InTurn)] : ClaimPlanner.Claim(members, partitions, wished);
         return new RingDocument
         {
             ClusterId = new Guid(1, 2, 3, [4, 5, 6, 7, 8, 9, 10, 11]),
