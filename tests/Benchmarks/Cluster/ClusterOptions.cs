@@ -1,4 +1,5 @@
 using System.Globalization;
+using static AkkaKv.Benchmarks.OptionValue;
 
 namespace AkkaKv.Benchmarks;
 
@@ -135,7 +136,7 @@ internal sealed record ClusterOptions
                 "--ramp-up" => options with { RampUpSeconds = Positive(Next()) },
                 "--rounds" => options with { Rounds = Number(Next()) },
                 "--seconds" => options with { Seconds = Positive(Next()) },
-                "--concurrency" => options with { Concurrencies = [.. Next().Split(',').Select(Number).Order()] },
+                "--concurrency" => options with { Concurrencies = [.. Next().Split(',').Select(count => Number(count)).Order()] },
                 "--clients" => options with { Clients = Number(Next()) },
                 "--only" => options with { Only = [.. options.Only, WorkloadFilter.Parse(Next())] },
                 "--systems" => options with { Names = Next().Split(',', StringSplitOptions.TrimEntries) },
@@ -204,15 +205,7 @@ internal sealed record ClusterOptions
         },
         hasRatios);
 
-    public static string ExistingFile(string path) => File.Exists(path)
-        ? Path.GetFullPath(path)
-        : throw new ArgumentException($"File {path} does not exist. Pass the path of akkakv.dll or of the akkakv executable.");
-
     private static double Positive(string text) => double.Parse(text, CultureInfo.InvariantCulture) is var number and > 0
-        ? number
-        : throw new ArgumentException($"{text} must be greater than 0.");
-
-    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture) is var number and > 0
         ? number
         : throw new ArgumentException($"{text} must be greater than 0.");
 }

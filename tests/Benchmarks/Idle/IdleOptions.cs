@@ -1,4 +1,4 @@
-using System.Globalization;
+using static AkkaKv.Benchmarks.OptionValue;
 
 namespace AkkaKv.Benchmarks;
 
@@ -52,13 +52,4 @@ internal sealed record IdleOptions
 
         return options;
     }
-
-    private static string ExistingFile(string path) => File.Exists(path)
-        ? Path.GetFullPath(path)
-        : throw new ArgumentException($"File {path} does not exist. Pass the path of the release's akkakv.dll or akkakv executable.");
-
-    private static int Number(string text, int minimum) =>
-        int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= minimum
-            ? number
-            : throw new ArgumentException($"'{text}' must be an integer of at least {minimum}.");
 }

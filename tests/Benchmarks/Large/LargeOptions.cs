@@ -191,7 +191,7 @@ internal sealed record LargeOptions
                 "--sizes" => options with { Percentages = [.. Items().Select(percent => Positive(option, percent, 100))] },
                 "--phases" => options with { Phases = [.. Items().Select(name => PhaseOf(name, Selectable))] },
                 "--limit" => Items().Aggregate(options, WithLimit),
-                "--release" => options with { ReleaseProgram = ClusterOptions.ExistingFile(Next()) },
+                "--release" => options with { ReleaseProgram = OptionValue.ExistingFile(Next()) },
                 "--systems" => options with { Names = [.. Items().Select(SystemOf).Distinct()] },
                 "--set" => options with { Settings = [.. options.Settings, SettingOf(Next())] },
                 "--release-set" => options with { ReleaseSettings = [.. options.ReleaseSettings, SettingOf(Next())] },

@@ -1,4 +1,4 @@
-using System.Globalization;
+using static AkkaKv.Benchmarks.OptionValue;
 
 namespace AkkaKv.Benchmarks;
 
@@ -44,7 +44,7 @@ internal sealed record RespOptions
                 ("--warm-up", { } text) => options with { WarmUpSeconds = Number(text) },
                 ("--only", "throughput") => options with { MeasuresMemory = false },
                 ("--only", "memory") => options with { MeasuresThroughput = false },
-                ("--release", { } path) => options with { ReleaseProgram = ClusterOptions.ExistingFile(path) },
+                ("--release", { } path) => options with { ReleaseProgram = ExistingFile(path) },
                 ("--json", { } file) => options with { JsonFile = file },
                 ("--directory", { } directory) => options with { Directory = directory },
                 _ => throw new ArgumentException($"Unknown or incomplete option {args[at]}.\n{Usage}"),
@@ -53,8 +53,4 @@ internal sealed record RespOptions
 
         return options;
     }
-
-    private static int Number(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number > 0
-        ? number
-        : throw new ArgumentException($"'{text}' must be a positive integer.");
 }

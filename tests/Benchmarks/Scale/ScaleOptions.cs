@@ -1,4 +1,4 @@
-using System.Globalization;
+using static AkkaKv.Benchmarks.OptionValue;
 
 namespace AkkaKv.Benchmarks;
 
@@ -67,8 +67,8 @@ internal sealed record ScaleOptions
                 ("--value-bytes", { } text) => options with { ValueBytes = Number(text, LargeRows.MinimumValueBytes) },
                 ("--only", ("idle" or "loaded" or "faults") and var part) => options with { Parts = [part] },
                 ("--writes", { } text) => options with { WritePercent = Number(text, 0, 100) },
-                ("--release", { } path) => options with { ReleaseProgram = ClusterOptions.ExistingFile(path) },
-                ("--program", { } path) => options with { Program = ClusterOptions.ExistingFile(path) },
+                ("--release", { } path) => options with { ReleaseProgram = ExistingFile(path) },
+                ("--program", { } path) => options with { Program = ExistingFile(path) },
                 ("--systems", { } text) => options with { Systems = text.Split(',') },
                 ("--set", { } setting) => options with { Settings = $"{options.Settings}\n{setting}" },
                 ("--warm-up", { } text) => options with { WarmUp = TimeSpan.FromSeconds(Number(text)) },
@@ -86,9 +86,4 @@ internal sealed record ScaleOptions
             ? options
             : throw new ArgumentException("--systems accepts current and, with --release PATH, release.");
     }
-
-    private static int Number(string text, int minimum = 1, int maximum = 1_000_000_000) =>
-        int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= minimum && number <= maximum
-            ? number
-            : throw new ArgumentException($"'{text}' must be an integer from {minimum} to {maximum}.");
 }

@@ -1,4 +1,4 @@
-using System.Globalization;
+using static AkkaKv.Benchmarks.OptionValue;
 
 namespace AkkaKv.Benchmarks;
 
@@ -64,13 +64,4 @@ internal sealed record SizeOptions
 
         return options;
     }
-
-    private static string ExistingFile(string path) => File.Exists(path)
-        ? Path.GetFullPath(path)
-        : throw new ArgumentException($"File {path} does not exist. Pass the path of an akkakv.dll or akkakv executable.");
-
-    private static int Number(string text, int minimum) =>
-        int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number >= minimum
-            ? number
-            : throw new ArgumentException($"'{text}' must be an integer of at least {minimum}.");
 }

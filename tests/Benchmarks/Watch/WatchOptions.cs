@@ -1,5 +1,5 @@
-using System.Globalization;
 using AkkaKv.Testing;
+using static AkkaKv.Benchmarks.OptionValue;
 
 namespace AkkaKv.Benchmarks;
 
@@ -58,8 +58,4 @@ internal sealed record WatchOptions
 
     private static T One<T>(IEnumerable<T> choices, Func<T, string> nameOf, string name) =>
         choices.FirstOrDefault(choice => nameOf(choice) == name) ?? throw new ArgumentException($"Unknown name '{name}'.\n{Usage}");
-
-    private static int Number(string text) => int.TryParse(text, CultureInfo.InvariantCulture, out var number) && number > 0
-        ? number
-        : throw new ArgumentException($"'{text}' must be a positive integer.");
 }
