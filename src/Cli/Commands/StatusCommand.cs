@@ -114,8 +114,8 @@ internal static class StatusCommand
         if (status.Space is { } space)
         {
             var free = space.FreeBytes is { } bytes ? $", {Units.Bytes(bytes)} free" : "";
-            yield return $"{status.Node} holds {Units.Bytes(space.TableBytes)} on disk and "
-                + $"{Units.Bytes(space.MemtableBytes)} in memory{free}";
+            yield return $"{status.Node} holds {Units.Bytes(space.TableBytes)} in tables and "
+                + $"{Units.Bytes(space.MemtableBytes)} in memory and commit logs{free}";
             if (space.LiveKeys is { } live)
             {
                 var total = status.EstimatedKeys is { } keys && keys != live ? $" (of {keys:N0} in the cluster)" : "";
@@ -161,8 +161,11 @@ internal static class StatusCommand
     {
         if (moving is { Pending: 0, Moved: 0, ToHandOff: 0 })
             return "No partitions are moving";
+        // Earlier releases report only the partitions that are still moving.
+        var received = Math.Max(moving.CompletedPartitions ?? 0, moving.Pulled);
+        var bytes = Math.Max(moving.CompletedBytes + moving.PartialBytes ?? 0, moving.PulledBytes);
         var here = moving.Arriving > 0
-            ? $"; {node} has received {moving.Pulled:N0} of {moving.Arriving:N0} ({Units.Bytes(moving.PulledBytes)})"
+            ? $"; {node} has received {received:N0} of {received + moving.Arriving - moving.Pulled:N0} ({Units.Bytes(bytes)})"
             : "";
         var handOff = moving.ToHandOff > 0 ? $"; {node} has {moving.ToHandOff:N0} to hand off" : "";
         var paused = moving.Paused ? $"; [yellow]paused at {node}[/]" : "";

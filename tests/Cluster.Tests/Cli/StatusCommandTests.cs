@@ -77,7 +77,7 @@ public sealed class StatusCommandTests
             3 replicas of each key; W=2, R=2 by default
             1 more node can fail without making any key unavailable.
             n1 coordinates 1,204.3 reads/s (p99 1.25 ms) and no writes; 7 of at most 10,000 requests are in flight
-            n1 holds 1.20 GB on disk and 4.00 KB in memory, 84.1 GB free
+            n1 holds 1.20 GB in tables and 4.00 KB in memory and commit logs, 84.1 GB free
             1 of its stores are stalling writes until compaction catches up
             Every partition of n1 was compared with another owner within 7 min
             n1 has pending hints: n2 1,200 keys and 2 ranges (3.05 MB, oldest 90 s); n4 8 keys (97.7 KB, oldest 2 h)

@@ -83,7 +83,7 @@ internal static class ChangeEndpoints
     {
         update(http.Request, node, ring);
         var edits = node.RingChanges.Staged.All;
-        var plan = RingPlan.Of(ring.Document, edits);
+        var plan = StagedEdits.Plan(ring.Document, edits);
         return HttpDoor.OkAsync(http, PlanDescription.Of(node, edits, plan, withRing: http.Request.Query["ring"] == "true"));
     }
 
@@ -99,9 +99,15 @@ internal static class ChangeEndpoints
     {
         var edits = changes.Staged.All;
         if (edits.Count == 0) throw new RingChangeException("Nothing is staged.");
-        var decided = await changes.ProposeAsync(before => RingChange.Apply(before, edits), http.RequestAborted).ConfigureAwait(false);
+        var decided = await changes.ProposeAsync(Apply, http.RequestAborted).ConfigureAwait(false);
         changes.Staged.Remove(edits);
         return decided;
+
+        RingDocument Apply(RingDocument before)
+        {
+            var plan = StagedEdits.Plan(before, edits);
+            return plan.Obstacle is { } obstacle ? throw new RingChangeException(obstacle) { IsIncomplete = true } : plan.After;
+        }
     }
 
     private static RingDocument? CancelMoves(RingDocument ring) =>

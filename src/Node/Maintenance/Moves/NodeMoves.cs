@@ -70,12 +70,14 @@ internal sealed class NodeMoves(TransferLog log)
     /// <summary>Reports the progress of pulls and handoffs, given the epoch of the ring that all stores enforce.</summary>
     public MoveReport Report(ReplicaId self, long appliedEpoch)
     {
-        var (statistics, _, pulled, cleanEpoch) = _latest;
+        var (statistics, progress, pulled, cleanEpoch) = _latest;
+        // A received partition is no longer arriving in the next ring, but it still counts here.
+        var received = Math.Max(progress.CompletedPartitions, statistics.Pulled);
         // Rows that the node owned under an older ring may be stray under this one.
         return new MoveReport(
             self.Value, appliedEpoch, MoveReports.Encode(pulled), cleanEpoch >= appliedEpoch && appliedEpoch > 0, statistics.PulledBytes,
             (IsPaused ? "paused; " : "")
-            + $"{statistics.Pulled} of {statistics.Arriving} partitions received, {statistics.ToHandOff} to hand off");
+            + $"{received} of {received + statistics.Remaining} partitions received, {statistics.ToHandOff} to hand off");
     }
 
     /// <summary>

@@ -24,6 +24,14 @@ public sealed class MoveSchedulerTests
     }
 
     [Fact]
+    public void Report_should_count_the_partitions_that_have_stopped_moving()
+    {
+        UseRing(arriving: [1, 2, 3]);
+        _moves.Update(_scheduler, new ReceiveProgress { CompletedPartitions = 5 });
+        Assert.StartsWith("5 of 8 partitions received", _moves.Report(Self, _ring.Epoch).Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Lost_replica_should_be_pulled_first_and_with_priority()
     {
         _ring = _ring with

@@ -17,11 +17,27 @@ internal sealed class StagedEdits
         }
     }
 
+    /// <summary>Plans staged edits. They were valid when they were staged, so a failure means that the ring has changed since.</summary>
+    public static RingPlan Plan(RingDocument ring, IReadOnlyCollection<RingEdit> staged)
+    {
+        try
+        {
+            return RingPlan.Of(ring, staged);
+        }
+        catch (RingChangeException refusal)
+        {
+            throw new RingChangeException(
+                $"{refusal.Message} The ring has changed since changes were staged on this node. "
+                + "To discard them, run 'akkakv cluster clear'.");
+        }
+    }
+
     /// <summary>Stages an edit. Throws <see cref="RingChangeException"/> if it conflicts with the ring or with earlier edits.</summary>
     public void Add(RingDocument ring, RingEdit edit, NodeFeatures features)
     {
         lock (_gate)
         {
+            _ = Plan(ring, _edits);
             features.Check(ring, RingPlan.Of(ring, [.. _edits, edit]).After);
             _edits.Add(edit);
         }
