@@ -23,8 +23,8 @@ public sealed class MovingTests(ITestOutputHelper output)
         "pull failed", "pull resumed", "row ingested", "handoff failed", "partition dropped", "promised and seen");
 
     [Theory]
-    [InlineData(nameof(PlantedBug.RangeDroppedEarly), 80)]
-    [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow), 1)]
+    [InlineData(nameof(PlantedBug.RangeDroppedEarly), 85)]
+    [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow), 4)]
     public void Client_responses_should_reveal(string bug, int likelySeed) =>
         Seeds.Find(output, bug, (likelySeed, 2_000), seed => Simulation.RunStreaming(seed, Enum.Parse<PlantedBug>(bug)));
 

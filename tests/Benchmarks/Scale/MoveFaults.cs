@@ -60,10 +60,13 @@ internal sealed class MoveFaults(LargeCluster cluster, ScaleOptions options, Fig
         var clock = Stopwatch.StartNew();
         var move = MoveAsync(receiver, source, sourceLeaves);
         var length = new LoadLength(TimeSpan.Zero, 4 * options.Limit, int.MaxValue) { Until = move };
-        var load = await cluster.MeasureAsync(name, cluster.Load.RunClosedAsync(_workload, _workload.Concurrency, length, cluster.Stop));
+        var load = await cluster.WatchAsync(cluster.Load.RunClosedAsync(_workload, _workload.Concurrency, length, cluster.Stop));
         await move;
+        // Requests to a killed node time out, and a rebuild that loses a source has no quorum. The suite fails only on wrong values.
+        if (load.Failures is { } failures)
+            log.Note($"During the {name}, {failures}");
         log.Cost($"{name}: time", clock.Elapsed.TotalSeconds, "s");
-        log.Rate($"{name}: clients", load.DonePerSecond, "ops/s");
+        log.Rate($"{name}: clients", load.Steady.DonePerSecond, "ops/s");
 
         // A coordinator that was killed has lost its hints, so only anti-entropy completes the rows that were overwritten.
         await cluster.VerifyAsync(name, verifyTime, mustAgree: cluster.Rows.IsOriginal);
@@ -76,7 +79,9 @@ internal sealed class MoveFaults(LargeCluster cluster, ScaleOptions options, Fig
         await KillAsync(source, whenLeft: partitions / 2);
         if (sourceLeaves)
             _leaving = Servers.Detach(source);
-        await RequireAsync(async () => await MovingAsync() == 0 && _leaving?.HasExited != false);
+        await RequireAsync(async () => await MovingAsync() == 0);
+        log.Progress("all partitions have moved");
+        await RequireAsync(() => Task.FromResult(_leaving?.HasExited != false));
         if (_leaving is not null)
             await _leaving.DisposeAsync();
         _leaving = null;
