@@ -39,6 +39,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         {
             Purges = disk.Directory.Purges,
             Scheduler = scheduler,
+            IsOwner = range => RoleOf(range) is not { IsOwner: false },
             Purger = purger,
             Settler = settler,
             ExpiredBy = () => node.Clocks.DropsBefore,

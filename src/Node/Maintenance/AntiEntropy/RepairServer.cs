@@ -28,6 +28,9 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
 {
     public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
 
+    /// <summary>False for a partition that this node holds only until it has handed it off.</summary>
+    public Func<RepairRange, bool> IsOwner { get; init; } = _ => true;
+
     /// <summary>The purge numbers of this node's partitions; empty if nothing is purged.</summary>
     public PurgeTable Purges { get; init; } = new(_ => { });
 
@@ -65,11 +68,11 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             return request switch
             {
                 TreeQuery query => Hashes(query),
-                LeafQuery query => await ServeAsync(WorkClass.Repair, () => Entries(query), cancellation).ConfigureAwait(false),
-                RecordQuery query => await ServeAsync(WorkClass.Repair, () => Rows(query), cancellation).ConfigureAwait(false),
+                LeafQuery query => await ServeAsync(WorkOf(query), () => Entries(query), cancellation).ConfigureAwait(false),
+                RecordQuery query => await ServeAsync(WorkOf(query), () => Rows(query), cancellation).ConfigureAwait(false),
                 RecordPush push => await StoreAsync(push, ringEpoch, cancellation).ConfigureAwait(false),
-                TransferQuery query => await ServeAsync(WorkClass.Move, () => Range(query), cancellation).ConfigureAwait(false),
-                EntryOffer offer => await ServeAsync(WorkClass.Repair, () => Lacking(offer), cancellation).ConfigureAwait(false),
+                TransferQuery query => await ServeAsync(WorkOf(query), () => Range(query), cancellation).ConfigureAwait(false),
+                EntryOffer offer => await ServeAsync(WorkOf(offer), () => Lacking(offer), cancellation).ConfigureAwait(false),
                 PurgeRequest purge when Purger is { } purger => await purger.HandleAsync(purge, cancellation).ConfigureAwait(false),
                 PurgeNumbersQuery => new PurgeNumbers(Purges.Encoded),
                 _ => new ReplicaRefusal(RefusalReason.NotComparable, $"unsupported request {request.GetType().Name}"),
@@ -100,6 +103,12 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         Record? Read(ReadOnlyMemory<byte> rowKey) =>
             rows.Get(rowKey) is { } bytes ? RecordCodec.Decode(bytes) : null;
     }
+
+    /// <summary>
+    /// A handoff is part of a move, and must not wait for it: the old copy misses every new write, so the comparison grows with any delay.
+    /// </summary>
+    private WorkClass WorkOf(RepairRequest request) =>
+        request is TransferQuery or EntryOffer || !IsOwner(request.Range) ? WorkClass.Move : WorkClass.Repair;
 
     /// <summary>Returns the reason that a request is invalid, or null if it is valid.</summary>
     private static string? Validate(RepairRequest request)
