@@ -37,7 +37,6 @@ internal sealed class StagedEdits
     {
         lock (_gate)
         {
-            _ = Plan(ring, _edits);
             features.Check(ring, RingPlan.Of(ring, [.. _edits, edit]).After);
             _edits.Add(edit);
         }
