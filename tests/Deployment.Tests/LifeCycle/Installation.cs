@@ -8,8 +8,9 @@ namespace AkkaKv.Deployment.Tests;
 
 /// <summary>AkkaKv in a <see cref="TestCluster"/>, installed and observed as docs/operate/kubernetes.md describes.</summary>
 /// <param name="cluster">The Kubernetes cluster.</param>
+/// <param name="timeout">The time limit of an HTTP request.</param>
 /// <param name="tls">The nodes' certificate, or null for plaintext.</param>
-internal sealed class Installation(TestCluster cluster, TlsSecret? tls = null) : IDisposable
+internal sealed class Installation(TestCluster cluster, TimeSpan timeout, TlsSecret? tls = null) : IDisposable
 {
     /// <summary>The only finding that depends on the machine that runs the test.</summary>
     private const string MachineFinding = "disk-space";
@@ -19,7 +20,7 @@ internal sealed class Installation(TestCluster cluster, TlsSecret? tls = null) :
     /// <summary>A client that presents the service's name to whichever pod it connects to.</summary>
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false, SslOptions = { CertificateChainPolicy = tls?.Trust() } })
     {
-        Timeout = TimeSpan.FromSeconds(5),
+        Timeout = timeout,
         DefaultRequestHeaders = { Host = "akkakv.akkakv.svc:8080" },
     };
 

@@ -55,7 +55,8 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
         using var manifests = new ManifestFolder();
         var overlay = manifests[manifests.Overlay("ours", Overlay)];
         await using var cluster = await TestCluster.StartAsync(output);
-        using var installation = new Installation(cluster);
+        // Requests to a pod that was removed get no response.
+        using var installation = new Installation(cluster, timeout: TimeSpan.FromSeconds(5));
         await installation.PrepareAsync(manifests);
 
         var selected = Environment.GetEnvironmentVariable(PhasesVariable)?.Split(',');

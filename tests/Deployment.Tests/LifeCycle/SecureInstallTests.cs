@@ -19,6 +19,9 @@ public sealed class SecureInstallTests(ITestOutputHelper output) : IDisposable
         patches: [{ target: { kind: CronJob }, patch: '[{ "op": "add", "path": "/spec/suspend", "value": true }]' }]
         """;
 
+    /// <summary>A node hashes the password at a user's first login, which takes many seconds on a busy machine.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(2);
+
     private readonly ManifestFolder _manifests = new();
     private readonly TlsSecret _tls = new();
     private readonly string _password = RandomNumberGenerator.GetHexString(24);
@@ -33,7 +36,7 @@ public sealed class SecureInstallTests(ITestOutputHelper output) : IDisposable
     public async Task First_start_should_form_a_cluster_that_requires_a_login()
     {
         await using var cluster = await TestCluster.StartAsync(output);
-        using var installation = new Installation(cluster, _tls);
+        using var installation = new Installation(cluster, RequestTimeout, _tls);
 
         await InstallAsync(cluster, installation);
 
@@ -56,7 +59,7 @@ public sealed class SecureInstallTests(ITestOutputHelper output) : IDisposable
         const int Keys = 200;
         await using var cluster = await TestCluster.StartAsync(output);
         await using var store = await ObjectStore.StartAsync(cluster);
-        using var installation = new Installation(cluster, _tls);
+        using var installation = new Installation(cluster, RequestTimeout, _tls);
         var overlay = await InstallAsync(cluster, installation);
         await cluster.ExecAsync("akkakv-0", ["akkakv", "user", "add", "shop"], input: _password);
         await cluster.ExecAsync("akkakv-0", ["akkakv", "user", "grant", "shop", "write", "cart/"]);
