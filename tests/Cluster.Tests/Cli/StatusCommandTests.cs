@@ -64,6 +64,19 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Status_should_count_the_received_partitions_that_are_no_longer_moving()
+    {
+        const string Progress = """
+            "moving":{"completedPartitions":6,"completedBytes":31457280,"partialBytes":1048576,
+            """;
+        await using var server = await ServerAsync(200, Serving.Replace("\"moving\":{", Progress, StringComparison.Ordinal));
+
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
+
+        Assert.Contains("n1 has received 6 of 9 (31.0 MB)", run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_should_fit_on_one_screen()
     {
         await using var server = await ServerAsync(200, Serving);
