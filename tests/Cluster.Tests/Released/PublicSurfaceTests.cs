@@ -31,12 +31,18 @@ public sealed partial class PublicSurfaceTests
         Assert.Equal(File.ReadAllText(file), surface);
     }
 
+    [ReleaseFact]
+    [Trait("Category", "Slow")]
+    public Task Public_api_of_the_latest_release_should_still_exist() => AssertApiExistsAsync(ReleasedBuild.Third);
+
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
-    [InlineData(ReleasedBuild.Third)]
     [Trait("Category", "Slow")]
-    public async Task Released_public_api_should_still_exist(string release)
+    [Trait("Category", "Soak")]
+    public Task Public_api_of_earlier_releases_should_still_exist(string release) => AssertApiExistsAsync(release);
+
+    private static async Task AssertApiExistsAsync(string release)
     {
         var released = await ReleasedBuild.FolderAsync(release);
         var context = new AssemblyLoadContext("released");

@@ -15,11 +15,16 @@ public sealed class ReleasedNodesTests
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
+    [ReleaseFact]
+    public Task Nodes_data_and_clients_of_the_latest_release_should_work_with_new_ones() => UpgradeAsync(ReleasedBuild.Third);
+
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
-    [InlineData(ReleasedBuild.Third)]
-    public async Task Released_nodes_data_and_clients_should_work_with_new_ones(string release)
+    [Trait("Category", "Soak")]
+    public Task Nodes_data_and_clients_of_earlier_releases_should_work_with_new_ones(string release) => UpgradeAsync(release);
+
+    private static async Task UpgradeAsync(string release)
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };

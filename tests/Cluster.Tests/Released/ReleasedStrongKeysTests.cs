@@ -4,6 +4,7 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Counters and locks during a rolling upgrade from the first release that has them.</summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class ReleasedStrongKeysTests
 {
     private const int Keys = 12;
