@@ -12,7 +12,7 @@ internal static class MoveEstimate
 
     /// <summary>The additional syncs for a partition that is large enough to be ingested as a table.</summary>
     private const double SecondsPerTable = 0.02;
-    private const double SecondsPerRow = 2.5e-6;
+    private const double SecondsPerRow = 4e-6;
     private const double IdleBytesPerSecond = 200e6;
     private const double AssumedRowBytes = 250;
 
