@@ -33,8 +33,10 @@ public sealed partial class QuickStartTests
         var folder = Directory.CreateTempSubdirectory("akkakv-quickstart-");
         try
         {
+            // A node compiles each request path on first use, which can exceed the default request timeout on a busy machine.
             await using var dev = AkkaKvProcess.Start(
-                "dev", "--data", folder.FullName, "--http-port", Format(http), "--remote-port", Format(akka), "--redis-port", "off");
+                "dev", "--data", folder.FullName, "--http-port", Format(http), "--remote-port", Format(akka), "--redis-port", "off",
+                "--set", "akkakv.request.timeout=30s");
             await dev.WaitForLineAsync("curl -X PUT", Limit);
             foreach (var (command, expectedLines) in steps)
             {

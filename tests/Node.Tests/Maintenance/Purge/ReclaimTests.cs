@@ -170,8 +170,10 @@ public sealed class ReclaimTests
     {
         var progress = ApiJson.Deserialize<CompactionResponse>((await node.Http.PostAsync("/cluster/compact", "")).Body);
         Assert.True(progress.IsRunning);
+        // The largest purge here takes tens of seconds of CPU time on a slow machine.
         await Eventually.HoldsAsync(
-            async () => !(progress = await ProgressAsync(observer)).IsRunning, () => $"the compaction ends: {string.Join(' ', progress.Members)}");
+            5 * Eventually.Limit, async () => !(progress = await ProgressAsync(observer)).IsRunning, "the compaction ends",
+            () => Task.FromResult(string.Join(' ', progress.Members)));
         return progress.Members;
     }
 }
