@@ -1,16 +1,17 @@
-using System.Buffers.Binary;
-
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Sorts the rows of a large batch approximately by key, because a memtable inserts sorted rows much faster. Only the eight bytes after the
-/// keys' common prefix are compared. The order affects performance, never correctness.
+/// Sorts the rows of a large batch approximately by key, because a memtable inserts sorted rows much faster. It compares the eight bytes after
+/// the keys' common prefix, and repeats that within each large group of ties. The order affects performance, never correctness.
 /// </summary>
 /// <remarks>Reuses its arrays for the next batch. Not thread-safe.</remarks>
 internal sealed class BatchOrder
 {
     /// <summary>Smaller batches are not worth sorting.</summary>
     private const int MinRows = 16;
+
+    /// <summary>Bounds the work for keys that repeat, or whose prefixes nest deeply.</summary>
+    private const int MaxPasses = 4;
 
     /// <summary>Larger arrays are not retained.</summary>
     private const int MaxRetainedRows = 64 << 10;
@@ -39,16 +40,14 @@ internal sealed class BatchOrder
             (_prefixes, _rows) = (new ulong[capacity], new (int, int)[capacity]);
         }
 
-        var common = CommonBytes(batch);
-        var (index, isSorted, last) = (0, true, 0UL);
+        var (index, isSorted) = (0, true);
+        scoped ReadOnlySpan<byte> last = [];
         for (var rows = new BatchRows(batch); rows.Position is var offset && rows.MoveNext(); index++)
         {
             if (index == count)
                 throw new InvalidDataException("the batch has more rows than its header declares");
-            var prefix = Prefix(rows.Key[common..]);
-            isSorted &= prefix >= last;
-            last = prefix;
-            _prefixes[index] = prefix;
+            isSorted = isSorted && rows.Key.SequenceCompareTo(last) >= 0;
+            last = rows.Key;
             _rows[index] = (offset, index);
         }
 
@@ -57,28 +56,32 @@ internal sealed class BatchOrder
         if (isSorted)
             return [];
 
-        _prefixes.AsSpan(0, count).Sort(_rows.AsSpan(0, count));
+        SortGroup(batch, _rows.AsSpan(0, count), _prefixes.AsSpan(0, count), MaxPasses);
         return _rows.AsSpan(0, count);
     }
 
-    private static int CommonBytes(ReadOnlySpan<byte> batch)
+    private static void SortGroup(ReadOnlySpan<byte> batch, Span<(int Offset, int Index)> rows, Span<ulong> prefixes, int passes)
     {
-        var rows = new BatchRows(batch);
-        rows.MoveNext();
-        var first = rows.Key;
-        while (rows.MoveNext() && !first.IsEmpty)
-            first = first[..first.CommonPrefixLength(rows.Key)];
-        return first.Length;
+        var common = KeyAt(batch, rows[^1].Offset);
+        for (var i = 0; i < rows.Length && !common.IsEmpty; i++)
+            common = common[..common.CommonPrefixLength(KeyAt(batch, rows[i].Offset))];
+        for (var i = 0; i < rows.Length; i++)
+            prefixes[i] = KeyOrder.PrefixOf(KeyAt(batch, rows[i].Offset)[common.Length..]);
+        prefixes.Sort(rows);
+
+        for (var (start, end) = (0, 0); passes > 1 && start < rows.Length; start = end)
+        {
+            while (end < rows.Length && prefixes[end] == prefixes[start])
+                end++;
+            if (end - start >= MinRows)
+                SortGroup(batch, rows[start..end], prefixes[start..end], passes - 1);
+        }
     }
 
-    private static ulong Prefix(ReadOnlySpan<byte> key)
+    private static ReadOnlySpan<byte> KeyAt(ReadOnlySpan<byte> batch, int offset)
     {
-        if (key.Length >= sizeof(ulong))
-            return BinaryPrimitives.ReadUInt64BigEndian(key);
-
-        var prefix = 0UL;
-        for (var at = 0; at < sizeof(ulong); at++)
-            prefix = (prefix << 8) | (at < key.Length ? key[at] : 0U);
-        return prefix;
+        var row = new BatchRows(batch, offset);
+        row.MoveNext();
+        return row.Key;
     }
 }
