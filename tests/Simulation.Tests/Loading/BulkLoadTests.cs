@@ -55,6 +55,18 @@ public sealed class BulkLoadTests : IDisposable
     }
 
     [Fact]
+    public void Tombstones_should_be_ingested_but_not_indexed()
+    {
+        var deletion = RecordCodec.Decode(Plain).Siblings[0] with { IsTombstone = true, Value = default };
+        var tombstone = RecordCodec.Encode(Record.Write(null, VersionVector.Empty, deletion));
+        Load(AnySize, Keys[..3], key => key == 1 ? Plain : tombstone);
+
+        Assert.Equal((1, 3), (Tables, _process.Store.Scan(default, default).Count()));
+        var page = _process.Index.Read(new ReplicaKeyScan(default, default, 10, 1_000));
+        Assert.Equal(RowKey.KeyOf(Keys[1]).ToArray(), Assert.Single(page!.Keys).ToArray());
+    }
+
+    [Fact]
     public void Invalid_rows_should_be_rejected()
     {
         using var load = _process.CreateLoader(AnySize).Begin(new TokenRange(default, RowKey.TokenOf(Keys[4])));

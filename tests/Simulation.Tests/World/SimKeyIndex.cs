@@ -122,7 +122,7 @@ internal sealed class SimKeyIndex(SimNode node)
     {
         if (Simulation.Bug == PlantedBug.KeyIndexMissesBulkLoad) return;
         var keys = new BulkKeys();
-        keys.Add(rowKey, row.Value);
+        if (RecordOutline.Of(row.Value).IsIndexed) keys.Add(rowKey);
         _load = _index.AddBulk(keys);
         Simulation.Checker.Cover("key index bulk load");
         Act();

@@ -5,6 +5,9 @@ namespace AkkaKv.Node;
 /// <summary>Collects the keys of rows that bypass the commit log, for <see cref="KeyIndex.AddBulk"/>. Not thread-safe.</summary>
 internal sealed class BulkKeys
 {
+    /// <summary>The index sorts each batch, so a larger one is inserted faster. It also blocks the index for longer.</summary>
+    private const int BatchBytes = 3 * KeyBacklog.BatchBytes;
+
     private readonly List<KeyChanges> _batches = [];
 
     /// <summary>The size of the collected keys.</summary>
@@ -16,11 +19,10 @@ internal sealed class BulkKeys
     /// <summary>The keys as encoded <see cref="KeyChanges"/>, divided into batches that are committed separately.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Batches => _batches.Select(batch => batch.Encoded);
 
-    /// <summary>Adds a row's key, unless its record is a tombstone.</summary>
-    public void Add(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record)
+    /// <summary>Adds the key of a row that is not a tombstone.</summary>
+    public void Add(ReadOnlySpan<byte> rowKey)
     {
-        if (!RecordOutline.Of(record.Span).IsIndexed) return;
-        if (_batches is not [.., { Encoded.Length: < KeyBacklog.BatchBytes }]) _batches.Add(new KeyChanges());
+        if (_batches is not [.., { Encoded.Length: < BatchBytes }]) _batches.Add(new KeyChanges());
         _batches[^1].Add(rowKey[RowKey.TokenBytes..], isAdded: true);
         ByteSize += rowKey.Length - RowKey.TokenBytes;
         var token = RowKey.TokenOf(rowKey);

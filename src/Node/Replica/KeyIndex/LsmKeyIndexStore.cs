@@ -23,7 +23,7 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     /// <summary>The most live entries that <see cref="Compact"/> rewrites. The range may have been refilled since it was sparse.</summary>
     private const int RewrittenKeysLimit = 16_384;
 
-    /// <summary>Enough for a full backlog (<see cref="KeyBacklog.BatchBytes"/>). The buffer of a larger batch is not retained.</summary>
+    /// <summary>Enough for a batch of <see cref="BulkKeys"/>. The buffer of a larger batch is not retained.</summary>
     private const int RetainedBatchBytes = 1024 * 1024;
 
     private static readonly byte[] StateKey = [2];

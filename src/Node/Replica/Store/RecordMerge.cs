@@ -176,12 +176,18 @@ internal sealed class RecordMerge
     /// <param name="incoming">The encoded incoming record.</param>
     public bool IsOverwrite(Token token, ReadOnlySpan<byte> stored, ReadOnlySpan<byte> incoming)
     {
-        var incomingEntries = default(PlainRecord.EntryBuffer);
-        var storedEntries = default(PlainRecord.EntryBuffer);
-        if (!Purges.PrunedOf(token).IsEmpty || !PlainRecord.TryRead(incoming, incomingEntries, out var next)) return false;
+        var entries = default(PlainRecord.EntryBuffer);
+        return PlainRecord.TryRead(incoming, entries, out var next) && IsOverwrite(token, stored, next);
+    }
+
+    /// <summary>The same check for an incoming record that has already been read.</summary>
+    public bool IsOverwrite(Token token, ReadOnlySpan<byte> stored, scoped in PlainRecord next)
+    {
+        if (!Purges.PrunedOf(token).IsEmpty) return false;
         var actor = ActorOf(token);
         if (stored.IsEmpty) return next.CounterOf(actor) == 0;
-        return PlainRecord.TryRead(stored, storedEntries, out var before)
+        var entries = default(PlainRecord.EntryBuffer);
+        return PlainRecord.TryRead(stored, entries, out var before)
             && next.CounterOf(actor) <= before.CounterOf(actor) && next.Supersedes(before);
     }
 

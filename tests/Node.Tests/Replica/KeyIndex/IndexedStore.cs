@@ -72,7 +72,7 @@ internal sealed class IndexedStore : IAsyncDisposable
     public IDisposable BeginLoad(params IEnumerable<string> keys)
     {
         var bulk = new BulkKeys();
-        foreach (var key in keys) bulk.Add(RowKeyOf(key), RecordCodec.Encode(RecordOf(isTombstone: false)));
+        foreach (var key in keys) bulk.Add(RowKeyOf(key));
         return Index.AddBulk(bulk);
     }
 

@@ -41,8 +41,8 @@ internal sealed class BulkLoad(
         {
             // A node that receives a partition adopts its purge number with the first rows.
             purges.Adopt(token, purgeNumber);
+            if (TableOf(store)?.TryAdd(rowKey, record.Span, purgeNumber) == true) return;
             if (RegisterCodec.IsRegister(record)) _strongKeys.Add(rowKey[RowKey.TokenBytes..].ToArray());
-            else if (TableOf(store)?.TryAdd(rowKey, record, purgeNumber) == true) return;
             merges.Add(rowKey.ToArray(), record.ToArray(), purgeNumber);
         }
         catch (Exception e) when (IsDiskFailure(e))

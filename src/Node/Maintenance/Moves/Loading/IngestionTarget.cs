@@ -11,7 +11,7 @@ internal delegate IIngestion? TryBeginIngestion(ReadOnlySpan<byte> from, ReadOnl
 
 /// <summary>A store that bulk loads write tables for.</summary>
 /// <param name="TryBegin">Begins an ingestion into the store.</param>
-/// <param name="Merge">Its merge rules. Loads call only <see cref="RecordMerge.IsOverwrite"/>, which is thread-safe.</param>
+/// <param name="Merge">Its merge rules. Loads call only <c>IsOverwrite</c>, which is thread-safe.</param>
 /// <param name="Send">Reaches its <see cref="StoreReplica"/>.</param>
 /// <param name="RingEpoch">Returns the node's current ring epoch.</param>
 internal sealed record IngestionTarget(TryBeginIngestion TryBegin, RecordMerge Merge, SendToStore Send, Func<long> RingEpoch)

@@ -27,7 +27,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
 {
     private readonly long _ringEpoch = target.RingEpoch();
     private readonly TokenMap<PurgeState> _purgesAtStart = target.Merge.Purges.Current;
-    private readonly List<(byte[] RowKey, byte[] Record, ulong Hash)> _buffered = [];
+    private readonly List<(byte[] RowKey, byte[] Record, ulong Hash, bool IsTombstone)> _buffered = [];
 
     /// <summary>The changes to the leaves. Rows arrive in token order, so there is about one entry per leaf.</summary>
     private readonly List<(int Leaf, ulong Delta)> _leafDeltas = [];
@@ -43,17 +43,21 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
 
     public bool IsFull => _bytes >= limits.TableBytes || _rows >= limits.TableRows || _keys.ByteSize >= limits.KeyBytes;
 
-    /// <summary>Accepts a row that is not a strong key's; false if the caller must merge it.</summary>
-    public bool TryAdd(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber)
+    /// <summary>Accepts a row whose record is plain, which a strong key's never is. Returns false if the caller must merge it.</summary>
+    public bool TryAdd(ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> record, ulong purgeNumber)
     {
-        if (_isUnavailable || HashIfPlain(rowKey, record) is not { } hash) return false;
         var token = RowKey.TokenOf(rowKey);
+        var entries = default(PlainRecord.EntryBuffer);
+        if (_isUnavailable || !PlainRecord.TryRead(record, entries, out var plain)) return false;
+        if (!target.Merge.IsOverwrite(token, stored: [], plain)) return false;
+
+        var hash = plain.Hash(rowKey[RowKey.TokenBytes..]);
         _tokens = new TokenRange(_rows++ == 0 ? token : _tokens.First, token);
         _purgeNumber = Math.Min(_purgeNumber, purgeNumber);
         _bytes += rowKey.Length + record.Length;
-        if (_ingestion is not null) return TryIngest(rowKey, record, hash);
+        if (_ingestion is not null) return TryIngest(rowKey, record, hash, plain.IsTombstone);
 
-        _buffered.Add((rowKey.ToArray(), record.ToArray(), hash));
+        _buffered.Add((rowKey.ToArray(), record.ToArray(), hash, plain.IsTombstone));
         if (_bytes < limits.MinimumTableBytes) return true;
         _ingestion = target.TryBegin(_buffered[0].RowKey, RowKey.EndOf(range.Last));
         _isUnavailable = _ingestion is null;
@@ -79,36 +83,22 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
 
     public void Dispose() => _ingestion?.Dispose();
 
-    /// <summary>The record's hash, if a store that lacks the key would store the record as it is; otherwise null.</summary>
-    private ulong? HashIfPlain(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record)
-    {
-        try
-        {
-            return target.Merge.IsOverwrite(RowKey.TokenOf(rowKey), stored: [], record.Span) ? HashOf(rowKey, record) : null;
-        }
-        catch (InvalidDataException)
-        {
-            // The ordinary write path rejects the row and reports why.
-            return null;
-        }
-    }
-
     private void DrainBuffer()
     {
-        foreach (var (rowKey, record, hash) in _buffered)
+        foreach (var (rowKey, record, hash, isTombstone) in _buffered)
         {
-            if (_ingestion is null || !TryIngest(rowKey, record, hash)) merges.Add(rowKey, record, _purgeNumber);
+            if (_ingestion is null || !TryIngest(rowKey, record, hash, isTombstone)) merges.Add(rowKey, record, _purgeNumber);
         }
 
         _buffered.Clear();
     }
 
-    private bool TryIngest(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong hash)
+    private bool TryIngest(ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> record, ulong hash, bool isTombstone)
     {
-        var outcome = _ingestion!.Add(rowKey, record.Span);
+        var outcome = _ingestion!.Add(rowKey, record);
         if (outcome != IngestionOutcome.Added) return outcome == IngestionOutcome.Unchanged;
         _firstAddedKey ??= rowKey.ToArray();
-        _keys.Add(rowKey, record);
+        if (!isTombstone) _keys.Add(rowKey);
         ToggleInLeaves(rowKey, hash);
         return true;
     }
@@ -126,7 +116,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
             await SendAsync(request, cancellation).ConfigureAwait(false);
             foreach (var row in ingestion.ReadShadowedRows())
             {
-                ToggleInLeaves(row.Key.Span, HashOf(row.Key.Span, row.Value));
+                ToggleInLeaves(row.Key.Span, RecordHashReader.Hash(row.Value, RowKey.KeyOf(row.Key).Span));
                 merges.Add(row.Key, row.Value, _purgeNumber);
             }
         }
@@ -154,7 +144,4 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
         if (_leafDeltas.Count > 0 && _leafDeltas[^1].Leaf == leaf) CollectionsMarshal.AsSpan(_leafDeltas)[^1].Delta ^= hash;
         else _leafDeltas.Add((leaf, hash));
     }
-
-    private static ulong HashOf(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record) =>
-        RecordHashReader.Hash(record, rowKey[RowKey.TokenBytes..]);
 }
