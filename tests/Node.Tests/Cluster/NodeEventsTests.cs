@@ -34,7 +34,7 @@ public sealed class NodeEventsTests
     public void Ring_change_should_report_joins_leaves_and_moves()
     {
         var before = new Ring(Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)));
-        var ring = new Ring(RingChange.Apply(before.Document, [new JoinEdit(new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1))]));
+        var ring = new Ring(RingChange.Apply(before.Document, [new JoinEdit(Rings.CardOf(4))]));
 
         _log.Add(before, ring);
         _log.Add(ring, ring);

@@ -78,7 +78,7 @@ public sealed class FindingsTests
     [Fact]
     public void Stalled_moves_should_be_reported()
     {
-        var moving = _healthy with { Ring = new Ring(RingChange.Apply(_healthy.Ring.Document, [new JoinEdit(new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1))])) };
+        var moving = _healthy with { Ring = new Ring(RingChange.Apply(_healthy.Ring.Document, [new JoinEdit(Rings.CardOf(4))])) };
         var log = new FindingLog(_time);
         Assert.Empty(log.Take(Findings.Of(moving)));
         _time.Advance(Findings.StalledMoveThreshold);
@@ -111,7 +111,7 @@ public sealed class FindingsTests
         var waiting = new WaitingNodes(_time);
         var card = CardOf("n4");
         waiting.Note(card);
-        waiting.Note(new MemberCard("n1", 1, "127.0.0.1", 4053, "dc1", "r1", 1));
+        waiting.Note(Rings.CardOf(1));
         _time.Advance(TimeSpan.FromSeconds(10));
         waiting.Note(card);
         Assert.Equal(new WaitingNode(card, Noon), Assert.Single(waiting.Outside(_healthy.Ring)));
@@ -123,5 +123,5 @@ public sealed class FindingsTests
     }
 
     /// <summary>The member card of a node that is not in the test ring.</summary>
-    private static MemberCard CardOf(string name) => new(name, 4, "127.0.0.1", 4056, "dc1", "r1", 1);
+    private static MemberCard CardOf(string name) => Rings.CardOf(4) with { Name = name };
 }

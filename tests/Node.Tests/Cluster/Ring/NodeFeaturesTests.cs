@@ -40,7 +40,7 @@ public sealed class NodeFeaturesTests : IDisposable
         var next = Wished with { Epoch = 2 };
         Features.Check(next, next with { Epoch = 3 });
 
-        var card = new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1);
+        var card = Rings.CardOf(4);
         var joined = RingChange.Apply(next, [new JoinEdit(card)]);
         Assert.Contains(
             "for it: n4.", Assert.Throws<RingChangeException>(() => Features.Check(next, joined)).Message, StringComparison.Ordinal);
@@ -79,7 +79,7 @@ public sealed class NodeFeaturesTests : IDisposable
         Said(LoneNode.Third, 2, NodeFeature.ProtectedAkkaPort);
         Assert.Null(Features.ObstacleTo(_node.Document, enforced));
 
-        var joined = RingChange.Apply(enforced, [new JoinEdit(new MemberCard("n4", 4, "127.0.0.1", 4056, "dc1", "r1", 1))]);
+        var joined = RingChange.Apply(enforced, [new JoinEdit(Rings.CardOf(4))]);
         Assert.Contains("have not reported one: n4.", Features.ObstacleTo(enforced, joined), StringComparison.Ordinal);
 
         Features.Use(enforced);

@@ -37,5 +37,5 @@ public sealed class StagedEditsTests
         Assert.Equal(["n1", "n2", "n5"], owners.Select(share => share.Member.Name));
     }
 
-    private static JoinEdit JoinOf(int node) => new(new MemberCard($"n{node}", (ulong)node, "127.0.0.1", 4060, "dc1", "r1", 1));
+    private static JoinEdit JoinOf(int node) => new(Rings.CardOf(node));
 }

@@ -9,7 +9,7 @@ public sealed class MoveProgressTests
 {
     private static readonly ReplicaId N1 = new(1), N4 = new(4);
     private static readonly RingDocument Before = Rings.Of(N1, new ReplicaId(2), new ReplicaId(3));
-    private static readonly RingPlan Join = RingPlan.Of(Before, [new JoinEdit(new MemberCard("n4", N4.Value, "127.0.0.1", 4060, "dc1", "r1", 1))]);
+    private static readonly RingPlan Join = RingPlan.Of(Before, [new JoinEdit(Rings.CardOf(4) with { Replica = N4.Value })]);
 
     [Fact]
     public void Time_left_should_follow_the_receivers_rate_and_measured_partition_size()
