@@ -56,6 +56,8 @@ internal static class RespSuite
 
         await MeasureAsync(report, options, targets, [("SET", ValkeyBenchmark.Set), ("GET", ValkeyBenchmark.Get)], stop);
         // New keys come last, because they grow the data and evict the other keys from the caches.
+        foreach (var target in targets.Where(target => target.System != Valkey))
+            await ValkeyBenchmark.RunAsync(target.Port, Connections, (options.WarmUpSeconds + 1) / 2, ValkeyBenchmark.SetNew, stop);
         await MeasureAsync(report, options, targets, [("SET on new keys", ValkeyBenchmark.SetNew)], stop);
     }
 

@@ -19,7 +19,7 @@ internal sealed record ScaleOptions
           --set          A setting under akkakv for all nodes; can be repeated
           --warm-up      Seconds of load before the baseline is measured (default 20)
           --limit        Seconds after which a join is reported as partial (default 900)
-          --cleanup      Seconds for which the idle cluster is observed after the join (default 60)
+          --cleanup      Seconds between the end of a join and the measurement after it (default 60)
           --keep         Keep the loaded rows in this directory, and reuse them in later runs. It must be on the disk of --directory
           --port         The first of eleven loopback ports (default 24000)
           --json         Also write the results to a JSON file

@@ -44,7 +44,7 @@ internal sealed class ScaleOut(LargeCluster cluster, ScaleProvider provider, Sca
         var during = await UnderLoadAsync(AwaitBalanceAsync(moves));
         Record("during", during);
         log.Rate("throughput kept", 100 * during.DonePerSecond / before.DonePerSecond, "%");
-        Record("afterward", await LoadAsync(new LoadLength(TimeSpan.Zero, Window, int.MaxValue)));
+        Record("afterward", await LoadAsync(new LoadLength(options.Cleanup, Window, int.MaxValue)));
 
         async Task GrowAsync()
         {
