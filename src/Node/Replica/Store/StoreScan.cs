@@ -63,9 +63,11 @@ internal static class StoreScan
     {
         var byKey = Comparer<ReadOnlyMemory<byte>>.Create((x, y) => x.Span.SequenceCompareTo(y.Span));
         var heads = new PriorityQueue<IEnumerator<StorageRow>, ReadOnlyMemory<byte>>(byKey);
+        var scans = new List<IEnumerator<StorageRow>>(stores.Length);
         try
         {
-            foreach (var store in stores) Advance(scan(store).GetEnumerator());
+            foreach (var store in stores) scans.Add(scan(store).GetEnumerator());
+            scans.ForEach(Advance);
             while (heads.TryDequeue(out var head, out _))
             {
                 yield return head.Current;
@@ -74,13 +76,13 @@ internal static class StoreScan
         }
         finally
         {
-            while (heads.TryDequeue(out var head, out _)) head.Dispose();
+            // Each scan pins its store's memtables and tables.
+            foreach (var rows in scans) rows.Dispose();
         }
 
         void Advance(IEnumerator<StorageRow> rows)
         {
             if (rows.MoveNext()) heads.Enqueue(rows, rows.Current.Key);
-            else rows.Dispose();
         }
     }
 }
