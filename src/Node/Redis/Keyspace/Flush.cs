@@ -43,11 +43,17 @@ internal sealed class Flush
         var services = session.Services;
         if (isAsync && !services.TryBeginAsyncFlush(AsyncLimit))
             return RespValue.Error("TRYAGAIN Too many flushes are running on this node.");
-        foreach (var prefix in prefixes) session.Connection.AuditFlush(prefix.Span);
-        var flush = new Flush(session, isAsync);
-        foreach (var prefix in prefixes) await flush.DeletePrefixAsync(prefix).ConfigureAwait(false);
-        if (isAsync) services.EndAsyncFlush();
-        return flush.Reply();
+        try
+        {
+            foreach (var prefix in prefixes) session.Connection.AuditFlush(prefix.Span);
+            var flush = new Flush(session, isAsync);
+            foreach (var prefix in prefixes) await flush.DeletePrefixAsync(prefix).ConfigureAwait(false);
+            return flush.Reply();
+        }
+        finally
+        {
+            if (isAsync) services.EndAsyncFlush();
+        }
     }
 
     private async ValueTask DeletePrefixAsync(ReadOnlyMemory<byte> prefix)
