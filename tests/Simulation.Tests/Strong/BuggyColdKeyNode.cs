@@ -1,3 +1,4 @@
+using System.Text;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
@@ -7,6 +8,10 @@ internal sealed class BuggyColdKeyNode(SimNode node, StrongDisks disks, StrongRu
 {
     /// <summary>An ID with the lowest counter of its round. In the simulation, those of released processes are lower still.</summary>
     private const ulong LowId = 1UL << 40;
+
+    public override Task SettleAsync(IReadOnlyCollection<ReadOnlyMemory<byte>> keys, CancellationToken cancellation) => base.SettleAsync(
+        bug == StrongBug.FloorHidesMovedKey ? [.. keys.Where(key => Node.Disk.RowOf(Encoding.UTF8.GetString(key.Span)) is not null)] : keys,
+        cancellation);
 
     protected override bool IsReleased(int seed) =>
         bug is StrongBug.CreatedAboveReleasedBallot or StrongBug.PromisedKeyCountsAsNew && Node != Simulation.OwnersOf("strong")[0];

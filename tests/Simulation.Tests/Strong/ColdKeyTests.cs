@@ -66,6 +66,16 @@ public sealed class ColdKeyTests
     }
 
     [Fact]
+    public void Partition_promise_should_need_every_owner()
+    {
+        RestartFirstOwner();
+        _cluster.Owners[2].Pause();
+        Assert.Contains(nameof(PartitionPrepare), Write(NewKey()).Requests, StringComparison.Ordinal);
+        Assert.Equal(0ul, Registers.Environment.PartitionPromises!.RoundOf(Token));
+        Assert.Equal(2, Write(NewKey()).Syncs);
+    }
+
+    [Fact]
     public void New_keys_should_continue_above_the_floor_of_a_purge()
     {
         foreach (var owner in _cluster.Owners) owner.Replica.Purges.RaiseFloor(Token, new RegisterFloor(Round: 9, Stamp: 1, Revision: 40));

@@ -124,6 +124,9 @@ internal enum StrongBug
     /// <summary>A key that is created without a prepare does not continue from the revisions of purged keys.</summary>
     QueryOmitsPurgedRevisions,
 
+    /// <summary>A new owner adopts the floor, which rejects the copies of older keys, and does not settle those keys.</summary>
+    FloorHidesMovedKey,
+
     /// <summary>A restored disk responds to queries before it is verified.</summary>
     UnverifiedDiskQueried,
 

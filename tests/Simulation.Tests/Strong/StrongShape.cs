@@ -172,6 +172,16 @@ internal sealed record StrongShape
                 cold with { Workload = StrongWorkload.Counters, Faults = cold.Faults with { RefusalChance = 0.3 } },
             StrongBug.ForeignPromiseUsed or StrongBug.QueryTrustsOneOwner => cold,
             StrongBug.ForeignFloorUsed or StrongBug.QueryOmitsPurgedRevisions => cold with { PurgeEvery = 2 },
+            StrongBug.FloorHidesMovedKey => racing with
+            {
+                Spares = 5,
+                EditsAtOnce = 4,
+                ReplaceChance = 1,
+                HandsNothingOver = true,
+                PreparePartitionEvery = 10,
+                StartsWithinMilliseconds = 800,
+                Faults = Faults.None with { RingChangeEveryMilliseconds = 200 },
+            },
             StrongBug.CreatedAboveReleasedBallot => racing,
             StrongBug.PromisedKeyCountsAsNew =>
                 racing with { PreparePartitionEvery = 2, PreparesPartitionsFirst = false, StartsWithinMilliseconds = 20 },
