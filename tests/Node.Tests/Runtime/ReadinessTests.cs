@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Akka.Cluster;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
@@ -98,6 +100,23 @@ public sealed class ReadinessTests : IDisposable
         _node.Time.Advance(TimeSpan.FromSeconds(9));
         Assert.NotNull(Missing);
         _node.Time.Advance(TimeSpan.FromSeconds(2));
+        Assert.Null(Missing);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Node_in_a_second_Akka_cluster_should_wait_a_limited_time_for_its_rejoin(bool rejoins)
+    {
+        var (self, address) = (_node.Parts.Context.Self, new Address("akka.tcp", "akkakv", "n1", 1));
+        _node.Parts.Lifecycle.UseAkkaView(new AkkaView(self, address, 1, [new AkkaMember(address, 1, MemberStatus.Up, false, self)]));
+        Reach(LoneNode.Second);
+        Reach(LoneNode.Third);
+        Liveness.OnHeartbeat(Liveness.LatestOf(LoneNode.Second)! with { AkkaMembers = 2 }, Now);
+        Assert.Equal("it is about to join the Akka cluster of the other members", Missing);
+
+        if (rejoins) _node.Parts.Lifecycle.UseAkkaView(new AkkaView(self, address, 2, []));
+        else _node.Time.Advance(TimeSpan.FromMinutes(1));
         Assert.Null(Missing);
     }
 

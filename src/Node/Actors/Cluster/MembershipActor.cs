@@ -96,6 +96,7 @@ internal sealed class MembershipActor : ReceiveActor, IWithTimers
     {
         if (_node.Ring is not { } ring || _life.Phase == NodePhase.Stopping) return;
         var (now, akka) = (Now, _akka.Get(ring));
+        _life.UseAkkaView(akka);
         // Joining and rejoining depend on the Akka state in every member's heartbeat, but a large cluster exchanges few heartbeats.
         if (!akka.IsMember || _watch.IsInDoubt) _peers.Liveness.ProbeAll();
         if (_watch.Check(akka, ring, replica => RecentHeartbeat(replica, now), now) is not { } downed)

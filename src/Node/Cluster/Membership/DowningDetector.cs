@@ -73,7 +73,7 @@ internal sealed class DowningDetector
     }
 
     /// <summary>True if a member's heartbeat shows that it is in another Akka cluster that takes precedence over this node's.</summary>
-    private static bool IsElsewhere(AkkaView akka, ReplicaId member, SignOfLife? heartbeat)
+    public static bool IsElsewhere(AkkaView akka, ReplicaId member, SignOfLife? heartbeat)
     {
         if (!akka.IsMember || heartbeat is not { AkkaMembers: > 0, SharesAkka: false }) return false;
         if (akka.Holds(member, heartbeat.AkkaUid)) return false;

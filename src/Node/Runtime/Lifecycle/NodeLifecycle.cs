@@ -98,6 +98,9 @@ internal sealed class NodeLifecycle
     /// </summary>
     public string? NotReadyReason() => _readiness.Missing(Phase);
 
+    /// <summary>Records the latest state of this node's Akka cluster, on which readiness depends.</summary>
+    public void UseAkkaView(AkkaView akka) => _readiness.Use(akka);
+
     /// <summary>The name, address and location that this node advertises.</summary>
     public MemberCard Card()
     {

@@ -20,6 +20,8 @@ namespace AkkaKv.Node;
 /// <para>A node that replaces a lost member also waits, without a limit, until it has that member's partitions. They are one replica short
 /// until then, so stopping another node would make them unavailable. A node that is leaving the ring is not ready either: it exits as soon
 /// as it has been removed, so load balancers must stop using it before then.</para>
+/// <para>A first seed node that got no timely response has formed a second Akka cluster, and will restart its actor system to leave it. It
+/// waits for that restart, for at most <see cref="RejoinTimeout"/>.</para>
 /// <para>Polled once per interval by <see cref="LivenessActor"/>, and by the HTTP API. Thread-safe.</para>
 /// </remarks>
 internal sealed class Readiness(NodeContext node, PeerTable peers)
@@ -27,9 +29,15 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
     /// <summary>After this time, a node becomes ready even if it cannot reach some members, and serves what it can.</summary>
     private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan RejoinTimeout = TimeSpan.FromMinutes(1);
+
     private readonly Lock _gate = new();
     private volatile bool _wasReady;
+    private volatile AkkaView? _akka;
     private long? _servesSince;
+    private long? _apartSince;
+
+    public void Use(AkkaView akka) => _akka = akka;
 
     /// <summary>Describes why the node is not ready; null once it is.</summary>
     public string? Missing(NodePhase phase)
@@ -39,6 +47,12 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
         lock (_gate)
         {
             if (phase != NodePhase.Serving || node.Ring is not { } ring) return "it is still starting";
+            if (MustRejoin(ring) && node.Time.GetElapsedTime(_apartSince ??= node.Time.GetTimestamp()) < RejoinTimeout)
+            {
+                _servesSince = null;
+                return "it is about to join the Akka cluster of the other members";
+            }
+
             _servesSince ??= node.Time.GetTimestamp();
             var waited = node.Time.GetElapsedTime(_servesSince.Value);
             if ((waited < ReachTimeout ? Unreached(ring) : null) is { } unreached) return unreached;
@@ -49,6 +63,9 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
             return null;
         }
     }
+
+    private bool MustRejoin(Ring ring) => _akka is { } akka && ring.Members.Select(member => member.ReplicaId)
+        .Any(peer => peer != node.Self && DowningDetector.IsElsewhere(akka, peer, peers.Liveness.LatestOf(peer)));
 
     /// <summary>The member that this node replaces, while it is lost and still has partitions; otherwise null.</summary>
     private RingMember? LostPredecessor(Ring ring) =>
