@@ -276,7 +276,7 @@ public sealed class AdminCommandTests
         Assert.Equal(ExitCode.Usage, run.ExitCode);
         Assert.Equal(
             $"akkakv: akkakv.node.name is 'n 1'; it must be 1 to 63 letters, digits, '-' or '_' ({file}:1).\n"
-            + $"        akkakv.http.port is '70000'; it must be a number from 0 to 65535 ({file}:2).\n",
+            + $"        akkakv.http.port is '70000'; it must be an integer from 0 to 65535 ({file}:2).\n",
             run.Error.ReplaceLineEndings("\n"));
     }
 

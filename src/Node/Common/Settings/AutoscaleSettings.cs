@@ -156,6 +156,6 @@ public sealed record AutoscaleSettings
     private static void CheckThresholds(SettingsReader read, string key, double high, double low)
     {
         if (high > 0 && low > 0.8 * high && read.AreValid($"{key}.high"))
-            read.Fail($"{key}.low", $"is more than 80% of {key}.high", $"{key}.high");
+            read.Fail($"{key}.low", $"is more than 80% of {key}.high; lower it too, or the cluster size would oscillate", $"{key}.high");
     }
 }

@@ -131,7 +131,7 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
         const NumberStyles Styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint;
         var isInteger = decimal.TryParse(text, Styles, CultureInfo.InvariantCulture, out var number) && decimal.IsInteger(number);
         if (isInteger && number >= minimum && number <= maximum) return (long)number;
-        Fail(key, $"is '{text}'; it must be a number from {minimum} to {maximum}{Because(because)}", because);
+        Fail(key, $"is '{text}'; it must be an integer from {minimum} to {maximum}{Because(because)}", because);
         return long.Parse(DefaultOf(key), CultureInfo.InvariantCulture);
     }
 

@@ -76,7 +76,7 @@ internal static class RepairEndpoints
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= minimum && number <= maximum
             ? number
             : throw new BadHttpInput(
-                string.Create(CultureInfo.InvariantCulture, $"'{name}' is '{text}'; it must be a number from {minimum} to {maximum}."));
+                string.Create(CultureInfo.InvariantCulture, $"'{name}' is '{text}'; it must be an integer from {minimum} to {maximum}."));
     }
 
     private static RepairResponse Describe(Ring ring, int first, RepairShown?[] responses) => new()

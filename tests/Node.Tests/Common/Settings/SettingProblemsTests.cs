@@ -29,8 +29,8 @@ public sealed class SettingProblemsTests
             akkakv.cluster.expect is 3, fewer than akkakv.cluster.replicas (5); a ring needs a node for each replica ({file.Path}:5).
             akkakv.cluster.seed-nodes contains an unquoted ':'; write "kv1:4053" ({file.Path}:6).
             akkakv.request.timeout is '5 parsecs'; it must be a duration such as 250ms, 5s, 10m, 2h or 7d ({file.Path}:8).
-            akkakv.node.weight is '0'; it must be a number from 1 to 1000 (--set).
-            akkakv.http.port is 'eighty'; it must be a number from 0 to 65535 (AKKAKV__HTTP__PORT).
+            akkakv.node.weight is '0'; it must be an integer from 1 to 1000 (--set).
+            akkakv.http.port is 'eighty'; it must be an integer from 0 to 65535 (AKKAKV__HTTP__PORT).
             """,
             wrong.Message);
     }
@@ -40,7 +40,7 @@ public sealed class SettingProblemsTests
     {
         var wrong = Assert.Throws<SettingsException>(() => NodeSettings.FromHocon("akkakv.node.name = n1\n\nakkakv.cluster.replicas = 1"));
 
-        Assert.Contains("akkakv.cluster.write-quorum is '2'; it must be a number from 1 to 1, because akkakv.cluster.replicas is 1 (line 3).", wrong.Message, StringComparison.Ordinal);
+        Assert.Contains("akkakv.cluster.write-quorum is '2'; it must be an integer from 1 to 1, because akkakv.cluster.replicas is 1 (line 3).", wrong.Message, StringComparison.Ordinal);
         Assert.Contains("akkakv.cluster.read-quorum is '2'", wrong.Message, StringComparison.Ordinal);
     }
 
@@ -48,7 +48,7 @@ public sealed class SettingProblemsTests
     public void Error_should_not_cascade()
     {
         Assert.Equal(
-            "akkakv.cluster.replicas is 'three'; it must be a number from 1 to 16 (line 2).",
+            "akkakv.cluster.replicas is 'three'; it must be an integer from 1 to 16 (line 2).",
             Assert.Throws<SettingsException>(() => NodeSettings.FromHocon("akkakv.node.name = n1\nakkakv.cluster { replicas = three, write-quorum = 3, expect = 1 }")).Message);
     }
 
