@@ -252,6 +252,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         {
             ScaleVerdict.Grow when _provider is not null => decision.Nodes,
             ScaleVerdict.Changing or ScaleVerdict.ProviderError => _growingTo,
+            ScaleVerdict.MissingReports when load.Change is not null => _growingTo,
             _ => null,
         };
         _status.Publish(decision with { Nodes = _growingTo ?? decision.Nodes }, load.MoveTime);

@@ -44,7 +44,9 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         {
             // The load is not recorded either, because a move inflates both utilization and disk usage.
             RestartCooldown(now);
-            return Stay(load, ScaleVerdict.Changing, change);
+            return load.Missing.IsEmpty
+                ? Stay(load, ScaleVerdict.Changing, change)
+                : Stay(load, ScaleVerdict.MissingReports, $"{change}, but there is {MissingReports(load)}");
         }
 
         if (load.Nodes < settings.Least)
@@ -56,7 +58,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         if (!load.Missing.IsEmpty)
         {
             (_highSince, _lowSince) = (null, null);
-            return Stay(load, ScaleVerdict.MissingReports, $"no load report from {string.Join(", ", load.Missing)}");
+            return Stay(load, ScaleVerdict.MissingReports, MissingReports(load));
         }
 
         Invariant.Assert(load.Reports.Length == load.Nodes);
@@ -134,6 +136,8 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
             ? Stay(load, ScaleVerdict.Steady, $"no node is removed while {unknown.Signal.Description} is unknown for some members")
             : Stay(load, ScaleVerdict.Steady, "the load is within the thresholds");
     }
+
+    private static string MissingReports(ClusterLoad load) => $"no load report from {string.Join(", ", load.Missing)}";
 
     private static string Above(ScalingSignal signal, double value) =>
         $"{signal.Description} ({signal.Format(value)}) is above {signal.Format(signal.High)}";

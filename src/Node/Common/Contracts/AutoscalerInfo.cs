@@ -14,7 +14,8 @@ internal sealed record AutoscalerInfo
     [JsonConverter(typeof(UtcMillisecondsConverter))]
     public DateTimeOffset DecidedAt { get; set; }
 
-    [Description("steady, high, low, cooldown, grow, shrink, changing, at-maximum, hot-key, missing-reports or provider-error.")]
+    [Description(
+        "steady, high, low, cooldown, grow, shrink, changing, at-maximum, hot-key, missing-reports, provider-error or unreachable.")]
     public string State { get; set; } = "";
 
     public string Reason { get; set; } = "";

@@ -66,7 +66,7 @@ internal sealed record ClusterStatus
     [Description("The latest successful backup. Absent if there has been none.")]
     public LastBackupInfo? LastBackup { get; set; }
 
-    [Description("Absent if the autoscaler is off, or if its node is unreachable or runs an older release.")]
+    [Description("Absent if the autoscaler is off, has not reported yet, or runs on an older release.")]
     public AutoscalerInfo? Autoscaler { get; set; }
 
     [Description("How many more nodes in this data center can fail before a key becomes unavailable.")]

@@ -32,7 +32,19 @@ internal sealed record MemberStatistics
     [Description("Present if the autoscaler runs on this member.")]
     public AutoscalerInfo? Autoscaler { get; set; }
 
+    public TransferLimitsInfo? TransferLimits { get; set; }
+
     public LoadHistoryInfo? History { get; set; }
+}
+
+[Description("The limits on the data that moves to a node.")]
+internal sealed record TransferLimitsInfo
+{
+    [Description("The configured rate limit. Absent if there is none.")]
+    public long? BytesPerSecond { get; set; }
+
+    [Description("The free disk space, without the part that is reserved for client writes. Absent if unknown.")]
+    public long? AvailableBytes { get; set; }
 }
 
 [Description("The node's clock compared with the clocks of its peers.")]

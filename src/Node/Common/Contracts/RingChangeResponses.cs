@@ -9,7 +9,7 @@ internal sealed record PlanResponse
 
     public IReadOnlyList<string> Edits { get; set; } = [];
 
-    [Description("Present if the plan cannot be committed yet, or if strong keys will need recovery.")]
+    [Description("Present if the plan cannot be committed yet, if strong keys will need recovery, or if a node may lack disk space.")]
     public string? Warning { get; set; }
 
     [Description("Nodes that are waiting to join the ring.")]

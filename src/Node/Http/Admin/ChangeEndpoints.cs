@@ -79,12 +79,14 @@ internal static class ChangeEndpoints
         () => new(id, summary, query(), ApiResult.Ok<CommitResponse>("The change is committed."), ApiResult.ChangeRejected));
 
     /// <summary>Updates the staged edits and responds with the resulting plan.</summary>
-    private static Task PlanAsync(HttpContext http, NodeParts node, Ring ring, PlanUpdate update)
+    private static async Task PlanAsync(HttpContext http, NodeParts node, Ring ring, PlanUpdate update)
     {
         update(http.Request, node, ring);
         var edits = node.RingChanges.Staged.All;
         var plan = StagedEdits.Plan(ring.Document, edits);
-        return HttpDoor.OkAsync(http, PlanDescription.Of(node, edits, plan, withRing: http.Request.Query["ring"] == "true"));
+        var receivers = await PlannedReceiver.GatherAsync(plan, node.Reports).ConfigureAwait(false);
+        var description = PlanDescription.Of(node, edits, plan, receivers, withRing: http.Request.Query["ring"] == "true");
+        await HttpDoor.OkAsync(http, description).ConfigureAwait(false);
     }
 
     /// <summary>Discards the staged edit with the given text, or all edits if the text is empty.</summary>
@@ -234,7 +236,7 @@ internal static class ChangeEndpoints
     private static int Number(HttpRequest request, string name) =>
         int.TryParse(Text(request, name), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
-            : throw new BadHttpInput($"'{name}' is '{request.Query[name]}'; it must be a number.");
+            : throw new BadHttpInput($"'{name}' is '{request.Query[name]}'; it must be a non-negative integer.");
 
     private static ReplicasEdit Replicas(HttpRequest request)
     {

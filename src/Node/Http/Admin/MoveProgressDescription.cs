@@ -58,7 +58,7 @@ internal static class MoveProgressDescription
         // A received partition stays pending until the next ring, and a report may predate the current one.
         var left = report is { Arriving: > 0 } ? Math.Min(pending, report.Arriving - report.Pulled) : pending;
         var (done, doneBytes, partialBytes) = (report?.CompletedPartitions ?? 0, report?.CompletedBytes ?? 0, report?.PartialBytes ?? 0);
-        var partitionBytes = done > 0 ? doneBytes / done : estimatedPartitionBytes;
+        var partitionBytes = done > 0 && doneBytes > 0 ? doneBytes / done : estimatedPartitionBytes;
         var bytesLeft = Math.Max(0, (left * partitionBytes) - partialBytes);
         var rate = left > 0 ? report?.BytesPerSecond ?? 0 : 0;
         return new MemberMovesInfo

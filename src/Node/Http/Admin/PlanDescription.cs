@@ -3,12 +3,13 @@ namespace AkkaKv.Node;
 /// <summary>Describes the effect of the staged ring changes, with estimates of the data volume and transfer time.</summary>
 internal static class PlanDescription
 {
-    public static PlanResponse Of(NodeParts node, IReadOnlyList<RingEdit> edits, RingPlan plan, bool withRing)
+    public static PlanResponse Of(NodeParts node, IReadOnlyList<RingEdit> edits, RingPlan plan, PlannedReceiver[] receivers, bool withRing)
     {
         var ring = node.Context.Ring!;
         var partition = plan.Moves > 0 ? PartitionSize.Sample(new StoreRows(node.Disk.Stores), ring, node.Context.Self) : default;
         var share = node.Background.ShareOf(WorkClass.Move);
-        var duration = MoveEstimate.Of(plan, partition, node.Context.Settings.Transfers.BytesPerSecond, share);
+        var limit = PlannedReceiver.LowestRateLimit(receivers, assumed: node.Context.Settings.Transfers.BytesPerSecond);
+        var duration = MoveEstimate.Of(plan, partition, limit, share);
         var (survivableNow, survivableDuringMoves) = plan.FailuresSurvived;
         // The plan assumes that all members are up. Members that are down already reduce the fault tolerance.
         var survivable = RingHealth.FailuresSurvivable(node);
@@ -16,7 +17,7 @@ internal static class PlanDescription
         {
             RingEpoch = plan.Before.Epoch,
             Edits = [.. edits.Select(edit => edit.TextIn(ring))],
-            Warning = WarningOf(plan),
+            Warning = WarningOf(plan) ?? PlannedReceiver.SpaceWarning(receivers, partition),
             Waiting = [.. node.Peers.Waiting.Outside(ring).Select(waiting => waiting.Name)],
             Members =
             [

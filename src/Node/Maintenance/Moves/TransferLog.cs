@@ -63,13 +63,14 @@ internal sealed class TransferLog
 
     public bool IsComplete((int Partition, long Epoch) move) => Of(move.Partition, move.Epoch).IsComplete;
 
-    /// <summary>Saves a transfer's progress. Durable when it returns.</summary>
+    /// <summary>Saves a transfer's progress. Durable when it returns, and not reported if it throws.</summary>
     public void Keep(PullProgress progress)
     {
         lock (_gate)
         {
-            _pulls[(progress.Partition, progress.Epoch)] = progress;
-            Write();
+            var move = (progress.Partition, progress.Epoch);
+            Write(_pulls.Values.Where(pull => (pull.Partition, pull.Epoch) != move).Append(progress));
+            _pulls[move] = progress;
         }
     }
 
@@ -83,7 +84,7 @@ internal sealed class TransferLog
             foreach (var move in over) _pulls.Remove(move);
             try
             {
-                Write();
+                Write(_pulls.Values);
             }
             catch (IOException)
             {
@@ -92,10 +93,10 @@ internal sealed class TransferLog
         }
     }
 
-    private void Write()
+    private void Write(IEnumerable<PullProgress> pulls)
     {
         var state = new Wire.TransferState();
-        foreach (var pull in _pulls.Values)
+        foreach (var pull in pulls)
         {
             var wire = new Wire.Pull
             {

@@ -23,10 +23,16 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
     private ImmutableDictionary<ReplicaId, AutoscalerInfo> _autoscalers = [];
     private volatile RequestMemberReport _ask = (_, _) => Task.FromResult<NodeReport?>(null);
 
-    /// <summary>The latest decision of an autoscaler that runs on a reachable peer; null if none has been reported.</summary>
+    /// <summary>The latest decision of an autoscaler that runs on a peer; null if none has been reported.</summary>
     public AutoscalerInfo? PeerAutoscaler => Volatile.Read(ref _autoscalers)
-        .Where(report => report.Key != node.Self && peers.IsReachable(report.Key))
-        .Select(report => report.Value).MaxBy(info => info.DecidedAt);
+        .Where(report => report.Key != node.Self)
+        .Select(report => peers.IsReachable(report.Key) ? report.Value : report.Value with
+        {
+            State = "unreachable",
+            Reason = "the node is unreachable; another one takes over when it restarts, or after akkakv.downing.after",
+            Signals = [],
+        })
+        .MaxBy(info => info.DecidedAt);
 
     /// <summary>Sends later queries through a new actor system.</summary>
     public void Attach(RequestMemberReport ask) => _ask = ask;
@@ -61,6 +67,13 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
 
     /// <summary>Updates the latest certificates and disks of the members. It does not affect <see cref="GatherAsync"/>.</summary>
     public Task RefreshAsync(Ring ring) => RequestAllAsync(ring, new NodeReportQuery(false));
+
+    /// <summary>Asks a member, or a node that is waiting to join, for its limits. Returns null if it does not report them.</summary>
+    public async Task<TransferLimitsInfo?> TransferLimitsAsync(RingMember member) =>
+        peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports)
+        && await _ask(member, new NodeReportQuery(false)).ConfigureAwait(false) is { } report && Parsed(report.Json) is { } json
+            ? SectionOf<TransferLimitsInfo>(json, "transferLimits")
+            : null;
 
     private async Task<ImmutableDictionary<ReplicaId, JsonElement>> RequestAllAsync(Ring ring, NodeReportQuery query)
     {

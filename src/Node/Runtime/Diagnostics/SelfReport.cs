@@ -20,6 +20,7 @@ internal static class SelfReport
         report.Process = Process(node);
         report.Security = Security(node);
         report.Autoscaler = node.Autoscaler.Latest;
+        report.TransferLimits = TransferLimits(node);
         if (withHistory) report.History = History(node.Traffic.History);
         return ApiJson.Serialize(report);
     }
@@ -181,6 +182,16 @@ internal static class SelfReport
             ExpiredKeys = estimate?.ExpiredRows,
             ReclaimableBytes = estimate?.ReclaimableBytes,
             PurgeBlockedBy = node.Reclaim.Blockers.Current(ring),
+        };
+    }
+
+    private static TransferLimitsInfo TransferLimits(NodeParts node)
+    {
+        var settings = node.Context.Settings;
+        return new TransferLimitsInfo
+        {
+            BytesPerSecond = settings.Transfers.BytesPerSecond is < long.MaxValue and var limit ? limit : null,
+            AvailableBytes = DiskSpace.Of(settings.DataDirectory) is { } volume ? Math.Max(0, volume.Free - node.Disk.NeededBytes) : null,
         };
     }
 

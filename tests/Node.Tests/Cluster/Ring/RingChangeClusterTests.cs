@@ -35,6 +35,21 @@ public sealed class RingChangeClusterTests
     }
 
     [Fact]
+    public async Task Plan_should_use_the_rate_limit_of_a_node_that_has_not_joined_yet()
+    {
+        await using var cluster = await StartAsync(nodes: 4);
+        for (var key = 0; key < Keys; key++) await cluster.Http.PutAsync($"/kv/large-{key}", new string('v', 8_000));
+        cluster[3].Hocon += "\nakkakv.transfer.bytes-per-second = 64KiB";
+        await cluster[3].StartAsync();
+        await Eventually.HoldsAsync(
+            async () => (await cluster.Http.PostAsync("/cluster/plan:join?node=n4", "")).Status == HttpStatusCode.OK, "the join is staged");
+
+        await Eventually.HoldsAsync(
+            async () => (await cluster.Http.GetAsync("/cluster/plan")).Json.GetProperty("seconds").GetDouble() > 8,
+            "the estimate follows the limit of n4");
+    }
+
+    [Fact]
     public async Task Lost_member_should_be_replaced_from_all_others()
     {
         await using var cluster = await StartAsync(nodes: 4);

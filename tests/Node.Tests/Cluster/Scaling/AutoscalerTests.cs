@@ -144,6 +144,14 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
+    public void Silent_member_should_be_reported_during_a_change()
+    {
+        var decision = Decide(Load(3, requests: 0) with { Nodes = 4, Missing = ["n4"], Change = "n4 is joining" });
+        Assert.Equal(ScaleVerdict.MissingReports, decision.Verdict);
+        Assert.Equal("n4 is joining, but there is no load report from n4", decision.Reason);
+    }
+
+    [Fact]
     public void Signal_with_a_zero_threshold_should_be_ignored()
     {
         var disabled = new Autoscaler(Settings with { RequestsHigh = 0, P99High = TimeSpan.Zero, SpaceHigh = 0, CpuHigh = 0, LoopHigh = 0 });

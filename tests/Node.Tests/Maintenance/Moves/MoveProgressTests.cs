@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
@@ -50,6 +51,38 @@ public sealed class MoveProgressTests
         Assert.Null(progress.SecondsLeft);
         reports[N1] = new();
         Assert.Empty(MoveProgressDescription.Of(Before, reports).Members);
+    }
+
+    [Fact]
+    public void Empty_first_partition_should_not_replace_the_estimated_size() =>
+        Assert.Equal(11 * 700, Describe(new MovingInfo { Arriving = 12, Pulled = 1, CompletedPartitions = 1, CompletedBytes = 0 }).BytesLeft);
+
+    [Fact]
+    public void Pull_should_not_be_complete_if_the_disk_rejects_its_progress()
+    {
+        var files = new FaultInjectionFileSystem();
+        files.CreateDirectory("/data");
+        var log = new TransferLog(files, "/data/transfers");
+        files.OnCall = _ => throw new IOException("No space left on device");
+
+        Assert.ThrowsAny<IOException>(() => log.Keep(PullProgress.Begin(1, 2) with { IsComplete = true }));
+        Assert.False(log.IsComplete((1, 2)));
+    }
+
+    [Fact]
+    public void Plan_should_use_the_limits_that_the_receivers_report()
+    {
+        PlannedReceiver[] receivers =
+        [
+            new("n4", 12, new TransferLimitsInfo { AvailableBytes = 1_200 }),
+            new("n5", 12, new TransferLimitsInfo { BytesPerSecond = 50 }),
+            new("n6", 12, Limits: null),
+        ];
+        Assert.Equal([long.MaxValue, 50, 7], Enumerable.Range(1, 3).Select(count => PlannedReceiver.LowestRateLimit(receivers[..count], assumed: 7)));
+        Assert.Null(PlannedReceiver.SpaceWarning(receivers, new PartitionSize(100, 1)));
+        Assert.StartsWith(
+            "n4 will receive about 1,212 bytes before compression, but has space for 1,200. Add disk space",
+            PlannedReceiver.SpaceWarning(receivers, new PartitionSize(101, 1)), StringComparison.Ordinal);
     }
 
     [Fact]

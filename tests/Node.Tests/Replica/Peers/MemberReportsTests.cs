@@ -90,6 +90,21 @@ public sealed class MemberReportsTests : IDisposable
         Assert.Equal($"Free space or repair the disk on {full}.", Findings.Of(view).Single(finding => finding.Kind == kind).NextStep);
     }
 
+    [Fact]
+    public async Task Autoscaler_should_stay_in_the_status_while_its_node_is_unreachable()
+    {
+        _node.Reaches(LoneNode.Second);
+        _node.Parts.Peers.Progress.Note(new LaneHello(_node.Document.ClusterId, LoneNode.Second, "n2", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
+        var reports = Reports(member => member.Name == "n2" ? """{"autoscaler":{"node":"n2","state":"steady"}}""" : "{}");
+        await reports.RefreshAsync(_node.Ring);
+        Assert.Equal("steady", reports.PeerAutoscaler?.State);
+
+        _node.Parts.Peers.States[LoneNode.Second] = new PeerState(false, "lost");
+        await reports.RefreshAsync(_node.Ring);
+
+        Assert.Equal(("n2", "unreachable"), (reports.PeerAutoscaler?.Node, reports.PeerAutoscaler?.State));
+    }
+
     private MemberReports Reports(Func<RingMember, string?> response)
     {
         _node.Parts.Reports.Attach((member, _) =>
