@@ -19,6 +19,9 @@ internal sealed class KvClient : IDisposable
     /// <summary>How long a connection and its TLS handshake may take before the other servers get their turn.</summary>
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
 
+    /// <summary>A retry with less time left may time out, which would turn a certain rejection into an unknown outcome.</summary>
+    private static readonly TimeSpan ShortestWriteRetry = TimeSpan.FromMilliseconds(500);
+
     private readonly ServerSet _servers;
     private readonly RetryPolicy _policy;
     private readonly TimeProvider _time;
@@ -112,7 +115,9 @@ internal sealed class KvClient : IDisposable
             lastError = attempt.Response ?? lastError;
             var pause = _policy.PauseAfter(
                 attempts, _servers.Count, attempt.WasRefused, attempt.Response?.RetryAfter, Random.Shared.NextDouble());
-            if (_time.GetElapsedTime(started) + pause >= timeout)
+            var isRejectedWrite = request.WriteId is not null && lastError is not null && !isUncertain;
+            var reserve = TimeSpan.FromTicks(isRejectedWrite ? Math.Min(ShortestWriteRetry.Ticks, timeout.Ticks / 2) : 0);
+            if (_time.GetElapsedTime(started) + pause + reserve >= timeout)
                 throw Unavailable(tried, lastError, isUncertain);
             if (pause > TimeSpan.Zero)
                 await tried.AwaitAsync(Task.Delay(pause, _time, cancellationToken));

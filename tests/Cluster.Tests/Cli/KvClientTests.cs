@@ -141,6 +141,26 @@ public sealed class KvClientTests
     }
 
     [Theory]
+    [InlineData("NotEnoughReplicas", 1)]
+    [InlineData("Timeout", 2)]
+    public async Task Write_should_be_retried_just_before_its_timeout_only_if_its_outcome_is_already_unknown(string first, int attempts)
+    {
+        var time = new FakeTimeProvider();
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(990));
+            await FakeServer.Answer(503, server.Seen.Count == 1 ? first : "Timeout")(context);
+            return true;
+        };
+        using var client = new KvClient(new ServerSet([server.Address], time), NoPauses, time);
+
+        var error = await Assert.ThrowsAsync<CliException>(() => client.SendAsync(PutOfK(), TimeSpan.FromSeconds(1), CancellationToken.None));
+
+        Assert.Equal((first, attempts), (error.Error, server.Seen.Count));
+    }
+
+    [Theory]
     [InlineData("Timeout", 412, "PreconditionFailed", 5, "Timeout")]
     [InlineData("Timeout", 403, "Forbidden", 5, "Timeout")]
     [InlineData("Timeout", 503, "NotEnoughReplicas", 5, "Timeout")]

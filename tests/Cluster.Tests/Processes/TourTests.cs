@@ -23,7 +23,7 @@ public sealed class TourTests
         ];
         foreach (var line in shown) await tour.WaitForLineAsync(line, Limit);
         Assert.Equal(0, await tour.WaitForExitAsync(Limit));
-        Assert.Contains("The key is strong", tour.Log, StringComparison.Ordinal);
+        Assert.True(tour.Log.Contains("The key is strong", StringComparison.Ordinal), tour.Log);
         Assert.DoesNotContain("out of sync", tour.Log, StringComparison.Ordinal);
         Assert.Subset(folders, Folders());
     }
