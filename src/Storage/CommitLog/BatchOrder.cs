@@ -1,8 +1,8 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Sorts the rows of a large batch approximately by key, because a memtable inserts sorted rows much faster. It compares the eight bytes after
-/// the keys' common prefix, and repeats that within each large group of ties. The order affects performance, never correctness.
+/// Sorts the rows of a large batch approximately by key, because a memtable inserts sorted rows much faster. It compares the eight bytes
+/// after the keys' common prefix, and repeats that within each large group of ties. The order affects performance, never correctness.
 /// </summary>
 /// <remarks>Reuses its arrays for the next batch. Not thread-safe.</remarks>
 internal sealed class BatchOrder
