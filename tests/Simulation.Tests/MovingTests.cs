@@ -22,6 +22,10 @@ public sealed class MovingTests(ITestOutputHelper output)
         output, "AKKAKV_MOVING_SEED", DefaultSeeds, (seed, trace) => Simulation.RunStreaming(seed, trace: trace),
         "pull failed", "pull resumed", "row ingested", "handoff failed", "partition dropped", "promised and seen");
 
+    [Fact]
+    public void A_write_whose_first_dot_was_handed_off_should_mark_its_second_as_a_retry() =>
+        Assert.Contains("put", Simulation.RunStreaming(seed: 86_613).Keys);
+
     [Theory]
     [InlineData(nameof(PlantedBug.RangeDroppedEarly), 85)]
     [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow), 4)]

@@ -86,6 +86,18 @@ public sealed class RingChangeTests
     }
 
     [Fact]
+    public void Every_departing_owner_should_be_read_if_two_members_have_replaced_the_same_one()
+    {
+        var ring = RingOf(5, 16);
+        ring = ring with { Members = [.. ring.Members.Select((member, index) => index < 3 ? member : member with { Replaces = 0 })] };
+        var partition = new Partition([0, 1, 2], ring.Epoch) with { Next = [3, 4, 2], Phase = MovePhase.Pending };
+
+        var sources = RingMoves.ArrivalsOf(partition).SelectMany(arrival => RingMoves.SourcesOf(ring, partition, arrival));
+
+        Assert.Superset(new HashSet<int> { 0, 1 }, sources.ToHashSet());
+    }
+
+    [Fact]
     public void Write_should_need_w_before_and_w_after_and_reads_one_side()
     {
         var document = RingOf(4, 16);

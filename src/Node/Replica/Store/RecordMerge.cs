@@ -104,7 +104,8 @@ internal sealed class RecordMerge
 
         var supersedesAllStored = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
         var past = supersedesAllStored && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
-        if (isRepeat) written = written with { WriteId = written.WriteId.AsRetry() };
+        // A fallback node may have handed off the record with the previous dot.
+        if (isRepeat || previousDot != default) written = written with { WriteId = written.WriteId.AsRetry() };
         var record = Record.Supersede(stored, past, request.OwnDot, written);
         if (record.Vector.Entries.Length > MaximumEntries && record.Vector.Entries.Length > (stored?.Vector.Entries.Length ?? 0))
         {

@@ -100,7 +100,8 @@ internal static class RingMoves
         }
         else if (ring.Members[arrival].Replaces is { } replaced && departures.Contains(replaced))
         {
-            source = replaced;
+            // After a canceled replacement, two members can name the same owner. Another departing owner would then go unread.
+            if (arrivals.Count(other => ring.Members[other].Replaces == replaced) == 1) source = replaced;
         }
         else
         {
