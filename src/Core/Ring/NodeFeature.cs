@@ -84,4 +84,7 @@ public enum NodeFeature
 
     /// <summary>A node votes on <see cref="MessageKind.PartitionPrepare"/>. No ring requires this feature.</summary>
     PartitionPromises = 25,
+
+    /// <summary>Strong keys may hold the intents of transactions. The ring requires it from the first transaction that needs one.</summary>
+    Transactions = 26,
 }

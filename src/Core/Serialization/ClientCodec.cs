@@ -240,7 +240,7 @@ internal static class ClientCodec
         milliseconds > (ulong)TimeSpan.MaxValue.TotalMilliseconds ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds((long)milliseconds);
 
     /// <summary>Checks that a part is present. The schema cannot mark a part as required, and every valid message has it.</summary>
-    private static T Given<T>(T? part)
+    public static T Given<T>(T? part)
         where T : class => part ?? throw new ArgumentException($"the {typeof(T).Name} is missing");
 
     /// <summary>Creates a write and sets the fields common to all writes.</summary>
@@ -272,9 +272,9 @@ internal static class ClientCodec
             Siblings = (int)wire.Siblings,
         });
 
-    private static ByteString ToWire(Guid bits) => ByteString.CopyFrom(bits.ToByteArray());
+    public static ByteString ToWire(Guid bits) => ByteString.CopyFrom(bits.ToByteArray());
 
-    private static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
+    public static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
     private static Wire.RequestHead Head(ClientRequest request)
     {

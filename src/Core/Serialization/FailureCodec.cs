@@ -49,6 +49,9 @@ internal static class FailureCodec
         IndexNotReady f => new() { Kind = Kind.IndexNotReady, Text = f.Reason },
         WatchUnsupported f => new() { Kind = Kind.WatchUnsupported, Text = f.Node },
         TooManyWatches f => new() { Kind = Kind.TooManyWatches, First = f.Limit },
+        TransactionAborted f => new() { Kind = Kind.TransactionAborted, Text = f.Reason },
+        ConditionFailed f =>
+            new() { Kind = Kind.ConditionFailed, First = f.Index, Second = f.IsRecorded ? 1 : 0, Text = f.Reason, Version = f.Version },
         LeaseHeld f => new()
         {
             Kind = Kind.LeaseHeld,
@@ -97,6 +100,8 @@ internal static class FailureCodec
         Kind.IndexNotReady => new IndexNotReady(wire.Text),
         Kind.WatchUnsupported => new WatchUnsupported(wire.Text),
         Kind.TooManyWatches => new TooManyWatches((int)wire.First),
+        Kind.TransactionAborted => new TransactionAborted(wire.Text),
+        Kind.ConditionFailed => new ConditionFailed((int)wire.First, wire.Text, wire.Version) { IsRecorded = wire.Second == 1 },
         Kind.LeaseHeld => new LeaseHeld(wire.Text, TimeSpan.FromMilliseconds(wire.First))
         {
             WaitersAhead = (int)wire.Second,

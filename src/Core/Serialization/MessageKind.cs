@@ -250,4 +250,22 @@ public enum MessageKind
 
     /// <summary><see cref="Protocol.ChannelNames"/>.</summary>
     ChannelNames = 179,
+
+    /// <summary><see cref="Protocol.Transact"/>.</summary>
+    Transact = 180,
+
+    /// <summary><see cref="Protocol.Transacted"/>.</summary>
+    Transacted = 181,
+
+    /// <summary>A transaction's read of one key.</summary>
+    ReadKey = 182,
+
+    /// <summary>A transaction's provisional write of one key.</summary>
+    StageIntent = 183,
+
+    /// <summary>Applies or discards a provisional write.</summary>
+    ResolveIntent = 184,
+
+    /// <summary>The response to a step of a transaction.</summary>
+    KeyRead = 185,
 }

@@ -28,12 +28,15 @@ internal struct RecordOutline
     /// <summary>True if the record holds a strong key's consensus state.</summary>
     public bool IsRegister { get; private set; }
 
+    /// <summary>True if the record holds an intent or a before-image, which its versions do not reflect.</summary>
+    public bool HasTransactionState { get; private set; }
+
     /// <summary>True if the record belongs in the key index. A malformed record does, so that reading it reports the error.</summary>
     /// <remarks>
     /// A quorum read finds a value only if one of its replicas holds that value, so a replica need not list the keys that it has deleted.
     /// Expiry is ignored, because no write marks the moment at which a value expires. An expired key leaves the index when it is purged.
     /// </remarks>
-    public readonly bool IsIndexed => !_hasOnlyTombstones;
+    public readonly bool IsIndexed => !_hasOnlyTombstones || HasTransactionState;
 
     /// <summary>Reads a record. Returns the default value if the bytes are malformed.</summary>
     public static RecordOutline Of(ReadOnlySpan<byte> record)
@@ -55,6 +58,9 @@ internal struct RecordOutline
                     break;
                 case Wire.Record.RegisterFieldNumber << 3 | (uint)WireType.Bytes:
                     outline.IsRegister = true;
+                    break;
+                case Wire.Record.TransactionFieldNumber << 3 | (uint)WireType.Bytes:
+                    outline.HasTransactionState = true;
                     break;
             }
         }

@@ -211,7 +211,12 @@ public static class AkkaKvHosting
         node.Lifecycle.PublicPort = ((ExtendedActorSystem)system).Provider.DefaultAddress.Port ?? node.Context.Settings.RemotePort;
         node.Peers.Addresses.Note(node.Context.Self, new NodeAddress(node.Context.Settings.PublicHost, node.Lifecycle.PublicPort));
         var client = new NodeClient(node);
-        var path = new RequestPath { Subscriptions = system.ActorOf(SubscriptionsActor.Props(client), "akkakv-subscriptions") };
+        var path = new RequestPath
+        {
+            Subscriptions = system.ActorOf(SubscriptionsActor.Props(client), "akkakv-subscriptions"),
+            Transactions = node.Transactions,
+        };
+        node.Transactions.Report = failure => system.Log.Log(Akka.Event.LogLevel.ErrorLevel, failure, "A transaction failed unexpectedly");
         var router = system.ActorOf(
             RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Lifecycle, path), "kv");
         var supervisor = system.ActorOf(NodeSupervisorActor.Props(node, path, router), "akkakv");

@@ -1,12 +1,14 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The keys in which nodes keep their own state: backups and restores, repair jobs, and the cluster sharding state that places those jobs.
+/// The keys in which nodes keep their own state: transactions, backups, restores, repair jobs, and the sharding state of those jobs.
 /// Clients cannot write these keys. Those that the nodes actually use are also hidden (<see cref="IsInternal"/>).
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public static class ReservedKeys
 {
+    internal static ReadOnlySpan<byte> TransactionPrefix => "\0akkakv/txn/"u8;
+
     /// <summary>True if a key is reserved.</summary>
     public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith("\0akkakv/"u8) || IsInternal(key);
 
@@ -16,6 +18,7 @@ public static class ReservedKeys
     /// </summary>
     public static bool IsInternal(ReadOnlySpan<byte> key)
     {
+        if (key.StartsWith(TransactionPrefix)) return true;
         if (TrySkip(ref key, "\0akkakv/"u8))
             return key.SequenceEqual("restore"u8) || key.SequenceEqual("last-backup"u8) || key.StartsWith("redis/cursor/"u8);
         if (!TrySkip(ref key, "akka-persistence/"u8) || !(TrySkip(ref key, "journal/"u8) || TrySkip(ref key, "snapshot/"u8))) return false;

@@ -50,6 +50,7 @@ public class ProtocolCodecTests
         WatchKeys=160 WatchBatch=161 ContinueWatch=162 CancelWatch=163 WatchUpdate=164
         Reserve=170 NoValue=171
         ChannelPublish=175 ChannelCountQuery=176 ChannelListQuery=177 ChannelCounts=178 ChannelNames=179
+        Transact=180 Transacted=181 ReadKey=182 StageIntent=183 ResolveIntent=184 KeyRead=185
         """.ReplaceLineEndings(" "),
         string.Join(' ', Enum.GetValues<MessageKind>().Select(kind => $"{kind}={(int)kind}")));
 

@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>The real command execution of one simulated process, on top of its router.</summary>
-internal sealed class SimRedisServer : IRedisCluster
+internal sealed class SimRedisServer : IClusterClient
 {
     private readonly SimNode _node;
     private readonly int _incarnation;

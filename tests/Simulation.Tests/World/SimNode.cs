@@ -31,6 +31,7 @@ internal sealed class SimNode : ICoordinatorPort
     private bool _isSweeping;
     private SimHandoff? _handoff;
     private SimMover? _mover;
+    private SimTransactions? _transactions;
 
     public SimNode(Simulation simulation, string name, ReplicaId id)
     {
@@ -73,6 +74,8 @@ internal sealed class SimNode : ICoordinatorPort
 
     public SimMover Mover => _mover ??= new SimMover(this);
 
+    public SimTransactions Transactions => _transactions ??= new SimTransactions(this);
+
     public Coordinator Coordinator { get; private set; }
 
     public RequestRouter<SimCaller> Router { get; private set; }
@@ -103,7 +106,7 @@ internal sealed class SimNode : ICoordinatorPort
     {
         if (!Disk.IsCleanlyStopped && Simulation.Bug != PlantedBug.EpochNotRaisedAfterCrash) Disk.Epoch++;
         Disk.IsCleanlyStopped = false;
-        _mover = null;
+        (_mover, _transactions) = (null, null);
         Clocks = new ClockMonitor(Time);
         Clocks.Use(Simulation.Nodes.Select(node => node.Id));
         Watches = Simulation.Watches is { } shape ? new SimWatches(this, shape) : null;
@@ -118,6 +121,7 @@ internal sealed class SimNode : ICoordinatorPort
                 HintAfterMilliseconds = 300,
                 Overdue = Overdue,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
+                RecoverIntent = (key, attempt) => Later(10, () => Transactions.Engine.Recovery.Begin(key, attempt)),
                 HasKeyIndex = _ => true,
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
                 AdoptPurge = (token, number) => Later(500, () => Replica.Purges.Adopt(token, number)),

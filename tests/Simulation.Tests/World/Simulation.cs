@@ -132,6 +132,8 @@ internal sealed class Simulation
     /// <summary>Drives ring changes and partition moves.</summary>
     public SimMoves Moves { get; }
 
+    public StepInterceptor InterceptStep { get; set; } = (_, request, send) => send(request);
+
     /// <summary>The ring without its conflict rules, for <see cref="PlantedBug.PolicyForgotten"/>.</summary>
     public Ring RingWithoutPolicies { get; }
 

@@ -32,6 +32,9 @@ public abstract record ClientRequest : IClientRequest
     /// <summary>True for the node's own requests for reserved keys (<c>ReservedKeys</c>). Not serialized.</summary>
     internal bool IsFromNode { get; init; }
 
+    /// <summary>Set by a node's router on a strong read that it can still forward to another owner. Not serialized.</summary>
+    internal bool IsForwardable { get; init; }
+
     /// <summary>Encodes a key or value as UTF-8.</summary>
     /// <exception cref="ArgumentException">The text is not valid Unicode.</exception>
     protected static ReadOnlyMemory<byte> Utf8(string text) => UnicodeText.ToUtf8(text);
@@ -184,9 +187,6 @@ public sealed record Get : ClientRequest
 
     /// <summary>True to require a strict quorum: only the key's owners count toward R, not fallback nodes.</summary>
     public bool IsStrict { get; init; }
-
-    /// <summary>Set by a node's router on a strong read that it can still forward to another owner. Not serialized.</summary>
-    internal bool IsForwardable { get; init; }
 }
 
 /// <summary>

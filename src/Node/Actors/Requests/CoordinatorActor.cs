@@ -82,6 +82,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 HasKeyIndex = replica => peers.Features.Knows(replica, NodeFeature.KeyIndex),
                 PurgeOf = token => disk.Directory.Purges.Current.ValueOf(token),
                 AdoptPurge = (token, number) => AdoptPurge(disk, token, number),
+                RecoverIntent = (key, attempt) => path.Transactions.Recover(key, attempt),
                 SpeedChanged = slow => peers.NoteSlow(sender, slow),
             },
             this)
@@ -193,8 +194,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
 
     private static RequestKind KindOf(IProtocolMessage request) => request switch
     {
-        Get or Reserve or AgreedRead => RequestKind.Get,
-        Put => RequestKind.Put,
+        Get or Reserve or ReadKey or AgreedRead => RequestKind.Get,
+        Put or StageIntent or ResolveIntent => RequestKind.Put,
         Delete => RequestKind.Delete,
         Add => RequestKind.Add,
         Acquire or Release => RequestKind.Lease,

@@ -13,6 +13,7 @@ namespace AkkaKv.Node;
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
 /// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
+/// Transact                 from any actor        -> TransactionsHandle, which sends back one RouterRequest per step
 /// IWatchCommand            from any actor        -> SubscriptionsActor, which sends WatchUpdate to its sender
 /// RouterRequest            from a listener       -> WorkResponse(ClientReply) to its sender, or ClientReply to its ReplyTo
 /// WorkResponse             from a coordinator    -> the client, or a retry at the next owner
@@ -68,6 +69,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         };
         _multi = Context.ActorOf(MultiRequestActor.Props(Self, node, traffic), "multi");
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
+        Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
         Receive<RouterRequest>(OnRouterRequest);
         Receive<ClientRequest>(request => _router.Accept(request, new Client(Sender, null), request.Timeout));
         Receive<ListKeys>(list => _router.Accept(list, new Client(Sender, null), list.Timeout));
@@ -164,7 +166,17 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     {
         var client = request.ReplyTo is { } replyTo ? new Client(replyTo, null) : new Client(Sender, request.Number);
         if (request.Request is MultiRequest) Split(request, client);
+        else if (request.Request is Transact transaction) Run(transaction, client, request.Remaining);
         else _router.Accept(request.Request, client, request.Remaining);
+    }
+
+    private void Run(Transact request, Client client, TimeSpan? remaining)
+    {
+        var self = Self;
+        if (WhyNotReady() is { } notReady) Reply(client, notReady);
+        else _path.Transactions.Run(request, remaining, Respond);
+
+        void Respond(ClientReply reply) => client.Actor.Tell(client.Number is { } number ? new WorkResponse(number, reply) : reply, self);
     }
 
     /// <summary>Forwards a multi-key request. If the node is not ready, the client gets one rejection instead of one per key.</summary>

@@ -20,12 +20,14 @@ internal sealed class ConflictPolicies
 
     private readonly ImmutableArray<ConflictRule> _rules;
 
+    /// <param name="rules">The ring's rules.</param>
+    /// <param name="hasTransactions">True once the ring requires transactions, whose own keys then stay strong without a rule.</param>
     /// <exception cref="InvalidDataException">Two rules have the same prefix, or a rule has an unknown policy.</exception>
-    public ConflictPolicies(ImmutableArray<ConflictRule> rules)
+    public ConflictPolicies(ImmutableArray<ConflictRule> rules, bool hasTransactions = false)
     {
         _rules = [.. rules.OrderByDescending(rule => rule.Prefix.Length)];
         HasBecoming = rules.Any(rule => IsBecoming(rule.Policy));
-        HasStrong = rules.Any(rule => rule.Policy == ConflictPolicy.Strong);
+        HasStrong = hasTransactions || rules.Any(rule => rule.Policy == ConflictPolicy.Strong);
         if (rules.Select(rule => Convert.ToHexString(rule.Prefix.AsSpan())).Distinct().Count() < rules.Length)
             throw new InvalidDataException("The ring has two conflict rules for the same prefix.");
         if (rules.FirstOrDefault(rule => !Enum.IsDefined(rule.Policy)) is { } unknown)
@@ -59,12 +61,19 @@ internal sealed class ConflictPolicies
     /// <summary>True if a key is strong. Skips the rule search if the ring has no strong keys.</summary>
     public bool IsStrong(ReadOnlySpan<byte> key) => HasStrong && Of(key) == ConflictPolicy.Strong;
 
+    /// <summary>True if new transactions may use a key.</summary>
+    public bool AllowsTransactions(ReadOnlySpan<byte> key) => IsStrong(key);
+
+    /// <summary>For a key that is known to have been strong, true if this ring is from after that time.</summary>
+    public bool HasBecomeOrdinary(ReadOnlySpan<byte> key) => !IsStrong(key) && !IsBecomingStrong(key);
+
     /// <summary>True if a key is being converted to a strong key.</summary>
     public bool IsBecomingStrong(ReadOnlySpan<byte> key) => HasBecoming && IsBecoming(Of(key));
 
     /// <summary>The policy of a key: the rule with the longest matching prefix decides.</summary>
     public ConflictPolicy Of(ReadOnlySpan<byte> key)
     {
+        if (HasStrong && TransactionKeys.Contains(key)) return ConflictPolicy.Strong;
         foreach (var rule in _rules)
         {
             if (key.StartsWith(rule.Prefix.AsSpan())) return rule.Policy;

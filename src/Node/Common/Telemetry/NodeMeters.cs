@@ -30,6 +30,15 @@ internal sealed class NodeMeters : IDisposable
         "akkakv.replica.duration", "s", "Replica response time as seen by the coordinator, sampled for 1 in 16 requests",
         tags: null, RequestMeters.Times);
 
+    public Counter<long> Transactions => field ??= _meter.CreateCounter<long>(
+        "akkakv.transactions", "{transaction}", "Transactions that this node has run, by outcome");
+
+    public Counter<long> TransactionConflicts => field ??= _meter.CreateCounter<long>(
+        "akkakv.transactions.conflicts", "{attempt}", "Commit attempts that were repeated because of a conflict");
+
+    public Counter<long> IntentsRecovered => field ??= _meter.CreateCounter<long>(
+        "akkakv.transactions.recovered", "{key}", "Keys that this node has released for a transaction that did not finish in time");
+
     public Counter<long> ClockRefusals => field ??= _meter.CreateCounter<long>(
         "akkakv.clock.refusals", "{request}", "Requests rejected because of clock skew between this node and its peers");
 

@@ -53,7 +53,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
     /// <summary>The operations at the front of the queue that wait for one write.</summary>
     private readonly record struct Batch(int Count, KeySnapshot Result, WriteCondition Condition);
 
-    private IRedisCluster Cluster => queues.Cluster;
+    private IClusterClient Cluster => queues.Cluster;
 
     private bool CanReserve => Cluster.AllNodesSupport(NodeFeature.Reservations);
 

@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The queues of all keys that have operations in progress on this node. Used only on the router's event loop.</summary>
-internal sealed class KeyQueues(IRedisCluster cluster)
+internal sealed class KeyQueues(IClusterClient cluster)
 {
     /// <summary>The maximum number of waiting operations. The listener also limits each connection's commands and their size.</summary>
     public const int OperationLimit = 1 << 19;
@@ -18,9 +18,9 @@ internal sealed class KeyQueues(IRedisCluster cluster)
 
     /// <summary>The keys whose last write may still take effect.</summary>
     private readonly HashSet<byte[]> _uncertain = new(KeyComparer.Instance);
-    private WriteIdSource _writeIds = new() { Time = cluster.Time };
+    private readonly NodeWriter _writer = new(cluster.Time, Guid.NewGuid);
 
-    public IRedisCluster Cluster => cluster;
+    public IClusterClient Cluster => cluster;
 
     /// <summary>The number of keys with operations in progress.</summary>
     public int Count => _queues.Count;
@@ -60,17 +60,10 @@ internal sealed class KeyQueues(IRedisCluster cluster)
     /// Returns the ID for a request to a strong key. A key has at most one write in flight, so all keys share one writer. That keeps
     /// registers small, and each write prevents an earlier one with an unknown outcome from taking effect after it.
     /// </summary>
-    public WriteId NextWriteId()
-    {
-        var id = _writeIds.NextStamp();
-        var lead = new HybridTimestamp(id.Number).UnixMilliseconds - cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        // The router rejects stamps that are a day ahead. A writer's stamps never decrease, so a corrected clock needs a new writer.
-        if (lead >= TimeSpan.MillisecondsPerDay) id = (_writeIds = new WriteIdSource { Time = cluster.Time }).NextStamp();
-        return id.StoredForm;
-    }
+    public WriteId NextWriteId() => _writer.Next();
 
     /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
-    public void Advance(StaleWrite stale) => _writeIds.NextStamp(stale.Stamp);
+    public void Advance(StaleWrite stale) => _writer.Next(stale.Stamp);
 
     public bool IsUncertain(byte[] key) => _uncertain.Count > 0 && _uncertain.Contains(key);
 

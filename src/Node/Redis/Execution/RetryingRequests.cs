@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 internal static class RetryingRequests
 {
     /// <summary>Resends a request until the request timeout has passed, as long as it certainly had no effect.</summary>
-    public static async ValueTask<ClientReply> SendWithRetriesAsync(this IRedisCluster cluster, IProtocolMessage request)
+    public static async ValueTask<ClientReply> SendWithRetriesAsync(this IClusterClient cluster, IProtocolMessage request)
     {
         var started = cluster.Time.GetTimestamp();
         for (var failures = 1; ; failures++)
@@ -25,7 +25,7 @@ internal static class RetryingRequests
     /// <param name="cluster">The cluster.</param>
     /// <param name="write">A write whose first attempt timed out.</param>
     /// <param name="started">The timestamp of the first attempt.</param>
-    public static async ValueTask<ClientReply> ResolveAsync(this IRedisCluster cluster, WriteRequest write, long started)
+    public static async ValueTask<ClientReply> ResolveAsync(this IClusterClient cluster, WriteRequest write, long started)
     {
         for (var failures = 1; cluster.Time.GetElapsedTime(started) < cluster.RequestTimeout; failures++)
         {
@@ -42,6 +42,6 @@ internal static class RetryingRequests
     }
 
     /// <summary>Waits for 4 to 128 ms, depending on the number of consecutive failures.</summary>
-    public static ValueTask BackOffAsync(this IRedisCluster cluster, int failures) =>
+    public static ValueTask BackOffAsync(this IClusterClient cluster, int failures) =>
         cluster.DelayAsync((int)new Backoff(4, 128).Milliseconds(failures - 1));
 }

@@ -13,7 +13,7 @@ internal static class KeySample
     private const int RandomKeyRows = 16;
 
     /// <summary>Estimates the number of keys. Returns null if it found too few of them in time.</summary>
-    public static async ValueTask<long?> EstimateAsync(IRedisCluster cluster, ReadOnlyMemory<byte> prefix, TimeSpan timeLimit)
+    public static async ValueTask<long?> EstimateAsync(IClusterClient cluster, ReadOnlyMemory<byte> prefix, TimeSpan timeLimit)
     {
         var startedAt = cluster.Time.GetTimestamp();
         var (count, cursor) = (0L, (ReadOnlyMemory<byte>)RowKey.First(default));
@@ -28,7 +28,7 @@ internal static class KeySample
     }
 
     /// <summary>Returns a few keys that follow a random token, or none if the prefix is too rare.</summary>
-    public static async ValueTask<ImmutableArray<ScanRow>> RandomAsync(IRedisCluster cluster, ReadOnlyMemory<byte> prefix)
+    public static async ValueTask<ImmutableArray<ScanRow>> RandomAsync(IClusterClient cluster, ReadOnlyMemory<byte> prefix)
     {
         ReadOnlyMemory<byte> cursor = RowKey.First(new Token((ulong)Random.Shared.NextInt64() << 1));
         for (var pages = 0; pages < RandomKeyPages; pages++)
@@ -42,7 +42,7 @@ internal static class KeySample
     }
 
     private static async ValueTask<ScanPage?> ReadAsync(
-        IRedisCluster cluster, ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> cursor, int limit) =>
+        IClusterClient cluster, ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> cursor, int limit) =>
         await cluster.SendWithRetriesAsync(new Scan { Prefix = prefix, Cursor = cursor, Limit = limit, OmitsValues = true })
             .ConfigureAwait(false) as ScanPage;
 }

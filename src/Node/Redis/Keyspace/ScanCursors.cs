@@ -24,7 +24,7 @@ internal static class ScanCursors
     /// <summary>The first cursor that is tried for a position. It is never 0.</summary>
     public static ulong HashOf(ReadOnlySpan<byte> position) => (BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(position)) & Mask) + 1;
 
-    public static async ValueTask<(ulong Cursor, RequestFailure? Failure)> SaveAsync(IRedisCluster cluster, ReadOnlyMemory<byte> position)
+    public static async ValueTask<(ulong Cursor, RequestFailure? Failure)> SaveAsync(IClusterClient cluster, ReadOnlyMemory<byte> position)
     {
         for (var cursor = HashOf(position.Span); ; cursor++)
         {
@@ -49,13 +49,13 @@ internal static class ScanCursors
     }
 
     /// <summary>The position is empty if the cursor is unknown or has expired.</summary>
-    public static async ValueTask<(ReadOnlyMemory<byte> Position, RequestFailure? Failure)> FindAsync(IRedisCluster cluster, ulong cursor)
+    public static async ValueTask<(ReadOnlyMemory<byte> Position, RequestFailure? Failure)> FindAsync(IClusterClient cluster, ulong cursor)
     {
         var reply = await ReadAsync(cluster, cursor).ConfigureAwait(false);
         return (reply is Found found ? PositionOf(found) : default, reply as RequestFailure);
     }
 
-    private static ValueTask<ClientReply> ReadAsync(IRedisCluster cluster, ulong cursor) =>
+    private static ValueTask<ClientReply> ReadAsync(IClusterClient cluster, ulong cursor) =>
         cluster.SendWithRetriesAsync(new Get(KeyOf(cursor)) { IsFromNode = true, IsStrict = true, R = Consistency.Quorum });
 
     /// <summary>Concurrent scans can write siblings. Returns an empty position unless they agree.</summary>

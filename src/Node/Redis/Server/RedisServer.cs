@@ -29,7 +29,7 @@ internal sealed class RedisServer
         OutputLimiter = new OutputLimiter(output[0]);
         Meters = new RedisMeters(node.Context.Meters.Meter, () => ConnectionCount, () => CommandCount, input[0], output[0]);
         var prefixes = settings.Prefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix));
-        Services = new RedisServices(new RouterLink(node, routerLoop, settings.OutputBytes / 4), [.. prefixes])
+        Services = new RedisServices(new RouterLink(node, settings.OutputBytes / 4), [.. prefixes])
         {
             Node = node,
             Server = this,

@@ -390,6 +390,7 @@ internal sealed class RoundWriter(
             floor = RegisterInheritance.FloorOf(record).Merge(floor ?? default);
         // A new replica must receive either the record or the floor from its source, so do not remove the record during a move.
         var isRemoved = merge.MayRemove(row.Key.Span, row.Record, remove, register?.Accepted.Proposer ?? 0)
+            && !KeepsTransactionState(row, register)
             && (floor is null || fence.IsPartitionStable(token, remove.RingEpoch));
         var durableFloor = merge.Purges.FloorOf(token);
         if (isRemoved && (durableFloor.Merge(floor ?? durableFloor) != durableFloor || merge.HasOpenEpoch(token, row.Record!)))
@@ -401,6 +402,10 @@ internal sealed class RoundWriter(
         if (isRemoved) round.Remove(row);
         round.ReplyAfterCommit(write, new PurgeApplied(isRemoved));
     }
+
+    /// <summary>A key that has become ordinary has no committed intent, and backups ignore its before-image.</summary>
+    private bool KeepsTransactionState(RoundRow row, RegisterRecord? register) =>
+        register?.Register is { Intent: not null } or { Image: not null } && fence.Ring?.Conflicts.HasBecomeOrdinary(row.Id.Key.Span) != true;
 
     private void Prune(CommitRound round, in PendingWrite write, RoundRow row, PruneRequest prune)
     {

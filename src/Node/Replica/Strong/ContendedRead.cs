@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Tells this node's router to forward a strong read to the replica that orders the key's writes. The read needs a Paxos round, and running
-/// it here would preempt that replica's ballot. Only a <see cref="Get.IsForwardable"/> read gets this response, so it never leaves the
-/// node.
+/// it here would preempt that replica's ballot. Only a <see cref="ClientRequest.IsForwardable"/> read gets this response, so it never
+/// leaves the node.
 /// </summary>
 internal sealed record ContendedRead : ClientReply;

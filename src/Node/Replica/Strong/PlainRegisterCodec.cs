@@ -26,11 +26,12 @@ internal static class PlainRegisterCodec
         WriteVersion(ref writer, register, counter);
     }
 
-    /// <summary>Splits a record into its version and its Paxos state. False if the record has any other shape.</summary>
+    /// <summary>Splits a record into its version, its Paxos state and any transaction state. False for any other shape.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a record.</exception>
-    public static bool TryRead(ReadOnlyMemory<byte> record, out WireSibling version, out ReadOnlyMemory<byte> state)
+    public static bool TryRead(
+        ReadOnlyMemory<byte> record, out WireSibling version, out ReadOnlyMemory<byte> state, out ReadOnlyMemory<byte> transaction)
     {
-        (version, state) = (default, default);
+        (version, state, transaction) = (default, default, default);
         var reader = new WireReader(record);
         if (!IsNext(ref reader, Wire.Record.VectorFieldNumber)) return false;
         var (actor, counter) = RecordCodec.ReadEntry(reader.Part());
@@ -39,6 +40,9 @@ internal static class PlainRegisterCodec
         if (version is not { ActorIndex: 0, HasPast: false, DroppedValueHash: null } || version.Counter != counter) return false;
         if (!IsNext(ref reader, Wire.Record.RegisterFieldNumber)) return false;
         state = reader.Bytes();
+        if (!reader.HasMore) return true;
+        if (!IsNext(ref reader, Wire.Record.TransactionFieldNumber)) return false;
+        transaction = reader.Bytes();
         return !reader.HasMore;
     }
 

@@ -87,6 +87,12 @@ internal sealed record Register
     /// <summary>The lease that this key represents; null for a plain value.</summary>
     public RegisterLease? Lease { get; init; }
 
+    /// <summary>A transaction's provisional write; null for none.</summary>
+    public Intent? Intent { get; init; }
+
+    /// <summary>What a running backup copies; null for none. Single-key writes and expiration preserve it.</summary>
+    public BeforeImage? Image { get; init; }
+
     /// <summary>The write that set or deleted the current value; the default if there is none.</summary>
     public WriteId WrittenBy { get; init; }
 
@@ -158,7 +164,10 @@ internal sealed record Register
 
     /// <summary>Applies expiration: returns a deleted register if the value has expired, and otherwise the same instance.</summary>
     /// <param name="now">Unix time in milliseconds.</param>
-    public Register At(long now) => ExpiresAtUnixMilliseconds <= now ? Deleted(WrittenBy) : this;
+    public Register At(long now) => ExpiresAtUnixMilliseconds <= now && Intent is null ? Deleted(WrittenBy) : this;
+
+    /// <summary>The register as a backup with this snapshot copies it, provided that it has no committed intent.</summary>
+    public Register AsOf(ulong snapshot) => Image?.Snapshot == snapshot ? Image.Register : this with { Intent = null, Image = null };
 
     /// <summary>Applies a write.</summary>
     /// <param name="write">The write, with the write ID that the client or the router assigned.</param>
@@ -321,7 +330,7 @@ internal sealed record Register
         WrittenBy = id.AsFirst(),
     };
 
-    private Register Remembering(WriteId id, RegisterResponse result, long now)
+    public Register Remembering(WriteId id, RegisterResponse result, long now)
     {
         var all = Remembered.With(new RememberedWrite(id.Source, id.Number, result));
         var forgotten = ForgottenUpTo;

@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The state of one client request for a strong key inside a <see cref="RegisterCoordinator"/>.</summary>
-/// <param name="request">A <see cref="Get"/> or a <see cref="WriteRequest"/>.</param>
+/// <param name="request">A <see cref="Get"/>, a <see cref="ReadKey"/> or a <see cref="WriteRequest"/>.</param>
 /// <param name="reply">Receives the response. Not called if the request is abandoned first.</param>
 /// <param name="contextOf">Builds the causal context to return with a register; null to return none.</param>
 internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> reply, Func<Register, ReadOnlyMemory<byte>>? contextOf = null)
@@ -30,6 +30,17 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <summary>The writer of a write or a reservation; null for a read.</summary>
     public Guid? Writer => (Request as WriteRequest)?.WriteId?.Source;
 
+    /// <summary>True for a read that only settles the key, and whose value is not used.</summary>
+    public bool IsSettling { get; init; }
+
+    /// <summary>True if the request cannot be applied until an intent has been resolved.</summary>
+    public bool WaitsFor(Intent intent) => Request switch
+    {
+        ResolveIntent or ReadKey { IsValidation: true } => false,
+        StageIntent stage => stage.Intent.WaitsFor(intent),
+        _ => !IsSettling,
+    };
+
     /// <summary>Records that replicas are being asked to accept this request's result.</summary>
     public void MayTakeEffect() => IsRepeated = Request is WriteRequest;
 
@@ -47,6 +58,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <param name="terms">What the coordinator knows about the lease, for an <see cref="Acquire"/>.</param>
     public (Register Next, ClientReply Answer) Apply(Register held, long now, LeaseTerms terms = default)
     {
+        if (Request is ITransactionStep step) return RegisterIntents.Apply(step, held.At(now), now);
         if (Request is Reserve || Request is not WriteRequest write)
         {
             var read = held.At(now);

@@ -20,11 +20,12 @@ internal static class RegisterCodec
     public static byte[] Encode(RegisterRecord record)
     {
         var ordinary = PlainRegisterCodec.IsPlain(record.Register) ? null : OrdinaryOf(record);
+        var transaction = TransactionStateCodec.Encode(record);
         var size = default(WireWriter);
-        Write(ref size, ordinary, record);
+        Write(ref size, ordinary, record, transaction);
         var bytes = new byte[size.Length];
         var writer = new WireWriter(bytes);
-        Write(ref writer, ordinary, record);
+        Write(ref writer, ordinary, record, transaction);
         return bytes;
     }
 
@@ -41,7 +42,8 @@ internal static class RegisterCodec
             return RegisterRecord.Of(new RegisterRecord(default, default, new Register { Before = ordinary }), default);
         }
 
-        var (promised, accepted, register) = Read(part, plainVersion: null);
+        _ = TryFind(bytes, Wire.Record.TransactionFieldNumber, out var transaction);
+        var (promised, accepted, register) = TransactionStateCodec.Decode(transaction, Read(part, plainVersion: null));
         if (ordinary.Siblings is not [{ } version] || version.Dot.Actor != VersionActor.Agreement
             || (accepted == default && version.Dot.Counter > 1))
         {
@@ -154,10 +156,10 @@ internal static class RegisterCodec
     /// <summary>Decodes the record of a key that has only ever been strong; null for any other.</summary>
     private static RegisterRecord? DecodePlain(ReadOnlyMemory<byte> bytes)
     {
-        if (!PlainRegisterCodec.TryRead(bytes, out var version, out var state)) return null;
+        if (!PlainRegisterCodec.TryRead(bytes, out var version, out var state, out var transaction)) return null;
         try
         {
-            var record = Read(state, version);
+            var record = TransactionStateCodec.Decode(transaction, Read(state, version));
             return record.HasAccepted || version.Counter == 1 ? record : null;
         }
         catch (ArgumentException)
@@ -167,26 +169,29 @@ internal static class RegisterCodec
         }
     }
 
-    private static bool TryFindRegister(ReadOnlyMemory<byte> record, out ReadOnlyMemory<byte> register)
+    private static bool TryFindRegister(ReadOnlyMemory<byte> record, out ReadOnlyMemory<byte> register) =>
+        TryFind(record, Wire.Record.RegisterFieldNumber, out register);
+
+    private static bool TryFind(ReadOnlyMemory<byte> record, int field, out ReadOnlyMemory<byte> part)
     {
         var reader = new WireReader(record);
         while (reader.Next())
         {
-            if ((reader.Field, reader.Type) is (Wire.Record.RegisterFieldNumber, WireType.Bytes))
+            if (reader.Field == field && reader.Type == WireType.Bytes)
             {
-                register = reader.Bytes();
+                part = reader.Bytes();
                 return true;
             }
 
             reader.Skip();
         }
 
-        register = default;
+        part = default;
         return false;
     }
 
-    /// <summary>Writes the ordinary record, followed by the Paxos state in its own field.</summary>
-    private static void Write(ref WireWriter writer, Record? ordinary, RegisterRecord record)
+    /// <summary>Writes the ordinary record, followed by the Paxos state and the transaction state in their own fields.</summary>
+    private static void Write(ref WireWriter writer, Record? ordinary, RegisterRecord record, byte[] transaction)
     {
         if (ordinary is null) PlainRegisterCodec.Write(ref writer, record.Register, VersionCounterOf(record));
         else RecordCodec.Write(ref writer, ordinary);
@@ -194,6 +199,7 @@ internal static class RegisterCodec
         Write(ref size, record);
         writer.Begin(Wire.Record.RegisterFieldNumber, size.Length);
         Write(ref writer, record);
+        writer.Bytes(Wire.Record.TransactionFieldNumber, transaction);
     }
 
     private static void Write(ref WireWriter writer, RegisterRecord record)

@@ -50,6 +50,9 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     /// <summary>The node's partition promises; null to prepare every key that has no cached promise.</summary>
     public PartitionPromises? PartitionPromises { get; init; }
 
+    /// <summary>Called periodically with a key and the attempt whose intent blocks its requests.</summary>
+    public Action<ReadOnlyMemory<byte>, AttemptId> RecoverIntent { get; init; } = (_, _) => { };
+
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }
 
@@ -144,7 +147,7 @@ internal sealed class RegisterCoordinator
     public void Start(RegisterCall call)
     {
         call.Deadline ??= Now + Environment.DefaultTimeoutMilliseconds;
-        if (call.Request is Get) Read(call);
+        if (call.Request is Get or ReadKey) Read(call, isQuery: call.Request is ReadKey);
         else Propose(call);
     }
 
@@ -166,6 +169,7 @@ internal sealed class RegisterCoordinator
         var call = new RegisterCall(new Get(key), reply => then(reply as RequestFailure))
         {
             Deadline = Now + Environment.DefaultTimeoutMilliseconds,
+            IsSettling = true,
         };
         // Read the purge number first, so that the register cannot be stored after the key has been deleted and purged.
         var token = Token.Of(key.Span);
@@ -258,9 +262,12 @@ internal sealed class RegisterCoordinator
     internal void OnRead(RegisterCall call, RegisterTally tally)
     {
         var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
+        var floor = (ulong)Ring.Document.RevisionFloor;
+        if (newest.IsDeleted && newest.Revision < floor) newest = newest with { Revision = floor };
         if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Respond(off);
-        else if (!newest.IsDeleted && newest.Revision < (ulong)Ring.Document.RevisionFloor) Propose(call);
-        else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Respond(call.Shown(newest, now));
+        else if (newest.Intent is { } intent && !call.WaitsFor(intent)) call.Respond(KeyRead.Conflict);
+        else if (newest.Intent is not null || newest.Revision < floor) Propose(call);
+        else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Respond(call.Apply(newest, now).Answer);
         else Propose(call);
     }
 
@@ -278,16 +285,18 @@ internal sealed class RegisterCoordinator
         else Broadcaster.SendToEach([self], request, deadline, new Callbacks(_ => then(null), _ => then(null)));
     }
 
-    private void Read(RegisterCall call)
+    /// <summary>Only a query returns the purge floor, which is the revision of a key without a record.</summary>
+    private void Read(RegisterCall call, bool isQuery)
     {
         var key = call.Request.Key;
         var partition = Ring.PartitionOf(Token.Of(key.Span));
-        Broadcaster.SendToMajority(partition, new ReplicaRead(key), call.Deadline!.Value, new Reader(this, call));
+        ReplicaRequest request = isQuery ? new RegisterQuery(key) : new ReplicaRead(key);
+        Broadcaster.SendToMajority(partition, request, call.Deadline!.Value, new Reader(this, call, isQuery));
     }
 
     private void Propose(RegisterCall call)
     {
-        if (call.Request is Get { IsForwardable: true })
+        if (call.Request.IsForwardable)
         {
             call.Respond(new ContendedRead());
             return;
@@ -305,13 +314,15 @@ internal sealed class RegisterCoordinator
         proposer.Begin(rowKey, call);
     }
 
-    private sealed class Reader(RegisterCoordinator coordinator, RegisterCall call) : IBroadcastListener
+    private sealed class Reader(RegisterCoordinator coordinator, RegisterCall call, bool isQuery) : IBroadcastListener
     {
         public void OnMajority(RegisterTally tally) => coordinator.OnRead(call, tally);
 
         public void OnFailure(RegisterTally tally)
         {
-            if (tally.Failure is { } failure) call.Respond(failure);
+            // Replicas with full disks reject queries, but serve reads.
+            if (isQuery && tally.Failure is NotEnoughReplicas) coordinator.Read(call, isQuery: false);
+            else if (tally.Failure is { } failure) call.Respond(failure);
             else coordinator.Propose(call);
         }
     }

@@ -21,6 +21,8 @@ namespace AkkaKv.Node;
 /// their outcome, because the register remembers recent writes.</para>
 /// <para>A <see cref="Reserve"/> ends its batch. The proposer then pauses until that writer's next request arrives or the reservation
 /// expires. This only changes the order of requests, so safety does not depend on it.</para>
+/// <para>A request that meets an intent leaves the queue (<see cref="BlockedCalls"/>), and returns to its front when the intent is
+/// resolved.</para>
 /// </remarks>
 /// <param name="coordinator">Sends requests to the replicas.</param>
 internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroadcastListener
@@ -65,6 +67,12 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     /// <summary>The reservation that has paused the proposer; null while it runs.</summary>
     private RegisterCall? _reservation;
 
+    /// <summary>Created when a request first meets an intent.</summary>
+    private BlockedCalls? _blocked;
+
+    /// <summary>True while no round runs because all requests are blocked.</summary>
+    private bool _isIdle;
+
     public byte[] RowKey { get; private set; } = [];
 
     private ReadOnlyMemory<byte> Key => Node.RowKey.KeyOf(RowKey);
@@ -84,6 +92,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         if (_reservation is null || call.Writer != _reservation.Writer)
         {
             _waiting.Add(call);
+            if (_isIdle) Start();
             return;
         }
 
@@ -134,9 +143,10 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     {
         Invariant.Assert(_batch.Count == 0 && _proposed is null && _reservation is null);
         RemoveEnded();
+        _isIdle = _waiting.Count == 0 && _blocked is { IsEmpty: false };
         if (_waiting.Count == 0)
         {
-            End();
+            if (!_isIdle) End();
             return;
         }
 
@@ -144,6 +154,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         if (!ring.Conflicts.IsStrong(Key.Span))
         {
             // The key is ordinary again, so its replicas must not vote on it. Requests that were never proposed can be rerouted.
+            _blocked?.Release(current: null, _waiting, 0);
             foreach (var call in _waiting) call.Respond(call.IsRepeated ? new RequestTimeout(0, 0) : new StaleRing(ring.Epoch));
             End();
             return;
@@ -228,20 +239,9 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
             if (!held.IsDeleted) informed = 0;
         }
 
-        // Batch no more writes than the register remembers, so that each one can be deduplicated after a failure.
-        var count = Math.Min(_waiting.Count, Register.RememberedLimit);
-        if (_waiting.FindIndex(0, count, static call => ReservedFor(call) > 0) is >= 0 and var reserving) count = reserving + 1;
-        var (next, wallTime, now) = (held, coordinator.Environment.Clocks.PhysicalMilliseconds, coordinator.Now);
-        for (var i = 0; i < count; i++)
-        {
-            (next, var reply) = coordinator.Leases.Apply(RowKey, _waiting[i], next, wallTime, now);
-            _batch.Add(_waiting[i]);
-            _replies.Add(reply);
-        }
-
-        _waiting.RemoveRange(0, count);
+        var next = FillBatch(held, out var isInOrder);
         Invariant.Assert(next.Revision >= held.Revision);
-        if (count <= informed && ReferenceEquals(next, held))
+        if (_batch.Count <= (isInOrder ? informed : 0) && ReferenceEquals(next, held))
         {
             // Encoding would add the unused ballot to the version vector of an inherited value, so that promise is not cached.
             Finish(ballot, held.Before is null ? RegisterCodec.Encode(RegisterRecord.Proposed(ballot, held)) : null);
@@ -252,6 +252,45 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         _promised = coordinator.BallotAfter(ballot);
         _proposed = RegisterCodec.Encode(new RegisterRecord(_promised, ballot, next));
         Broadcast(new RegisterAccept(Key, _proposed), _batch);
+    }
+
+    /// <summary>Moves waiting requests into the batch, and returns the register after them.</summary>
+    /// <param name="next">The register before them.</param>
+    /// <param name="isInOrder">False if requests were blocked or released, so that the batch is not a prefix of the queue.</param>
+    private Register FillBatch(Register next, out bool isInOrder)
+    {
+        var (taken, wallTime, now) = (0, coordinator.Environment.Clocks.PhysicalMilliseconds, coordinator.Now);
+        isInOrder = _blocked?.Release(next.Intent, _waiting, 0) != true;
+
+        // Batch no more writes than the register remembers, so that each one can be deduplicated after a failure.
+        while (taken < _waiting.Count && _batch.Count < Register.RememberedLimit)
+        {
+            var call = _waiting[taken++];
+            if (next.Intent is { } intent && call.WaitsFor(intent))
+            {
+                (_blocked ??= new BlockedCalls(coordinator, Recheck)).Add(call, intent);
+                isInOrder = false;
+                continue;
+            }
+
+            (next, var reply) = coordinator.Leases.Apply(RowKey, call, next, wallTime, now);
+            _batch.Add(call);
+            _replies.Add(reply);
+            if (_blocked?.Release(next.Intent, _waiting, taken) == true) isInOrder = false;
+            if (ReservedFor(call) > 0) break;
+        }
+
+        _waiting.RemoveRange(0, taken);
+        return next;
+    }
+
+    /// <summary>Reads the register again, because the cached one does not show what other proposers have done.</summary>
+    private void Recheck()
+    {
+        if (!_isIdle) return;
+        coordinator.Promises.Take(RowKey);
+        _blocked!.Release(current: null, _waiting, 0);
+        Start();
     }
 
     /// <summary>Responds to the batch, and starts the next round.</summary>

@@ -48,13 +48,16 @@ internal sealed class RegisterWriters(TimeProvider time)
     }
 
     /// <summary>Returns an error if a client's stamp for a strong key is too far in the future; otherwise null.</summary>
-    public RequestFailure? Validate(IProtocolMessage request, Ring ring)
-    {
-        if (request is not WriteRequest { WriteId: { } id } write || id.Number <= Now + MaximumLead) return null;
-        return ring.Conflicts.IsStrong(write.Key.Span)
-            ? new BadRequest("The write ID's timestamp is more than a day in the future. Correct the client's clock.")
+    public RequestFailure? Validate(IProtocolMessage request, Ring ring) =>
+        request is WriteRequest { WriteId: { } id } write && ValidateLead(id, time) is { } failure && ring.Conflicts.IsStrong(write.Key.Span)
+            ? failure
             : null;
-    }
+
+    /// <summary>Returns an error if a stamp is too far in the future; otherwise null.</summary>
+    public static RequestFailure? ValidateLead(WriteId id, TimeProvider time) =>
+        id.Number <= HybridTimestamp.Of(time.GetUtcNow().ToUnixTimeMilliseconds()).Value + MaximumLead
+            ? null
+            : new BadRequest("The write ID's timestamp is more than a day in the future. Correct the client's clock.");
 
     /// <summary>Returns a new write ID.</summary>
     public WriteId Take() => After(_free.TryPop(out var free) ? free : new WriteId(new Guid(RandomNumberGenerator.GetBytes(16)), 0));

@@ -57,6 +57,9 @@ internal sealed record CoordinatorEnvironment(
 
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 
+    /// <summary>Called periodically with a key and the attempt whose intent blocks its requests.</summary>
+    public Action<ReadOnlyMemory<byte>, AttemptId> RecoverIntent { get; init; } = (_, _) => { };
+
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }
 
@@ -73,6 +76,7 @@ internal sealed record CoordinatorEnvironment(
         IsBehind = IsBehind,
         AllNodesSupport = AllNodesSupport,
         PurgeOf = PurgeOf,
+        RecoverIntent = RecoverIntent,
         PartitionPromises = PartitionPromises,
         MinimumFencingToken = MinimumFencingToken,
         PromisedBytesLimit = RegisterEnvironment.NodePromisedBytes / Coordinators,

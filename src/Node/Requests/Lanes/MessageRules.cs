@@ -36,10 +36,11 @@ internal static class MessageRules
         MessageKind.Written or MessageKind.Deleted or MessageKind.Found or MessageKind.NotFound or MessageKind.ScanPage
             or MessageKind.KeyPage or MessageKind.Failure or MessageKind.MultiReply or MessageKind.ClientRing or MessageKind.Added
             or MessageKind.Acquired or MessageKind.WatchBatch or MessageKind.WatchUpdate or MessageKind.LaneWelcome
-            or MessageKind.LaneRefused => MessageRule.NodesOnly,
+            or MessageKind.LaneRefused or MessageKind.Transacted => MessageRule.NodesOnly,
 
-        // Reservations of strong keys
-        MessageKind.Reserve or MessageKind.NoValue => MessageRule.NodesOnly,
+        // Reservations of strong keys, and the steps of transactions
+        MessageKind.Reserve or MessageKind.NoValue or MessageKind.ReadKey or MessageKind.StageIntent or MessageKind.ResolveIntent
+            or MessageKind.KeyRead => MessageRule.NodesOnly,
 
         // Replication and heartbeats
         MessageKind.ReplicaRead or MessageKind.ReplicaStore or MessageKind.ReplicaScan or MessageKind.ReplicaKeyScan

@@ -27,6 +27,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         RepairJobs = new RepairJobsHandle(jobExchange);
         Reclaim = new ReclaimHandle(context, disk, Peers);
         Backups = new BackupHandle(context, Replicas.AskAsync);
+        Transactions = new TransactionsHandle(this);
         Certificates = new NodeCertificates(context.Settings.Security, context.Time);
         Cpu = new CpuMeter(context.Time, () => Environment.CpuUsage.TotalTime);
         Loops = new LoopMeter(context.Time);
@@ -75,6 +76,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public ReclaimHandle Reclaim { get; }
 
     public BackupHandle Backups { get; }
+
+    public TransactionsHandle Transactions { get; }
 
     /// <summary>The certificates of the listeners.</summary>
     public NodeCertificates Certificates { get; }

@@ -92,6 +92,12 @@ internal sealed class ReadLimiter
             case Found found:
                 foreach (var version in found.Versions) bytes += version.Value.Length;
                 break;
+            case KeyRead read:
+                bytes = read.Value?.Bytes.Length ?? 0;
+                break;
+            case Transacted done:
+                foreach (var result in done.Results) bytes += result.Value.Length;
+                break;
             case ScanPage page:
                 foreach (var row in page.Rows) bytes += BytesOf(row.Row);
                 break;

@@ -37,6 +37,8 @@ internal sealed class RequestPath
     /// <summary>Runs the watches that actors send to the router.</summary>
     public IActorRef Subscriptions { get; init; } = ActorRefs.Nobody;
 
+    public TransactionsHandle Transactions { get => field ?? throw new InvalidOperationException("There are no transactions."); init; }
+
     public IEnumerable<IActorRef> Lanes => _lanes.Values;
 
     /// <summary>The lane to a member; null if there is none.</summary>

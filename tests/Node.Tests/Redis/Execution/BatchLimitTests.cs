@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>The work and memory of batches, on a real event loop with its real clock. The test plays the cluster.</summary>
-public sealed class BatchLimitTests : IRedisCluster, IDisposable
+public sealed class BatchLimitTests : IClusterClient, IDisposable
 {
     private readonly EventLoop _loop = new("batch-limits");
     private readonly KeyQueues _queues;
@@ -14,17 +14,17 @@ public sealed class BatchLimitTests : IRedisCluster, IDisposable
 
     public BatchLimitTests() => _queues = new KeyQueues(this);
 
-    Ring? IRedisCluster.Ring => null;
+    Ring? IClusterClient.Ring => null;
 
-    int IRedisCluster.ValueBytesLimit => RequestLimits.DefaultValueBytes;
+    int IClusterClient.ValueBytesLimit => RequestLimits.DefaultValueBytes;
 
-    TimeSpan IRedisCluster.RequestTimeout => Eventually.Limit;
+    TimeSpan IClusterClient.RequestTimeout => Eventually.Limit;
 
-    TimeProvider IRedisCluster.Time => LoopClock.Instance;
+    TimeProvider IClusterClient.Time => LoopClock.Instance;
 
-    ClockOff? IRedisCluster.ClockFault => null;
+    ClockOff? IClusterClient.ClockFault => null;
 
-    EventLoop IRedisCluster.Loop => _loop;
+    EventLoop IClusterClient.Loop => _loop;
 
     [Fact]
     public async Task Slow_commands_on_large_values_should_let_the_loop_poll_between_them()
@@ -74,11 +74,11 @@ public sealed class BatchLimitTests : IRedisCluster, IDisposable
 
     public void Dispose() => _loop.Dispose();
 
-    bool IRedisCluster.AllNodesSupport(NodeFeature feature) => true;
+    bool IClusterClient.AllNodesSupport(NodeFeature feature) => true;
 
-    async ValueTask IRedisCluster.DelayAsync(int milliseconds) => await _loop.DelayAsync(milliseconds);
+    async ValueTask IClusterClient.DelayAsync(int milliseconds) => await _loop.DelayAsync(milliseconds);
 
-    async ValueTask<ClientReply> IRedisCluster.SendAsync(IProtocolMessage request)
+    async ValueTask<ClientReply> IClusterClient.SendAsync(IProtocolMessage request)
     {
         await _loop.DelayAsync(0);
         if (request is WriteRequest)

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Runs flushes against a scripted cluster that holds one page of keys.</summary>
-public sealed class FlushTests : IRedisCluster, IRedisConnection, IDisposable
+public sealed class FlushTests : IClusterClient, IRedisConnection, IDisposable
 {
     private const int Keys = 1_000;
 
@@ -22,17 +22,17 @@ public sealed class FlushTests : IRedisCluster, IRedisConnection, IDisposable
 
     public FlushTests() => _session = new RedisSession(new RedisServices(this, ["redis/0/"u8.ToArray()]), this);
 
-    Ring? IRedisCluster.Ring => null;
+    Ring? IClusterClient.Ring => null;
 
-    int IRedisCluster.ValueBytesLimit => 1;
+    int IClusterClient.ValueBytesLimit => 1;
 
-    TimeSpan IRedisCluster.RequestTimeout => TimeSpan.Zero;
+    TimeSpan IClusterClient.RequestTimeout => TimeSpan.Zero;
 
-    TimeProvider IRedisCluster.Time => _time;
+    TimeProvider IClusterClient.Time => _time;
 
-    ClockOff? IRedisCluster.ClockFault => null;
+    ClockOff? IClusterClient.ClockFault => null;
 
-    EventLoop IRedisCluster.Loop => _loop;
+    EventLoop IClusterClient.Loop => _loop;
 
     [Fact]
     public async Task Flush_should_bound_its_deletes_in_flight()
@@ -84,7 +84,7 @@ public sealed class FlushTests : IRedisCluster, IRedisConnection, IDisposable
 
     public void Dispose() => _loop.Dispose();
 
-    async ValueTask<ClientReply> IRedisCluster.SendAsync(IProtocolMessage request)
+    async ValueTask<ClientReply> IClusterClient.SendAsync(IProtocolMessage request)
     {
         if (request is ListKeys) return _listingFailure as ClientReply ?? new KeyPage([.. Enumerable.Range(0, Keys).Select(Row)], default);
         _mostInFlight = Math.Max(_mostInFlight, ++_inFlight);
@@ -93,9 +93,9 @@ public sealed class FlushTests : IRedisCluster, IRedisConnection, IDisposable
         return _onDelete(++_deletes) as ClientReply ?? new Deleted(default, "", "");
     }
 
-    ValueTask IRedisCluster.DelayAsync(int milliseconds) => throw new NotSupportedException();
+    ValueTask IClusterClient.DelayAsync(int milliseconds) => throw new NotSupportedException();
 
-    bool IRedisCluster.AllNodesSupport(NodeFeature feature) => true;
+    bool IClusterClient.AllNodesSupport(NodeFeature feature) => true;
 
     RequestFailure? IRedisConnection.CheckKey(ReadOnlySpan<byte> key, AccessRight right) => null;
 

@@ -10,7 +10,8 @@ namespace AkkaKv.Node;
 internal static class StrongOwners
 {
     /// <summary>True if some keys are strong.</summary>
-    public static bool Have(RingDocument ring) => ring.ConflictRules.Any(rule => rule.Policy == ConflictPolicy.Strong);
+    public static bool Have(RingDocument ring) =>
+        ring.ConflictRules.Any(rule => rule.Policy == ConflictPolicy.Strong) || ring.Features.Contains(NodeFeature.Transactions);
 
     /// <summary>True if too many of a partition's owners were removed, so its strong keys are unavailable until a recovery.</summary>
     public static bool NeedsRecovery(RingDocument ring, Partition partition) =>

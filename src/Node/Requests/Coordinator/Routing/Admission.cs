@@ -48,9 +48,10 @@ internal sealed class Admission
     public bool IsFull => Count >= Limit || Bytes >= _large.Limit;
 
     /// <summary>Admits a request, or returns false.</summary>
-    public bool TryEnter()
+    /// <param name="isExempt">True for a request that counts toward the limit, but is never rejected.</param>
+    public bool TryEnter(bool isExempt = false)
     {
-        if (Interlocked.Increment(ref _count) <= Limit) return true;
+        if (Interlocked.Increment(ref _count) <= Limit || isExempt) return true;
         Interlocked.Decrement(ref _count);
         return false;
     }

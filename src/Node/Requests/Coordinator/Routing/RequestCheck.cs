@@ -9,6 +9,8 @@ internal static class RequestCheck
     {
         ClientRequest { IsFromNode: false } client when IsReservedFor(client) =>
             new BadRequest("The key is reserved for the cluster's own state. Use another key."),
+        // A decision lists its keys, which may exceed the limit on clients' values.
+        Put { IsFromNode: true } put when TransactionKeys.Contains(put.Key.Span) => null,
         Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => new BadRequest("The cursor was not returned by a scan."),
         _ => RequestLimits.Validate(request, valueBytesLimit),
     };
@@ -34,12 +36,12 @@ internal static class RequestCheck
         return majority.TimedOut(majority.Weakest(_ => 0));
     }
 
-    /// <summary>Rejects a counter, lock or reservation request for an ordinary key.</summary>
+    /// <summary>Rejects a counter, lock, reservation or transaction request for an ordinary key.</summary>
     public static RequestFailure? ValidateRule(IProtocolMessage request, Ring ring)
     {
-        if (request is not (ClientRequest { Key: var key } and (Add or Acquire or Release or Reserve))) return null;
-        if (ring.Conflicts.IsStrong(key.Span)) return null;
-        if (request is Reserve) return new NotReady("the consistency of the keys with this prefix is changing");
+        if (request is not (ClientRequest { Key: var key } and (Add or Acquire or Release or Reserve or ITransactionStep))) return null;
+        if (request is StageIntent ? ring.Conflicts.AllowsTransactions(key.Span) : ring.Conflicts.IsStrong(key.Span)) return null;
+        if (request is Reserve or ITransactionStep) return new NotReady("the consistency of the keys with this prefix is changing");
         return ring.Conflicts.IsBecomingStrong(key.Span)
             ? new NotReady("the keys with this prefix are still becoming strong")
             : new BadRequest(

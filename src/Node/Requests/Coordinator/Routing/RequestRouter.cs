@@ -161,7 +161,7 @@ internal sealed class RequestRouter<TClient>
             ?? RequestCheck.ValidateFeatures(request, _environment.AllNodesSupport)
             ?? RequestCheck.ValidateRetry(request, _ring!)
             ?? _writers.Validate(request, _ring!);
-        if (failure is null && !_environment.Admission.TryEnter())
+        if (failure is null && !_environment.Admission.TryEnter(isExempt: TransactionKeys.IsStep(request)))
         {
             _environment.Meters.Overloads.Add(1);
             failure = new Overloaded(TimeSpan.FromMilliseconds(100));
@@ -357,11 +357,11 @@ internal sealed class RequestRouter<TClient>
     /// <summary>Any owner can serve an uncontended strong read, which saves a hop and does not depend on the first owner.</summary>
     private bool PrepareLocalRead(RoutedRequest<TClient> routed, ReplicaId coordinator)
     {
-        if (routed.Request is not Get get) return false;
+        if (routed.Request is not (ClientRequest read and (Get or ReadKey))) return false;
         var self = _environment.Self;
         var isLocal = !routed.IsContended && coordinator != self
             && _ring!.OwnerIdsOf(_ring.PartitionOf(routed.Token)).Contains(self) && IsEligible(self);
-        if (get.IsForwardable != isLocal) routed.Request = get with { IsForwardable = isLocal };
+        if (read.IsForwardable != isLocal) routed.Request = read with { IsForwardable = isLocal };
         return isLocal;
     }
 

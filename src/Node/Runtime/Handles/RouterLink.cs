@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Passes the requests of Redis commands to the router, in batches. Its state belongs to the router's event loop.</summary>
+/// <summary>Passes the requests of Redis commands or transactions to the router in batches, on the router's event loop.</summary>
 /// <remarks>
 /// <para>A batch is sent as soon as an iteration adds nothing to it, so no request waits for one that has not arrived. Clients without
 /// pipelining send one small packet each, and without that last poll, every few of them would cost a log sync and a packet to each
@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// <para>Each batch is a pending call of the <see cref="RouterHandle"/>. If the actor system stops before it replies, writes report an
 /// unknown outcome, and reads are sent to the next router.</para>
 /// </remarks>
-internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesLimit) : IRedisCluster
+internal sealed class RouterLink(NodeParts node, long readBytesLimit) : IClusterClient
 {
     private const int KeptCalls = 1024;
 
@@ -46,7 +46,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
 
     public TimeProvider Time => node.Context.Time;
 
-    public EventLoop Loop => loop;
+    public EventLoop Loop => field ??= node.Traffic.Loops[0];
 
     public bool AllNodesSupport(NodeFeature feature) => node.Peers.Features.AllKnow(feature);
 
@@ -56,7 +56,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
 
     public ValueTask<ClientReply> SendAsync(IProtocolMessage request)
     {
-        if (!loop.IsHere) return loop.CallAsync(SendAsync, request);
+        if (!Loop.IsHere) return Loop.CallAsync(SendAsync, request);
         var call = _free.TryPop(out var free) ? free : new Call(this);
         call.Request = request;
         call.Deadline = Environment.TickCount64 + (long)((request as IClientRequest)?.Timeout ?? RequestTimeout).TotalMilliseconds;
@@ -70,7 +70,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
         if (_isFlushScheduled || _waiting.Count == 0) return;
         _isFlushScheduled = true;
         (_gathered, _gatheringSince) = (0, Stopwatch.GetTimestamp());
-        loop.Post(static link => ((RouterLink)link).Gather(), this);
+        Loop.Post(static link => ((RouterLink)link).Gather(), this);
     }
 
     private void Gather()
@@ -82,7 +82,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
         }
 
         _gathered = _waiting.Count;
-        loop.PostAfter(0, static link => ((RouterLink)link).Gather(), this);
+        Loop.PostAfter(0, static link => ((RouterLink)link).Gather(), this);
     }
 
     private void Flush()
@@ -125,7 +125,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
     {
         var left = TimeSpan.FromMilliseconds(Math.Max(1, call.Deadline - Environment.TickCount64));
         var reply = await _router.AskAsync(call.Request!, left).ConfigureAwait(false);
-        await loop.Resume();
+        await Loop.Resume();
         Finish(call, reply);
         ScheduleFlush();
     }
@@ -170,7 +170,7 @@ internal sealed class RouterLink(NodeParts node, EventLoop loop, long readBytesL
         /// <summary>The router's path, because an actor reference must have one.</summary>
         public override ActorPath Path => _registration.Router.Path;
 
-        public override IActorRefProvider Provider => throw new NotSupportedException("A Redis client is not part of an actor system.");
+        public override IActorRefProvider Provider => throw new NotSupportedException("The link is not part of an actor system.");
 
         public void Send(long now)
         {

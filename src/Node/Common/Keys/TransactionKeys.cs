@@ -1,0 +1,37 @@
+using System.Buffers.Binary;
+using System.Buffers.Text;
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The hidden strong keys in which transactions keep their state.</summary>
+internal static class TransactionKeys
+{
+    public static ReadOnlySpan<byte> Prefix => ReservedKeys.TransactionPrefix;
+
+    public static ReadOnlyMemory<byte> DecisionPrefix { get; } = (byte[])[.. Prefix, .. "decision/"u8];
+
+    /// <summary>Exists while a backup runs. The value starts with the snapshot's nonzero ID, in eight little-endian bytes.</summary>
+    public static ReadOnlyMemory<byte> Snapshot { get; } = (byte[])[.. Prefix, .. "snapshot"u8];
+
+    public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
+
+    public static byte[] Decision(Guid id) => [.. DecisionPrefix.Span, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
+
+    public static byte[] Receipt(Guid writer) => [.. Prefix, .. "receipt/"u8, .. Encoding.ASCII.GetBytes(writer.ToString("N"))];
+
+    /// <summary>The ID in a decision key; null for any other key.</summary>
+    public static Guid? DecisionOf(ReadOnlySpan<byte> key) =>
+        key.StartsWith(DecisionPrefix.Span) && Utf8Parser.TryParse(key[DecisionPrefix.Length..], out Guid id, out _, 'N') ? id : null;
+
+    /// <summary>The ID in the value of <see cref="Snapshot"/>; 0 if no backup runs.</summary>
+    public static ulong SnapshotOf(StoredValue? value) => value is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(value.Bytes.Span);
+
+    /// <summary>
+    /// True for the requests of a transaction that has been admitted. They bypass admission control, because the requests that wait for
+    /// their intents may have filled it. Their senders limit them instead.
+    /// </summary>
+    public static bool IsStep(IProtocolMessage request) =>
+        request is ClientRequest client && (client is ReadKey or StageIntent or ResolveIntent || Contains(client.Key.Span));
+}

@@ -1,0 +1,18 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Creates write IDs that strong keys store under one writer. Not thread-safe.</summary>
+internal sealed class NodeWriter(TimeProvider time, Func<Guid> newId)
+{
+    private WriteIdSource _source = new(newId()) { Time = time };
+
+    /// <param name="above">A stamp that this and all later IDs must exceed.</param>
+    public WriteId Next(ulong above = 0)
+    {
+        var id = _source.NextStamp(above);
+        // A writer's stamps never decrease, so a corrected clock needs a new writer.
+        if (RegisterWriters.ValidateLead(id, time) is not null) id = (_source = new WriteIdSource(newId()) { Time = time }).NextStamp();
+        return id.StoredForm;
+    }
+}

@@ -1,0 +1,82 @@
+using System.Security.Cryptography;
+using AkkaKv.Protocol;
+using Google.Protobuf;
+using Wire = AkkaKv.Protocol.Wire;
+
+namespace AkkaKv.Node;
+
+/// <summary>The body of a <see cref="Transact"/> request, which takes effect at most once for its write ID.</summary>
+/// <remarks>
+/// The transaction also writes its writer's <em>receipt</em>: the stamp and the response. A retry finds it there. Receipts expire, so a
+/// request whose receipt may be gone is not run.
+/// </remarks>
+internal sealed class ClientTransaction(Transact request, IClusterClient cluster)
+{
+    private static readonly long WindowMilliseconds = (long)Transact.RetryWindow.TotalMilliseconds;
+
+    private readonly byte[]? _receiptKey =
+        request is { IsReadOnly: false, WriteId: { } id } ? TransactionKeys.Receipt(id.StoredForm.Source) : null;
+
+    /// <summary>The response of the last run.</summary>
+    public ClientReply? Reply { get; private set; }
+
+    public Transaction ToTransaction()
+    {
+        ReadOnlyMemory<byte>[] receipt = _receiptKey is null ? [] : [_receiptKey];
+        return new Transaction(RunAsync)
+        {
+            Reads = [.. request.Keys.Distinct(KeyComparer.Instance), .. receipt],
+            Writes = [.. request.Operations.OfType<WriteRequest>().Select(write => write.Key), .. receipt],
+        };
+    }
+
+    public ValueTask RunAsync(TransactionView view)
+    {
+        Reply = !request.IsReadOnly && cluster.ClockFault is { } fault ? fault
+            : _receiptKey is null ? Evaluate(view)
+            : EvaluateOnce(view, _receiptKey, request.WriteId!.Value);
+        return ValueTask.CompletedTask;
+    }
+
+    private ClientReply Evaluate(TransactionView view)
+    {
+        var reply = TransactionEvaluator.Run(request, view);
+        if (reply is RequestFailure) view.DiscardWrites();
+        return reply;
+    }
+
+    private ClientReply EvaluateOnce(TransactionView view, byte[] receiptKey, WriteId id)
+    {
+        // Unlike Get, Read repeats the run if the receipt was not loaded, so the age below is checked after the receipt was read.
+        var last = view.Read(receiptKey).Value is { } stored ? Wire.Receipt.Parser.ParseFrom(stored.Bytes.Span) : null;
+        if (last?.Stamp == id.Number) return last.RequestHash == Hash() ? ReplyOf(last) : Reused();
+
+        var createdAt = new HybridTimestamp(id.Number).UnixMilliseconds;
+        if (last?.Stamp > id.Number || view.Now - createdAt > WindowMilliseconds)
+        {
+            return id.IsRetry
+                ? new RequestTimeout(0, 0) { Cause = "The write ID is too old for the cluster to know the result. Read the keys." }
+                : new StaleWrite(Math.Max(last?.Stamp ?? 0, HybridTimestamp.Of(view.Now).Value));
+        }
+
+        // A retry leaves a receipt even if it changes nothing, because an earlier attempt must not succeed later.
+        var reply = Evaluate(view);
+        if (reply is RequestFailure && !id.IsRetry) return reply;
+        var receipt = new Wire.Receipt { Stamp = id.Number, RequestHash = Hash() };
+        if (reply is Transacted done) receipt.Transacted = TransactionCodec.ToWire(done);
+        else receipt.Failure = FailureCodec.ToWire((RequestFailure)reply);
+        view.Set(receiptKey, new StoredValue(receipt.ToByteArray(), "", Math.Max(createdAt, view.Now) + (2 * WindowMilliseconds)));
+        return reply is Transacted ? reply : ReplyOf(receipt);
+    }
+
+    private static ClientReply ReplyOf(Wire.Receipt receipt) => receipt.Transacted is { } done
+        ? TransactionCodec.FromWire(done)
+        : FailureCodec.FromWire(receipt.Failure) with { IsRecorded = true };
+
+    private static BadRequest Reused() =>
+        new("The write ID belongs to a different transaction. Nothing was changed. Use a new write ID for each transaction.");
+
+    /// <summary>Ties a receipt to its request, so that it reveals nothing to a caller without the rights to that request's keys.</summary>
+    private ByteString Hash() => ByteString.CopyFrom(
+        SHA256.HashData(TransactionCodec.ToWire(new Transact(request.Conditions, request.Operations)).ToByteArray()), 0, 16);
+}

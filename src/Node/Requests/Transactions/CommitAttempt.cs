@@ -1,0 +1,192 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>One attempt to commit a batch of transactions, with two-phase commit over registers.</summary>
+/// <remarks>
+/// <code>
+/// Run       run the bodies, read the keys that they used, and repeat until nothing was guessed wrong
+/// Stage     store an intent in each written key, if it is as it was read
+/// Validate  check that the other keys are as they were read and have no intent
+/// Decide    record the commit in the decision key, and respond
+/// Resolve   apply the intents, or discard them if any step failed
+/// </code>
+/// <para>The batch is serialized between Stage and Validate. An optimistic attempt never waits while it has intents. A locking attempt
+/// reads each key by staging a lock, so it needs no validation, and waits as <see cref="Intent.WaitsFor"/> allows.</para>
+/// </remarks>
+internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<SubmittedTransaction> batch, bool isLocking)
+{
+    /// <summary>The least time for a decision or a rollback, even past the deadline. Cutting either short would leave intents.</summary>
+    private const int FinishMilliseconds = 500;
+
+    private readonly Dictionary<ReadOnlyMemory<byte>, KeyRead> _loaded = new(KeyComparer.Instance);
+
+    /// <summary>The keys that may have an intent of this attempt.</summary>
+    private readonly HashSet<ReadOnlyMemory<byte>> _staged = new(KeyComparer.Instance);
+    private readonly long _deadline = batch.Min(member => member.Deadline);
+    private readonly ulong _startedAt = isLocking ? batch.Min(member => member.StartedAt) : 0;
+    private DecisionKey? _decision;
+    private long _readBytes;
+    private long _writeBytes;
+
+    public static TransactionAborted Contended { get; } = new("its keys were in use by other requests until its timeout");
+
+    private static TransactionAborted TimedOut { get; } = new("the replicas of its keys did not respond before its timeout");
+
+    /// <summary>Why the attempt has aborted; null if its transactions have their responses.</summary>
+    public RequestFailure? Failure { get; private set; }
+
+    /// <summary>The key that caused the failure <see cref="Contended"/>; empty if there is none.</summary>
+    public ReadOnlyMemory<byte> ConflictingKey { get; private set; }
+
+    /// <summary>The last run of the bodies, if any.</summary>
+    public BatchRun? Run { get; private set; }
+
+    private TransactionEnvironment Environment => services.Environment;
+
+    private long FinishBy => Math.Max(_deadline, Environment.Now + FinishMilliseconds);
+
+    /// <param name="reads">The keys to read before the first run.</param>
+    public async ValueTask RunAsync(IReadOnlyList<ReadOnlyMemory<byte>> reads)
+    {
+        try
+        {
+            if (await PrepareAsync(reads).ConfigureAwait(false)) await DecideAsync(Run!).ConfigureAwait(false);
+            if (Failure is not null && _decision is not null)
+                await services.Steps.ResolveAsync([.. _staged], _decision.Attempt, isCommitted: false, FinishBy).ConfigureAwait(false);
+        }
+        catch when (_decision is not null)
+        {
+            _decision.IsAbandoned = true;
+            throw;
+        }
+        finally
+        {
+            services.HeldBytes -= _readBytes + _writeBytes;
+            if (_decision is not null) await services.Decisions.ReturnAsync(_decision).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<bool> PrepareAsync(IReadOnlyList<ReadOnlyMemory<byte>> reads)
+    {
+        if (isLocking) await RentDecisionAsync().ConfigureAwait(false);
+        await StepSender.ForEachAsync(reads, LoadAsync).ConfigureAwait(false);
+        while (Failure is null && Run?.HasGuessedRight != true) await RunBodiesAsync().ConfigureAwait(false);
+        if (Failure is not null) return false;
+
+        var (run, snapshot) = (Run!, services.Snapshot.LastSeen);
+        if (run.Writes.Count == 0)
+        {
+            // One read is consistent by itself.
+            if (run.Reads.Count > 1) await ValidateReadsAsync(run).ConfigureAwait(false);
+            return Failure is null;
+        }
+
+        Hold(ref _writeBytes, run.WriteBytes);
+        if (Failure is null && !isLocking) await RentDecisionAsync().ConfigureAwait(false);
+        await StepSender.ForEachAsync([.. run.Writes.Keys], key => StageAsync(run, key, snapshot)).ConfigureAwait(false);
+        if (Failure is not null) return false;
+
+        var marker = services.Snapshot.ReadAsync();
+        await ValidateReadsAsync(run).ConfigureAwait(false);
+        var reply = await marker.ConfigureAwait(false);
+        if (reply is not KeyRead read) Fail((RequestFailure)reply);
+        else if (TransactionKeys.SnapshotOf(read.Value) != snapshot) Fail(Contended);
+        else if (Environment.Now >= _deadline) Fail(TimedOut);
+        return Failure is null;
+    }
+
+    private async ValueTask RentDecisionAsync()
+    {
+        (_decision, var failure) = await services.Decisions.RentAsync(_deadline).ConfigureAwait(false);
+        Fail(failure);
+    }
+
+    private async ValueTask RunBodiesAsync()
+    {
+        Run = new BatchRun(_loaded, Environment.Cluster.Ring!, Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        for (var i = 0; i < batch.Count && Failure is null; i++)
+        {
+            await Run.RunAsync(batch[i].Transaction).ConfigureAwait(false);
+            Fail(Run.Excess);
+        }
+
+        await StepSender.ForEachAsync(Run.Guessed, LoadAsync).ConfigureAwait(false);
+    }
+
+    private async ValueTask LoadAsync(ReadOnlyMemory<byte> key)
+    {
+        if (Failure is not null) return;
+        ClientRequest step = isLocking ? new StageIntent(key, new Intent(_decision!.Attempt) { StartedAt = _startedAt }) : new ReadKey(key);
+        if (await SendAsync(step).ConfigureAwait(false) is not { } read || Failure is not null) return;
+        _loaded[key] = read;
+        Hold(ref _readBytes, key.Length + (read.Value?.Bytes.Length ?? 0));
+        if (_readBytes > Transaction.MaximumReadBytes) Fail(new RequestTooLarge(_readBytes, Transaction.MaximumReadBytes));
+    }
+
+    private async ValueTask StageAsync(BatchRun run, ReadOnlyMemory<byte> key, ulong snapshot)
+    {
+        if (Failure is not null) return;
+        var (value, changes) = run.Writes[key];
+        var intent = new Intent(_decision!.Attempt) { Value = value, Changes = changes, Snapshot = snapshot, StartedAt = _startedAt };
+        var stage = new StageIntent(key, intent) { ExpectedTag = run.Reads.Contains(key) ? _loaded[key].Tag : null };
+        await SendAsync(stage).ConfigureAwait(false);
+    }
+
+    private ValueTask ValidateReadsAsync(BatchRun run) =>
+        StepSender.ForEachAsync([.. run.Reads.Where(key => !_staged.Contains(key))], async key =>
+        {
+            var read = await SendAsync(new ReadKey(key) { IsValidation = true }).ConfigureAwait(false);
+            if (read is not null && read.Tag != _loaded[key].Tag) Fail(Contended, key);
+        });
+
+    /// <summary>A locking attempt decides even if it writes nothing, because only that proves that it has kept its locks.</summary>
+    private async ValueTask DecideAsync(BatchRun run)
+    {
+        var failure = _decision is null ? null : await _decision.CommitAsync([.. run.Writes.Keys], FinishBy).ConfigureAwait(false);
+        if (failure is RequestTimeout && run.Writes.Count > 0)
+        {
+            // The decision may still take effect, so only a recovery can resolve the intents.
+            foreach (var member in batch) member.SetResult(failure);
+        }
+        else if (failure is not null)
+        {
+            Fail(failure.IsTransient ? failure : Contended);
+        }
+        else
+        {
+            for (var i = 0; i < batch.Count; i++) batch[i].SetResult(run.Failures[i]);
+            if (_decision is null) return;
+            var resolving = services.Steps.ResolveAsync([.. _staged], _decision.Attempt, isCommitted: true, Environment.DefaultDeadline);
+            if (!await resolving.ConfigureAwait(false)) _decision.IsAbandoned = true;
+        }
+    }
+
+    /// <summary>Returns null if the step is not done, in which case the attempt has failed.</summary>
+    private async ValueTask<KeyRead?> SendAsync(ClientRequest step)
+    {
+        if (Environment.Now >= _deadline) Fail(new TransactionAborted("it did not finish before its timeout"));
+        while (Failure is null)
+        {
+            var reply = await services.Steps.SendAsync(step, _deadline).ConfigureAwait(false);
+            if (step is StageIntent && reply is KeyRead { Status: StepStatus.Done } or RequestTimeout) _staged.Add(step.Key);
+            if (reply is not KeyRead read) Fail(TransactionView.Validate(step.Key, Environment.Cluster.Ring!) ?? (RequestFailure)reply);
+            else if (read.Status == StepStatus.Done) return read;
+            else if (read.Status != StepStatus.Blocked || Environment.Now >= _deadline) Fail(Contended, step.Key);
+        }
+
+        return null;
+    }
+
+    private void Hold(ref long held, long bytes)
+    {
+        held += bytes;
+        if ((services.HeldBytes += bytes) > CommitServices.HeldBytesLimit) Fail(new Overloaded(TimeSpan.FromMilliseconds(100)));
+    }
+
+    /// <summary>Records the first failure. A timeout before the decision is an abort, and must not look like an unknown outcome.</summary>
+    private void Fail(RequestFailure? failure, ReadOnlyMemory<byte> key = default)
+    {
+        if (Failure is null) (Failure, ConflictingKey) = (failure is RequestTimeout ? TimedOut : failure, key);
+    }
+}

@@ -1,0 +1,18 @@
+namespace AkkaKv.Node;
+
+/// <summary>What the attempts of one node share.</summary>
+internal sealed class CommitServices(TransactionEnvironment environment, StepSender steps)
+{
+    public const long HeldBytesLimit = 64 * 1024 * 1024;
+
+    public TransactionEnvironment Environment => environment;
+
+    public StepSender Steps => steps;
+
+    public DecisionPool Decisions { get; } = new(environment, steps);
+
+    public SnapshotMarker Snapshot { get; } = new(environment, steps);
+
+    /// <summary>The size of the values that running attempts have read or will write.</summary>
+    public long HeldBytes { get; set; }
+}

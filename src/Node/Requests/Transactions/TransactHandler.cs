@@ -1,0 +1,47 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Validates and runs <see cref="Transact"/> requests, on the engine's event loop. The caller checks access rights.</summary>
+internal sealed class TransactHandler(TransactionEngine engine)
+{
+    private const long BytesLimit = 64 * 1024 * 1024;
+
+    private readonly TransactionReservations _reservations = new(engine);
+    private long _bytes;
+
+    private IClusterClient Cluster => engine.Environment.Cluster;
+
+    /// <param name="request">The request.</param>
+    /// <param name="remaining">The time until the client's deadline; null for the request's timeout, or else the node's default.</param>
+    public async Task<ClientReply> RunAsync(Transact request, TimeSpan? remaining = null)
+    {
+        if (Validate(request) is { } invalid) return invalid;
+        var (bytes, timeout) = (TransactionLimits.BytesOf(request), remaining ?? request.Timeout ?? Cluster.RequestTimeout);
+        if (_bytes + bytes > BytesLimit) return new Overloaded(TimeSpan.FromMilliseconds(100));
+        _bytes += bytes;
+        try
+        {
+            var body = new ClientTransaction(request, Cluster);
+            var running = request is { ReservesFor.Ticks: > 0, IsReadOnly: true }
+                ? _reservations.ReserveAsync(request, body, timeout)
+                : _reservations.TryContinue(request.Reservation, body) ?? engine.RunAsync(body.ToTransaction(), timeout);
+            return await running.ConfigureAwait(false) ?? body.Reply!;
+        }
+        finally
+        {
+            _bytes -= bytes;
+        }
+    }
+
+    private RequestFailure? Validate(Transact request)
+    {
+        if (TransactionLimits.Validate(request, Cluster.ValueBytesLimit) is { } failure) return failure;
+        if (request.Keys.Any(key => ReservedKeys.Contains(key.Span)))
+            return new BadRequest("A key is reserved for the cluster's own state. Use another key.");
+        if (request is not { WriteId: { } id, IsReadOnly: false }) return null;
+        if (!RegisterWriters.HasTimestamp(id))
+            return new BadRequest("The number in a transaction's write ID must be a timestamp: Unix time in milliseconds, times 65536.");
+        return RegisterWriters.ValidateLead(id, Cluster.Time);
+    }
+}

@@ -1,0 +1,125 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Runs a node's transactions. It has no threads or sockets, and must be used on one event loop.</summary>
+/// <remarks>
+/// Transactions on different keys commit in parallel, each with its own <see cref="TransactionExecutor"/>. One that uses a key which another
+/// is going to write joins that executor's queue, so that a hot key gets batches instead of conflicts. Safety does not depend on this.
+/// </remarks>
+internal sealed class TransactionEngine
+{
+    private const int TransactionLimit = 16_384;
+
+    /// <summary>Further transactions join the shortest queue.</summary>
+    private const int ExecutorLimit = 256;
+
+    private const int TickMilliseconds = 100;
+
+    private readonly List<TransactionExecutor> _executors = [];
+
+    /// <summary>For each key that is going to be written, the last such transaction and its executor.</summary>
+    private readonly Dictionary<ReadOnlyMemory<byte>, (SubmittedTransaction Last, TransactionExecutor Executor)> _writers =
+        new(KeyComparer.Instance);
+
+    private readonly CommitServices _services;
+    private ushort _tieBreaker;
+    private bool _isTicking;
+
+    public TransactionEngine(TransactionEnvironment environment)
+    {
+        Environment = environment;
+        _services = new CommitServices(environment, new StepSender(environment));
+        _tieBreaker = (ushort)environment.NewId().GetHashCode();
+        Recovery = new IntentRecovery(environment, _services.Steps);
+    }
+
+    public static BadRequest Unsupported { get; } = new(
+        "Not every node is known to support transactions. Nothing was changed. Upgrade all nodes, with akkakv.transactions on.");
+
+    public TransactionEnvironment Environment { get; }
+
+    public IntentRecovery Recovery { get; }
+
+    /// <summary>The transactions that wait or run.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>False during a rolling upgrade from a release without transactions. Any thread may read it.</summary>
+    public bool IsSupported => Environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) == true
+        || Environment.Cluster.AllNodesSupport(NodeFeature.Transactions);
+
+    /// <summary>Runs a transaction. The caller checks access rights, and must await the task only once.</summary>
+    /// <returns>
+    /// Null if the last run of the body has committed, and <see cref="RequestTimeout"/> if it may have. After any other failure, nothing
+    /// was changed.
+    /// </returns>
+    public Task<RequestFailure?> RunAsync(Transaction transaction, TimeSpan timeout)
+    {
+        if (Validate(transaction) is { } failure) return Task.FromResult<RequestFailure?>(failure);
+        var member = new SubmittedTransaction(transaction, NextStart(), Environment.Now + (long)timeout.TotalMilliseconds);
+        var running = FindExecutor(transaction);
+        var executor = running ?? new TransactionExecutor(_services);
+        executor.Enqueue(member);
+        Count++;
+        foreach (var key in transaction.Writes) _writers[key] = (member, executor);
+        if (running is null) Environment.Detach(ExecuteAsync(executor));
+        if (!_isTicking) Environment.Detach(TickAsync());
+        return member.Task;
+    }
+
+    /// <summary>The time in milliseconds, followed by bits that make ties between transactions and between nodes unlikely.</summary>
+    private ulong NextStart() => HybridTimestamp.Of(Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds(), ++_tieBreaker).Value;
+
+    private RequestFailure? Validate(Transaction transaction)
+    {
+        if (Environment.Cluster.Ring is not { } ring) return new NotReady("it has no ring yet");
+        if (!IsSupported) return Unsupported;
+        if (transaction.Reads.Count > Transaction.MaximumKeys) return new TooManyEntries(transaction.Reads.Count, Transaction.MaximumKeys);
+        foreach (var key in transaction.Reads)
+        {
+            if (TransactionView.Validate(key, ring) is { } failure) return failure;
+        }
+
+        return Count < TransactionLimit ? null : new Overloaded(TimeSpan.FromMilliseconds(100));
+    }
+
+    private TransactionExecutor? FindExecutor(Transaction transaction)
+    {
+        foreach (var key in transaction.Writes.Concat(transaction.Reads))
+        {
+            if (_writers.TryGetValue(key, out var writer)) return writer.Executor;
+        }
+
+        return _executors.Count < ExecutorLimit ? null : _executors.MinBy(executor => executor.QueueLength);
+    }
+
+    private async Task ExecuteAsync(TransactionExecutor executor)
+    {
+        _executors.Add(executor);
+        await executor.RunAsync(OnFinished).ConfigureAwait(false);
+        _executors.Remove(executor);
+    }
+
+    private void OnFinished(SubmittedTransaction member)
+    {
+        Count--;
+        var outcome = member.Task.Result switch { null => "committed", RequestTimeout => "unknown", _ => "aborted" };
+        Environment.Meters.Transactions.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
+        foreach (var key in member.Transaction.Writes)
+        {
+            if (_writers.TryGetValue(key, out var writer) && writer.Last == member) _writers.Remove(key);
+        }
+    }
+
+    private async Task TickAsync()
+    {
+        for (_isTicking = true; Count > 0 || !_services.Decisions.IsEmpty;)
+        {
+            await Environment.Cluster.DelayAsync(TickMilliseconds).ConfigureAwait(false);
+            _services.Decisions.Tick();
+            foreach (var executor in _executors.ToList()) executor.ExpireQueued();
+        }
+
+        _isTicking = false;
+    }
+}

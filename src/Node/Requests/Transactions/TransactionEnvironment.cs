@@ -1,0 +1,36 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The node services that transactions use.</summary>
+/// <param name="Cluster">Sends the steps that never wait for an intent.</param>
+/// <param name="WaitingCluster">Sends the other steps. It has its own window, so that they cannot hold up the first kind.</param>
+/// <param name="EnableAsync">Makes the ring require <see cref="NodeFeature.Transactions"/>. Returns the failure, if any.</param>
+internal sealed record TransactionEnvironment(IClusterClient Cluster, IClusterClient WaitingCluster, Func<Task<RequestFailure?>> EnableAsync)
+{
+    public Func<Guid> NewId { get; init; } = Guid.NewGuid;
+
+    public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
+
+    /// <summary>Receives an unexpected exception of background work.</summary>
+    public required Action<Exception> Report { get; init; }
+
+    /// <summary>Monotonic milliseconds.</summary>
+    public long Now => Monotonic.Milliseconds(Cluster.Time);
+
+    /// <summary>The deadline of work that starts now, and for which no client waits.</summary>
+    public long DefaultDeadline => Now + (long)Cluster.RequestTimeout.TotalMilliseconds;
+
+    /// <summary>Lets a task run without waiting for it.</summary>
+    public async void Detach(Task task)
+    {
+        try
+        {
+            await task.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            Report(e);
+        }
+    }
+}

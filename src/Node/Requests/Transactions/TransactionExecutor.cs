@@ -1,0 +1,109 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Commits a queue of transactions that share keys, one batch at a time, and retries each batch until its deadline.</summary>
+internal sealed class TransactionExecutor(CommitServices services)
+{
+    /// <summary>A commit adds a revision for each transaction, and must stay below <see cref="RegisterInheritance.RevisionsPerRound"/>.</summary>
+    private const int BatchLimit = 128;
+
+    /// <summary>A batch that only reads is cheap to repeat, so it locks its keys only after this many conflicts.</summary>
+    private const int OptimisticReads = 3;
+
+    private const int SplitConcurrency = 8;
+
+    private readonly List<SubmittedTransaction> _queue = [];
+
+    public int QueueLength => _queue.Count;
+
+    public void Enqueue(SubmittedTransaction transaction) => _queue.Add(transaction);
+
+    /// <summary>Fails the queued transactions whose deadline has passed.</summary>
+    public void ExpireQueued() => Expire([.. _queue], CommitAttempt.Contended);
+
+    /// <summary>Runs until the queue is empty.</summary>
+    /// <param name="onFinished">Called for each transaction once its intents are gone.</param>
+    public async Task RunAsync(Action<SubmittedTransaction> onFinished)
+    {
+        while (_queue.Count > 0)
+        {
+            var batch = TakeBatch();
+            await CommitAsync([.. batch]).ConfigureAwait(false);
+            batch.ForEach(onFinished);
+        }
+    }
+
+    private List<SubmittedTransaction> TakeBatch()
+    {
+        var (count, keys) = (1, KeysOf(_queue[0].Transaction));
+        while (count < Math.Min(_queue.Count, BatchLimit) && (keys += KeysOf(_queue[count].Transaction)) <= Transaction.MaximumKeys) count++;
+        var batch = _queue[..count];
+        _queue.RemoveRange(0, count);
+        return batch;
+
+        // A transaction that asks for locks waits for its client, so it runs alone.
+        static int KeysOf(Transaction transaction) =>
+            transaction.LocksKeys ? Transaction.MaximumKeys + 1 : Math.Max(transaction.Reads.Count, transaction.Writes.Count);
+    }
+
+    private async ValueTask CommitAsync(List<SubmittedTransaction> batch)
+    {
+        try
+        {
+            await RetryAsync(batch).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            services.Environment.Report(e);
+            foreach (var member in batch) member.TrySetResult(new RequestTimeout(0, 0) { Cause = "The node failed; see its log." });
+        }
+    }
+
+    private async ValueTask RetryAsync(List<SubmittedTransaction> batch)
+    {
+        var (isLocking, conflicts, failures) = (batch[0].Transaction.LocksKeys, 0, 0);
+        var reads = batch.SelectMany(member => member.Transaction.Reads).Distinct(KeyComparer.Instance).ToList();
+        for (RequestFailure cause = CommitAttempt.Contended; Expire(batch, cause) > 0;)
+        {
+            var attempt = new CommitAttempt(services, batch, isLocking);
+            await attempt.RunAsync(reads).ConfigureAwait(false);
+            if (attempt.Failure is null) return;
+            cause = attempt.Failure;
+            if (cause == CommitAttempt.Contended)
+            {
+                services.Environment.Meters.TransactionConflicts.Add(1);
+                if (attempt.Run is { } run) reads = [.. run.Reads];
+                if (attempt.ConflictingKey.IsEmpty) continue;
+                // An older attempt has the key. Waiting for it is safe now that this one has no intents.
+                if (isLocking) await services.Steps.ReadAsync(attempt.ConflictingKey, batch.Min(one => one.Deadline)).ConfigureAwait(false);
+                isLocking |= ++conflicts >= OptimisticReads || attempt.Run?.Writes.Count > 0;
+            }
+            else if (batch.Count > 1)
+            {
+                // The failure may concern only one of them.
+                await StepSender.ForEachAsync(batch, member => CommitAsync([member]), SplitConcurrency).ConfigureAwait(false);
+            }
+            else if (cause.IsTransient)
+            {
+                await services.Steps.BackOffAsync(failures++).ConfigureAwait(false);
+            }
+            else
+            {
+                batch[0].SetResult(cause);
+            }
+        }
+    }
+
+    /// <summary>Fails the transactions whose deadline has passed, removes all that have a response, and counts the others.</summary>
+    private int Expire(List<SubmittedTransaction> transactions, RequestFailure cause)
+    {
+        foreach (var member in transactions)
+        {
+            if (member.Deadline <= services.Environment.Now) member.TrySetResult(cause);
+        }
+
+        transactions.RemoveAll(static member => member.Task.IsCompleted);
+        return transactions.Count;
+    }
+}

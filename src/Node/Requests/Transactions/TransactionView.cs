@@ -1,0 +1,72 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The keys during one run of a transaction's body. A key that has not been loaded appears to be missing.</summary>
+internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
+{
+    private static readonly KeyRead _missing = new(0);
+
+    private readonly HashSet<ReadOnlyMemory<byte>> _keys = new(KeyComparer.Instance);
+    private readonly Dictionary<ReadOnlyMemory<byte>, StoredValue?> _writes = new(KeyComparer.Instance);
+    private long _writeBytes;
+
+    public long Now => batch.Now;
+
+    /// <summary>Set once the body has used an ordinary key or exceeded a limit. Nothing is then committed, so it should stop.</summary>
+    public RequestFailure? Failure { get; private set; }
+
+    /// <summary>True if the run has used a key that was not loaded, and may therefore be repeated.</summary>
+    public bool HasGuessed => batch.Guessed.Count > 0;
+
+    public bool HasWrites => _writes.Count > 0;
+
+    /// <summary>Why transactions cannot use a key; null if they can.</summary>
+    public static RequestFailure? Validate(ReadOnlyMemory<byte> key, Ring ring) =>
+        key.Length is < 1 or > KeyLimits.MaximumBytes ? new KeyTooLarge(key.Length, KeyLimits.MaximumBytes)
+        : ring.Conflicts.AllowsTransactions(key.Span) ? null
+        : ring.Conflicts.IsBecomingStrong(key.Span) ? new NotReady($"{TransactionEvaluator.Describe(key)} is still becoming strong")
+        : new BadRequest(
+            $"A transaction needs strong keys, but {TransactionEvaluator.Describe(key)} is ordinary. Nothing was changed. "
+            + "Use a prefix that `akkakv cluster rules` lists as strong, or make one strong: "
+            + "`akkakv cluster rule PREFIX strong`, then `akkakv cluster commit`.");
+
+    /// <summary>A key's value. Unlike <see cref="Read"/>, it does not depend on the stored state of a key that has been written.</summary>
+    public StoredValue? Get(ReadOnlyMemory<byte> key) =>
+        !TryUse(key) ? null : _writes.TryGetValue(key, out var written) ? written : batch.Get(key);
+
+    public KeyRead Read(ReadOnlyMemory<byte> key)
+    {
+        var read = (TryUse(key) ? batch.Read(key) : null) ?? _missing;
+        return _writes.TryGetValue(key, out var written) ? new KeyRead(read.Revision + 1) { Value = written } : read;
+    }
+
+    public void Set(ReadOnlyMemory<byte> key, StoredValue? value)
+    {
+        if (!TryUse(key)) return;
+        _writeBytes += (value?.Bytes.Length ?? 0) - (_writes.GetValueOrDefault(key)?.Bytes.Length ?? 0);
+        _writes[key] = value;
+        if (_writeBytes > Transaction.MaximumWriteBytes) Failure = new RequestTooLarge(_writeBytes, Transaction.MaximumWriteBytes);
+    }
+
+    /// <summary>Undoes the writes so far. The reads are still validated, so an error that the body returns is a real one.</summary>
+    public void DiscardWrites()
+    {
+        _writes.Clear();
+        _writeBytes = 0;
+    }
+
+    /// <summary>Makes the writes visible to the following transactions of the batch.</summary>
+    internal void End()
+    {
+        if (Failure is not null) return;
+        foreach (var (key, value) in _writes) batch.Set(key, value);
+    }
+
+    private bool TryUse(ReadOnlyMemory<byte> key)
+    {
+        if (Failure is not null || !_keys.Add(key)) return Failure is null;
+        Failure = _keys.Count > Transaction.MaximumKeys ? new TooManyEntries(_keys.Count, Transaction.MaximumKeys) : Validate(key, batch.Ring);
+        return Failure is null;
+    }
+}
