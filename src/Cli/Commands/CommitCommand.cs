@@ -7,22 +7,22 @@ using AkkaKv.Node;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// <c>akkakv cluster commit</c>. A strong rule takes effect a few ring epochs after its commit, so the command waits for it. The commit
+/// <c>akkakv cluster commit</c>. Keys become strong or ordinary a few ring epochs after the commit, so the command waits. The commit
 /// has succeeded either way: a rule that is still pending produces a warning, not a failure.
 /// </summary>
 internal static class CommitCommand
 {
     private const string Description =
-        "Apply the staged changes. Waits up to --timeout for new strong rules to take effect. Partition moves continue in the background.";
+        "Apply the staged changes. Waits up to --timeout for new rules to take effect. Partition moves continue in the background.";
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     public static Command Create(Terminal terminal)
     {
-        var noWait = new Option<bool>("--no-wait") { Description = "Do not wait for strong rules to take effect" };
+        var noWait = new Option<bool>("--no-wait") { Description = "Do not wait for rules to take effect" };
         var command = new Command("commit", Description) { noWait };
-        var client = new ClientOptions(command, RequestTimeout, "How long to wait for the commit, and then for strong rules");
+        var client = new ClientOptions(command, RequestTimeout, "How long to wait for the commit, and then for rules");
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
@@ -38,7 +38,7 @@ internal static class CommitCommand
             // Rules do not advance while partitions move, which can take hours.
             if (pending.Count > 0 && commit.Moves == 0 && !parsed.GetValue(noWait))
             {
-                if (!isJson) terminal.Error.WriteLine("Waiting for strong rules to take effect...");
+                if (!isJson) terminal.Error.WriteLine("Waiting for rules to take effect...");
                 pending = await WaitForRulesAsync(connection, commit, client.TimeoutOf(parsed), terminal.Time, cancellationToken);
             }
 
@@ -82,10 +82,10 @@ internal static class CommitCommand
 
     private static void ReportRules(CommitResponse commit, IReadOnlyList<string> pending, CommandText commands, Terminal terminal)
     {
-        foreach (var prefix in commit.PendingRules.Except(pending)) terminal.WriteLine($"The strong rule for '{prefix}' is in effect.");
+        foreach (var prefix in commit.PendingRules.Except(pending)) terminal.WriteLine($"The rule for '{prefix}' is in effect.");
         if (pending.Count == 0) return;
         terminal.Warn(
-            string.Join('\n', pending.Select(prefix => $"The strong rule for '{prefix}' is committed but still pending.")),
+            string.Join('\n', pending.Select(prefix => $"The rule for '{prefix}' is committed but still pending.")),
             commands.Complete("It takes effect once all nodes are up and in sync. Run `akkakv cluster rules` to check."));
     }
 }

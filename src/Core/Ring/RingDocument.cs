@@ -162,6 +162,9 @@ public sealed record RingDocument
     /// </summary>
     public ImmutableArray<NodeFeature> Features { get; init; } = [];
 
+    /// <summary>A rule change that waits for transactions; null for none.</summary>
+    internal DeferredRules? DeferredRules { get; init; }
+
     /// <summary>The users and the access mode. Contains password hashes, and is never sent to clients.</summary>
     internal AccessPolicy Access { get; init; } = AccessPolicy.Empty;
 

@@ -29,11 +29,9 @@ public static class RingCodec
             Name = dataCenter.Name,
             Replicas = (uint)dataCenter.Replicas,
         }));
-        wire.ConflictRules.AddRange(ring.ConflictRules.Select(rule => new Wire.ConflictRule
-        {
-            Prefix = ByteString.CopyFrom(rule.Prefix.AsSpan()),
-            Policy = (uint)rule.Policy,
-        }));
+        wire.ConflictRules.AddRange(ring.ConflictRules.Select(ToWire));
+        if (ring.DeferredRules is { } deferred)
+            wire.DeferredRules = new() { Rules = { deferred.Rules.Select(ToWire) }, KnownInEpoch = (ulong)deferred.KnownInEpoch };
         foreach (var partition in ring.Partitions)
         {
             var wirePartition = new Wire.Partition { ChangedInEpoch = (ulong)partition.ChangedInEpoch, Phase = (uint)partition.Phase };
@@ -65,8 +63,8 @@ public static class RingCodec
                 ReadQuorum = (int)wire.ReadQuorum,
                 ContextKey = [.. wire.ContextKey.Span],
                 DataCenters = [.. wire.DataCenters.Select(wished => new DataCenterReplicas(wished.Name, (int)wished.Replicas))],
-                ConflictRules =
-                    [.. wire.ConflictRules.Select(rule => new ConflictRule([.. rule.Prefix.Span], (ConflictPolicy)rule.Policy))],
+                ConflictRules = [.. wire.ConflictRules.Select(FromWire)],
+                DeferredRules = wire.DeferredRules is { } next ? new([.. next.Rules.Select(FromWire)], (long)next.KnownInEpoch) : null,
                 Generation = (int)wire.Generation,
                 RevisionFloor = (long)wire.RevisionFloor,
                 PartitionsWanted = (int)wire.PartitionsWanted,
@@ -80,6 +78,11 @@ public static class RingCodec
             throw new InvalidDataException($"Cannot decode {bytes.Length} bytes as a ring: {e.Message}", e);
         }
     }
+
+    private static Wire.ConflictRule ToWire(ConflictRule rule) =>
+        new() { Prefix = ByteString.CopyFrom(rule.Prefix.AsSpan()), Policy = (uint)rule.Policy };
+
+    private static ConflictRule FromWire(Wire.ConflictRule wire) => new([.. wire.Prefix.Span], (ConflictPolicy)wire.Policy);
 
     private static Wire.RingMember ToWire(RingMember member)
     {

@@ -217,6 +217,7 @@ public static class AkkaKvHosting
             Transactions = node.Transactions,
         };
         node.Transactions.Report = failure => system.Log.Log(Akka.Event.LogLevel.ErrorLevel, failure, "A transaction failed unexpectedly");
+        node.Transactions.StartSweeping();
         var router = system.ActorOf(
             RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Lifecycle, path), "kv");
         var supervisor = system.ActorOf(NodeSupervisorActor.Props(node, path, router), "akkakv");

@@ -33,6 +33,11 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         {
             ExpiredBy = () => node.Clocks.DropsBefore,
             CopiesFound = copiesFound,
+            KeepsTransactionState = key =>
+            {
+                disk.TransactionRows.Note(key, hasState: true);
+                return node.Ring?.Conflicts.HasBecomeOrdinary(key.Span) != true;
+            },
             BeforeRemoving = (token, record) => merges[StoreIndex.Of(token, merges.Length)].BeforeRemoving(token, record),
         };
         Server = new RepairServer(disk.Leaves.IsEmpty ? null : new MerkleTree(disk.Leaves), rows, this, Reads)

@@ -64,6 +64,8 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <summary>The hints that this node holds for other nodes.</summary>
     public HintIndex Hints { get; } = new();
 
+    public TransactionRows TransactionRows { get; } = new();
+
     /// <summary>Stores the ring.</summary>
     public RingStorage Ring { get; }
 

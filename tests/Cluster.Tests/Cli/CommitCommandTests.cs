@@ -14,7 +14,7 @@ public sealed class CommitCommandTests
         var (run, requests) = await CommitAsync([Pending, Stale, Pending, Active]);
 
         Assert.Equal((ExitCode.Success, 4), (run.ExitCode, requests));
-        Assert.Equal("ring epoch: 5\nmoves: 0\nThe strong rule for 'lock/' is in effect.\n", run.Text);
+        Assert.Equal("ring epoch: 5\nmoves: 0\nThe rule for 'lock/' is in effect.\n", run.Text);
     }
 
     [Theory]
@@ -26,7 +26,7 @@ public sealed class CommitCommandTests
         var (run, requests) = await CommitAsync([response, "not JSON"], options);
 
         Assert.Equal((ExitCode.Success, expectedRequests), (run.ExitCode, requests));
-        Assert.Contains("The strong rule for 'lock/' is committed but still pending.", run.Error, StringComparison.Ordinal);
+        Assert.Contains("The rule for 'lock/' is committed but still pending.", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]

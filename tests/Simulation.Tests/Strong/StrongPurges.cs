@@ -7,18 +7,18 @@ namespace AkkaKv.Simulation.Tests;
 /// and all replicas hold the same tombstone, the purge number is raised everywhere. Each replica then removes the record unless it has
 /// changed.
 /// </summary>
-internal sealed class StrongPurges(StrongRun run)
+internal sealed class StrongPurges(Simulation simulation, StrongBug bug, Action<string> cover)
 {
-    private Simulation Simulation => run.Simulation;
+    private Simulation Simulation => simulation;
 
     public void Purge(string key)
     {
         var (token, owners) = (Simulation.TokenOf(key), Simulation.OwnersOf(key));
         var number = Simulation.Ring.PartitionOf(token);
         if (!Simulation.Nodes.All(node => node.IsUp && !node.IsPaused && node.Ring == Simulation.Ring)) return;
-        if (run.Bug != StrongBug.PurgedBesideStrayCopy && Simulation.Nodes.Any(node => !owners.Contains(node) && node.Disk.RowOf(key) is not null)) return;
+        if (bug != StrongBug.PurgedBesideStrayCopy && Simulation.Nodes.Any(node => !owners.Contains(node) && node.Disk.RowOf(key) is not null)) return;
         var hashes = owners.Select(owner => TombstoneOf(owner, key)).OfType<ulong>().ToList();
-        var needed = run.Bug == StrongBug.PurgedByMajority ? (owners.Count / 2) + 1 : owners.Count;
+        var needed = bug == StrongBug.PurgedByMajority ? (owners.Count / 2) + 1 : owners.Count;
         if (hashes.Count < needed || hashes.Distinct().Count() > 1) return;
 
         var purge = Simulation.Nodes.Max(node => node.Replica.Purges.NumberOf(token)) + 1;
@@ -36,11 +36,11 @@ internal sealed class StrongPurges(StrongRun run)
 
     private void Remove(SimNode owner, string key, ulong hash, ulong purge, long ring)
     {
-        if (run.Bug is StrongBug.PurgedWithoutRounds or StrongBug.PurgedWithoutStamps or StrongBug.PurgedWithoutRevisions)
+        if (bug is StrongBug.PurgedWithoutRounds or StrongBug.PurgedWithoutStamps or StrongBug.PurgedWithoutRevisions)
         {
             if (TombstoneOf(owner, key) != hash) return;
             var floor = RegisterCodec.Decode(owner.Disk.RowOf(key)!.Value).Floor;
-            owner.Replica.Purges.RaiseFloor(Simulation.TokenOf(key), run.Bug switch
+            owner.Replica.Purges.RaiseFloor(Simulation.TokenOf(key), bug switch
             {
                 StrongBug.PurgedWithoutRounds => floor with { Round = 0 },
                 StrongBug.PurgedWithoutStamps => floor with { Stamp = 0 },
@@ -53,7 +53,7 @@ internal sealed class StrongPurges(StrongRun run)
         var remove = new RemoveRequest(RowKey.Of(Encoding.UTF8.GetBytes(key)), hash) { PurgeNumber = purge, ExpiredBy = null, RingEpoch = ring };
         owner.Replica.Handle(remove, null, DotSet.Empty, (reply, _) =>
         {
-            if (reply is PurgeApplied { IsChanged: true }) run.Cover("purged");
+            if (reply is PurgeApplied { IsChanged: true }) cover("purged");
         });
     }
 }

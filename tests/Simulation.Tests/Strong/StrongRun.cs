@@ -180,7 +180,7 @@ internal sealed class StrongRun
         faults.Begin();
         var clients = StartClients();
         NowAndThen(_shape.PreparePartitionEvery, () => PreparePartition(Chance.OneOf(Keys)));
-        NowAndThen(_shape.PurgeEvery, () => new StrongPurges(this).Purge(Chance.OneOf(Keys)));
+        NowAndThen(_shape.PurgeEvery, () => new StrongPurges(Simulation, Bug, Cover).Purge(Chance.OneOf(Keys)));
         NowAndThen(_shape.GiveEvery, () => Give(Chance.OneOf(Simulation.Nodes), Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
         NowAndThen(_shape.LoseEvery, () => _disks.Lose(Chance.OneOf(Simulation.OwnersOf(Keys[0]))));
         if (Bug == StrongBug.RestoredCopyKeepsRows) NowAndThen(_shape.LoseEvery, () => _disks.BackUp(Chance.OneOf(Simulation.OwnersOf(Keys[0]))));

@@ -122,6 +122,7 @@ internal sealed class SimNode : ICoordinatorPort
                 Overdue = Overdue,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 RecoverIntent = (key, attempt) => Later(10, () => Transactions.Engine.Recovery.Begin(key, attempt)),
+                ReadThroughRouter = async (read, then) => then(await Transactions.SendAsync(read)),
                 HasKeyIndex = _ => true,
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
                 AdoptPurge = (token, number) => Later(500, () => Replica.Purges.Adopt(token, number)),

@@ -45,9 +45,15 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
     public bool TrySend(RoutedRequest<SimCaller> routed)
     {
         var (call, number, target, epoch) = (routed.Client.Call, routed.Number, routed.Target, routed.RingEpoch);
-        var request = AsSent(routed);
         var remaining = routed.Deadline - Monotonic.Milliseconds(_node.Time);
         _node.Sweep();
+        if (routed.Request is ListKeys list)
+        {
+            _node.Later(10, () => _node.Coordinate(list, remaining, reply => _node.Later(10, () => _router.OnResponse(number, reply))));
+            return true;
+        }
+
+        var request = AsSent(routed);
         if (target == _node.Id)
         {
             _node.Later(10, () => _node.Coordinate(call, request, remaining, reply => _node.Later(10, () => _router.OnResponse(number, reply))));

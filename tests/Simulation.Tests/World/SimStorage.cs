@@ -38,6 +38,7 @@ internal class SimStorage : IStorePort, IStoreObserver
             },
             Observer = this,
             Changes = node.Watches?.Log,
+            TransactionRows = TransactionRows,
         };
         _replica.SetRing(node.Ring);
     }
@@ -47,6 +48,8 @@ internal class SimStorage : IStorePort, IStoreObserver
 
     /// <summary>The real hint index.</summary>
     public HintIndex Hints { get; } = new();
+
+    public TransactionRows TransactionRows { get; } = new();
 
     public PurgeTable Purges { get; }
 

@@ -34,6 +34,12 @@ internal sealed class Trace
         Get get => $"Get {Text(get.Key)} R={get.R}{(get.Context.IsEmpty ? "" : " floor")}{(get.IsStrict ? " strict" : "")}",
         Acquire acquire => $"Acquire {Text(acquire.Key)} {acquire.Holder.ToString()[..8]} {acquire.FencingToken}",
         Release release => $"Release {Text(release.Key)} {release.Holder.ToString()[..8]}",
+        ReadKey read => $"{(read.IsValidation ? "validate" : "ReadKey")} {Text(read.Key)}",
+        StageIntent stage => $"stage {Text(stage.Key)} {Short(stage.Intent)} if {stage.ExpectedTag}",
+        ResolveIntent resolve => $"{(resolve.IsCommitted ? "apply" : "discard")} {Text(resolve.Key)} {Short(resolve.Attempt)}",
+        Intent intent => $"{(intent.Changes == 0 ? "lock" : "intent")} {Short(intent.Attempt)}",
+        AttemptId attempt => $"{attempt.Decision.ToString()[..8]}.{attempt.Number}",
+        KeyRead read => $"{read.Status} tag {read.Tag}",
         WriteRequest write => $"{write.GetType().Name} {Text(write.Key)} W={write.W}{(write.Context.IsEmpty ? "" : " context")} "
             + $"{write.Condition.Kind} {write.WriteId?.Number}{(write.WriteId?.IsRetry == true ? " again" : "")}",
         ReplicaRead read => $"read {Text(read.Key)}",
@@ -46,7 +52,7 @@ internal sealed class Trace
         RegisterVote { Record.IsEmpty: false } vote => $"yes, {Short(RegisterCodec.Decode(vote.Record))}",
         RegisterVote vote => $"{(vote.IsGranted ? "yes" : "no")}, {Short(vote.Promised)} is promised",
         RegisterRecord record => $"{Short(record.Accepted)} revision {record.Register.Revision} {(record.Register.IsDeleted ? "deleted" : Text(record.Register.Value))}, "
-            + $"{Short(record.Promised)} is promised",
+            + $"{Short(record.Promised)} is promised {(record.Register.Intent is { } staged ? Short(staged) : "")}",
         Ballot ballot => string.Create(CultureInfo.InvariantCulture, $"{ballot.Round}.{ballot.Proposer % 1000}"),
         ReplicaRecord record => $"record {RecordCodec.Decode(record.Record)}",
         ReplicaStore store => $"store {Text(store.Key)} {RecordCodec.Decode(store.Record)}{(store.HintFor == default ? "" : $" for {store.HintFor}")}",
@@ -62,5 +68,5 @@ internal sealed class Trace
         if (IsOn) _lines.Add(string.Create(CultureInfo.InvariantCulture, $"{_events.Now / 1000.0,10:0.000} ms  {what}"));
     }
 
-    private static string Text(ReadOnlyMemory<byte> key) => Encoding.UTF8.GetString(key.Span);
+    private static string Text(ReadOnlyMemory<byte> key) => string.Concat(Encoding.UTF8.GetString(key.Span).Select(c => char.IsControl(c) ? '.' : c));
 }

@@ -42,6 +42,9 @@ public sealed record ListKeys : IClientRequest
 
     /// <summary>How long the node waits before it returns <see cref="RequestTimeout"/>; null for the node's default.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    /// <summary>True for the node's own listings, which include hidden keys. Not serialized.</summary>
+    internal bool IsFromNode { get; init; }
 }
 
 /// <summary>A page of keys in ascending byte order.</summary>

@@ -297,10 +297,10 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 
     private MoveReport OwnReport() => _moves.Report(_node.Self, _disk.AppliedRing.Epoch, _node.Ring, _disk.Hints, _repairs.IsComparedSince);
 
-    /// <summary>True while partitions move, members join or leave, or keys become strong, so that a next step may be due.</summary>
+    /// <summary>True while partitions move, members join or leave, or rules change, so that a next step may be due.</summary>
     private static bool IsUnsettled(RingDocument ring) =>
         ring.Partitions.Any(partition => partition.Phase != MovePhase.None)
-        || ring.ConflictRules.Any(rule => ConflictPolicies.IsBecoming(rule.Policy))
+        || RuleChange.PendingPrefixes(ring).Any()
         || ring.PartitionsWanted != 0
         || ring.Members.Any(member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
 

@@ -61,10 +61,12 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="published">Receives the replica, so that the coordinator on this loop can read cached rows; may be null.</param>
     /// <param name="changes">Receives the changed keys, for watchers; may be null.</param>
     /// <param name="metadata">Writes purge numbers and dot epochs; null to create a writer for this store.</param>
+    /// <param name="transactionRows">Receives the keys that hold intents or before-images; may be null.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
-        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null)
+        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null,
+        TransactionRows? transactionRows = null)
     {
         _stores = stores;
         _keyIndexes = keyIndexes.IsDefault ? [] : keyIndexes;
@@ -84,6 +86,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
             Hints = hints,
             Gate = gate,
             Changes = changes,
+            TransactionRows = transactionRows,
             OnRingApplied = taken is null ? null : epoch => taken.Note(index, epoch),
         };
     }
@@ -114,9 +117,11 @@ internal sealed class StorageActor : ActorBase, IStorePort
     public static Props Props(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
-        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null) =>
+        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null,
+        TransactionRows? transactionRows = null) =>
         Akka.Actor.Props.Create(() => new StorageActor(
-            stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes, metadata));
+            stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes, metadata,
+            transactionRows));
 
     /// <inheritdoc/>
     protected override void PreStart() => _published?.Value = _replica;

@@ -83,6 +83,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 PurgeOf = token => disk.Directory.Purges.Current.ValueOf(token),
                 AdoptPurge = (token, number) => AdoptPurge(disk, token, number),
                 RecoverIntent = (key, attempt) => path.Transactions.Recover(key, attempt),
+                ReadThroughRouter = (read, then) => path.Transactions.Read(read, reply => _self.Tell(new RoutedRead(reply, then), _self)),
                 SpeedChanged = slow => peers.NoteSlow(sender, slow),
             },
             this)
@@ -90,6 +91,9 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             Ring = node.Ring,
         };
     }
+
+    private sealed record RoutedRead(ClientReply Reply, Action<ClientReply> Then)
+        : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed class Sweep : IDeadLetterSuppression;
 
@@ -146,6 +150,9 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 break;
             case ReadRegister read:
                 _coordinator.ReadRegister(read.Key, read.RingEpoch, read.Then);
+                break;
+            case RoutedRead routed:
+                routed.Then(routed.Reply);
                 break;
             case Sweep:
                 _sweeper.End();

@@ -79,7 +79,7 @@ internal sealed class Ring
         _names.Add(VersionActor.Restore, "restored");
         DataCenters = document.DataCenters.IsEmpty ? [""] : [.. document.DataCenters.Select(dataCenter => dataCenter.Name)];
         Quorums = RingCopies.QuorumsOf(document);
-        Conflicts = new ConflictPolicies(document.ConflictRules, document.Features.Contains(NodeFeature.Transactions));
+        Conflicts = new ConflictPolicies(document);
         Names = NameOf;
         LongestNameBytes = _names.Values.Max(Encoding.UTF8.GetByteCount);
         ByName = (one, other) => string.CompareOrdinal(NameOf(one.Actor.Replica), NameOf(other.Actor.Replica)) is var order && order != 0

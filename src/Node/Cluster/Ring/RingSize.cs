@@ -26,7 +26,8 @@ internal static class RingSize
     public static RingDocument Marked(RingDocument ring)
     {
         var most = MostOf(ring.Partitions.Length, ring.Replicas) + 200L * ring.Members.Length
-            + ring.ConflictRules.Sum(rule => rule.Prefix.Length + 10L) + AccessPolicyCodec.Encode(ring.Access).Length;
+            + ring.ConflictRules.Concat(ring.DeferredRules?.Rules ?? []).Sum(rule => rule.Prefix.Length + 10L)
+            + AccessPolicyCodec.Encode(ring.Access).Length;
         return most <= SmallBytes || RingCodec.Encode(ring).Length <= SmallBytes ? ring : ring.Needing(NodeFeature.LargeRings);
     }
 }

@@ -74,7 +74,7 @@ internal sealed record CommitResponse
     [Description("Partition moves that continue in the background.")]
     public int Moves { get; set; }
 
-    [Description("Prefixes whose strong rule is committed but not yet in effect.")]
+    [Description("Prefixes whose rule is committed but not yet in effect.")]
     public IReadOnlyList<string> PendingRules { get; set; } = [];
 }
 
@@ -85,7 +85,7 @@ internal sealed record RulesResponse
 
     public IReadOnlyList<RuleInfo> Rules { get; set; } = [];
 
-    [Description("Prefixes whose strong rule is committed but not yet in effect.")]
+    [Description("Prefixes whose rule is committed but not yet in effect.")]
     public IReadOnlyList<string> PendingRules { get; set; } = [];
 }
 

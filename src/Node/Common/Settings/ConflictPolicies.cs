@@ -20,14 +20,24 @@ internal sealed class ConflictPolicies
 
     private readonly ImmutableArray<ConflictRule> _rules;
 
-    /// <param name="rules">The ring's rules.</param>
-    /// <param name="hasTransactions">True once the ring requires transactions, whose own keys then stay strong without a rule.</param>
+    /// <summary>The policies after a change that waits for transactions; null if there is none.</summary>
+    private readonly ConflictPolicies? _deferred;
+
+    /// <exception cref="InvalidDataException">The ring's rules are invalid.</exception>
+    public ConflictPolicies(RingDocument ring)
+        : this(ring.ConflictRules)
+    {
+        // The hidden keys of transactions stay strong after the last strong rule is removed.
+        HasStrong |= ring.Features.Contains(NodeFeature.Transactions);
+        _deferred = ring.DeferredRules is { } next ? new(ring with { ConflictRules = next.Rules, DeferredRules = null }) : null;
+    }
+
     /// <exception cref="InvalidDataException">Two rules have the same prefix, or a rule has an unknown policy.</exception>
-    public ConflictPolicies(ImmutableArray<ConflictRule> rules, bool hasTransactions = false)
+    public ConflictPolicies(ImmutableArray<ConflictRule> rules)
     {
         _rules = [.. rules.OrderByDescending(rule => rule.Prefix.Length)];
         HasBecoming = rules.Any(rule => IsBecoming(rule.Policy));
-        HasStrong = hasTransactions || rules.Any(rule => rule.Policy == ConflictPolicy.Strong);
+        HasStrong = rules.Any(rule => rule.Policy == ConflictPolicy.Strong);
         if (rules.Select(rule => Convert.ToHexString(rule.Prefix.AsSpan())).Distinct().Count() < rules.Length)
             throw new InvalidDataException("The ring has two conflict rules for the same prefix.");
         if (rules.FirstOrDefault(rule => !Enum.IsDefined(rule.Policy)) is { } unknown)
@@ -62,7 +72,7 @@ internal sealed class ConflictPolicies
     public bool IsStrong(ReadOnlySpan<byte> key) => HasStrong && Of(key) == ConflictPolicy.Strong;
 
     /// <summary>True if new transactions may use a key.</summary>
-    public bool AllowsTransactions(ReadOnlySpan<byte> key) => IsStrong(key);
+    public bool AllowsTransactions(ReadOnlySpan<byte> key) => IsStrong(key) && _deferred?.IsStrong(key) != false;
 
     /// <summary>For a key that is known to have been strong, true if this ring is from after that time.</summary>
     public bool HasBecomeOrdinary(ReadOnlySpan<byte> key) => !IsStrong(key) && !IsBecomingStrong(key);

@@ -198,12 +198,8 @@ internal static class ChangeEndpoints
         Policy = ConflictPolicies.NameOf(rule.Policy),
     };
 
-    /// <summary>Lists the prefixes whose strong rule is committed but not yet in effect.</summary>
     private static string[] PendingRules(RingDocument ring) =>
-    [
-        .. ring.ConflictRules.Where(rule => ConflictPolicies.IsBecoming(rule.Policy))
-            .Select(rule => Encoding.UTF8.GetString(rule.Prefix.AsSpan())),
-    ];
+        [.. RuleChange.PendingPrefixes(ring).Select(prefix => Encoding.UTF8.GetString(prefix.AsSpan())).Distinct()];
 
     private static async Task CommittedAsync(HttpContext http, Task<RingDocument> change)
     {

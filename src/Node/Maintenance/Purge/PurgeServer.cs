@@ -68,6 +68,9 @@ internal sealed class PurgeServer(
     /// </summary>
     public Action<Token, Record> BeforeRemoving { get; init; } = (_, _) => { };
 
+    /// <summary>Called with each key whose record has an intent or a before-image. Returns false if the key has become ordinary.</summary>
+    public Func<ReadOnlyMemory<byte>, bool> KeepsTransactionState { get; init; } = _ => true;
+
     /// <summary>Executes one step.</summary>
     public async Task<ReplicaReply> HandleAsync(PurgeRequest request, CancellationToken cancellation)
     {
@@ -116,7 +119,7 @@ internal sealed class PurgeServer(
         {
             await disk.SpendAsync(row.Key.Length + row.Value.Length, cancellation).ConfigureAwait(false);
             var outline = RecordOutline.Of(row.Value.Span);
-            if (IsToRemove(row.Value, outline, expiredBy) || ToPrune(row.Value, outline) is not null) return true;
+            if (IsToRemove(row, outline, expiredBy) || ToPrune(row.Value, outline) is not null) return true;
         }
 
         return false;
@@ -142,15 +145,16 @@ internal sealed class PurgeServer(
     }
 
     /// <summary>True if a purge could remove a record. Only strong keys and records with siblings need to be decoded.</summary>
-    private static bool IsToRemove(ReadOnlyMemory<byte> row, in RecordOutline outline, long? expiredBy)
+    private bool IsToRemove(StorageRow row, in RecordOutline outline, long? expiredBy)
     {
+        if (outline.HasTransactionState && KeepsTransactionState(RowKey.KeyOf(row.Key))) return false;
         if (outline.Siblings == 1)
         {
             var isGone = outline.Values == 0 || outline.LatestExpiry <= expiredBy;
             if (!isGone || !outline.IsRegister) return isGone;
         }
 
-        var record = RecordCodec.Decode(row);
+        var record = RecordCodec.Decode(row.Value);
         if (!outline.IsRegister) return record.IsGone(expiredBy);
         var retainedAfter = expiredBy - RecordClassifier.StrongRetentionMilliseconds;
         return record.IsGone(retainedAfter) && record.LatestTimestamp.UnixMilliseconds <= retainedAfter;
@@ -193,7 +197,7 @@ internal sealed class PurgeServer(
             last = token;
             bytes += row.Key.Length + row.Value.Length;
             var outline = RecordOutline.Of(row.Value.Span);
-            if (!IsToRemove(row.Value, outline, expiredBy)) continue;
+            if (!IsToRemove(row, outline, expiredBy)) continue;
             var key = RowKey.KeyOf(row.Key);
             tokens.Add(token);
             hashes.Add(outline.IsRegister

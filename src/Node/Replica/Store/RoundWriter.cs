@@ -45,6 +45,8 @@ internal sealed class RoundWriter(
     /// <summary>Knows which keys are watched; null if this replica publishes no changes.</summary>
     public IChangeSink? Changes { get; set; }
 
+    public TransactionRows? TransactionRows { get; set; }
+
     /// <summary>A test hook; null in production.</summary>
     public IStoreObserver? Observer { get; set; }
 
@@ -301,6 +303,7 @@ internal sealed class RoundWriter(
     {
         var (vote, next) = RegisterAcceptor.Vote(request, row.Borrowed, merge.Purges.FloorOf(row.Id.Token));
         if (next is { } record) round.Replace(row, record, isVisible: request is RegisterAccept && !KeepsWatchedValue(row, record));
+        if (next is { } stored) TransactionRows?.Note(row.Id.Key, RecordOutline.Of(stored.Span).HasTransactionState);
         var isDurable = request is RegisterQuery && !row.IsChanged && _committing?.HasChanged(row.Id) != true;
         if (vote.IsGranted && !isDurable) round.ReplyAfterCommit(write, vote);
         else ReplyNow(write, vote);
@@ -324,8 +327,10 @@ internal sealed class RoundWriter(
     /// </summary>
     private bool KeepsWatchedValue(RoundRow row, ReadOnlyMemory<byte> accepted)
     {
-        if (Changes is not { IsActive: true } changes || row.Borrowed is not { } stored || !changes.IsWatched(row.Id.Key)) return false;
-        var (before, after) = (RegisterCodec.Decode(stored).Register, RegisterCodec.Decode(accepted).Register);
+        if (Changes is not { IsActive: true } changes || !changes.IsWatched(row.Id.Key)) return false;
+        var after = RegisterCodec.Decode(accepted).Register;
+        if (row.Borrowed is not { } stored) return after is { Intent: not null, IsUnwritten: true };
+        var before = RegisterCodec.Decode(stored).Register;
         return before.Before is null && after.Before is null
             && (before.Revision, before.WrittenBy, before.IsDeleted) == (after.Revision, after.WrittenBy, after.IsDeleted);
     }
@@ -405,7 +410,8 @@ internal sealed class RoundWriter(
 
     /// <summary>A key that has become ordinary has no committed intent, and backups ignore its before-image.</summary>
     private bool KeepsTransactionState(RoundRow row, RegisterRecord? register) =>
-        register?.Register is { Intent: not null } or { Image: not null } && fence.Ring?.Conflicts.HasBecomeOrdinary(row.Id.Key.Span) != true;
+        register?.Register is { Intent: not null } or { Image: not null }
+        && fence.Ring?.Conflicts.HasBecomeOrdinary(row.Id.Key.Span) != true;
 
     private void Prune(CommitRound round, in PendingWrite write, RoundRow row, PruneRequest prune)
     {

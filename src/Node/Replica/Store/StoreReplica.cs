@@ -118,6 +118,12 @@ internal sealed class StoreReplica
         init => _writer.Changes = value;
     }
 
+    public TransactionRows? TransactionRows
+    {
+        get => _writer.TransactionRows;
+        init => _writer.TransactionRows = value;
+    }
+
     /// <summary>Rejects requests that the disk's state does not allow; null to allow all.</summary>
     public ReplicaGate? Gate { get; init; }
 

@@ -55,8 +55,7 @@ internal static class StoreScan
     {
         if (!RegisterCodec.IsRegister(record)) return RecordCodec.Encode(RecordCodec.Decode(record).WithoutValues());
         var held = RegisterCodec.Decode(record);
-        var register = held.Register with { Value = default, Before = held.Register.Before?.WithoutValues() };
-        return RegisterCodec.Encode(held with { Register = register });
+        return RegisterCodec.Encode(held with { Register = held.Register.WithoutValues() });
     }
 
     private static IEnumerable<StorageRow> Merge(ImmutableArray<IStorageEngine> stores, Func<IStorageEngine, IEnumerable<StorageRow>> scan)

@@ -96,6 +96,9 @@ internal sealed record Register
     /// <summary>The write that set or deleted the current value; the default if there is none.</summary>
     public WriteId WrittenBy { get; init; }
 
+    /// <summary>True if the key has never had a value as a strong key, or has been purged since.</summary>
+    public bool IsUnwritten => IsDeleted && WrittenBy == default;
+
     /// <summary>The last write of each remembered writer.</summary>
     public RememberedWrites Remembered { get; init; }
 
@@ -168,6 +171,15 @@ internal sealed record Register
 
     /// <summary>The register as a backup with this snapshot copies it, provided that it has no committed intent.</summary>
     public Register AsOf(ulong snapshot) => Image?.Snapshot == snapshot ? Image.Register : this with { Intent = null, Image = null };
+
+    /// <summary>The register for a listing that omits values.</summary>
+    public Register WithoutValues() => this with
+    {
+        Value = default,
+        Before = Before?.WithoutValues(),
+        Intent = Intent is null ? null : Intent with { Value = null },
+        Image = null,
+    };
 
     /// <summary>Applies a write.</summary>
     /// <param name="write">The write, with the write ID that the client or the router assigned.</param>

@@ -23,7 +23,7 @@ internal static class RegisterIntents
     private static KeyRead Read(Register held, long now, bool omitsValue) => new(held.Revision)
     {
         Value = omitsValue ? null : ValueOf(held, now),
-        IsUnwritten = held.IsDeleted && held.WrittenBy == default,
+        IsUnwritten = held.IsUnwritten,
         HasSiblings = held is { IsDeleted: false, Before.Versions.Length: > 1 },
         FencingToken = held.Lease?.FencingToken ?? 0,
         ImageSnapshot = held.Image?.Snapshot ?? 0,

@@ -60,6 +60,9 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>Called periodically with a key and the attempt whose intent blocks its requests.</summary>
     public Action<ReadOnlyMemory<byte>, AttemptId> RecoverIntent { get; init; } = (_, _) => { };
 
+    /// <summary>Sends a read to this node's router. The callback runs later, like any other event of the coordinator.</summary>
+    public Action<Get, Action<ClientReply>> ReadThroughRouter { get; init; } = (_, _) => { };
+
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }
 

@@ -42,17 +42,6 @@ internal sealed class IntentRecovery(TransactionEnvironment environment, StepSen
         return false;
     }
 
-    /// <summary>Resolves a key's intent, and discards its before-image if that snapshot has ended.</summary>
-    public async Task CleanAsync(ReadOnlyMemory<byte> key)
-    {
-        if (await steps.ReadAsync(key, environment.DefaultDeadline).ConfigureAwait(false) is not { } read) return;
-        // The marker is read second, so that it cannot predate the image.
-        if (await steps.ReadAsync(TransactionKeys.Snapshot, environment.DefaultDeadline).ConfigureAwait(false) is not { } marker) return;
-        if (read.ImageSnapshot == 0 || read.ImageSnapshot == TransactionKeys.SnapshotOf(marker.Value)) return;
-        var discard = new ResolveIntent(key, default, isCommitted: false) { EndedSnapshot = read.ImageSnapshot };
-        await steps.SendAsync(discard, environment.DefaultDeadline).ConfigureAwait(false);
-    }
-
     private async Task RecoverAsync(AttemptId attempt, HashSet<ReadOnlyMemory<byte>> keys)
     {
         try

@@ -41,6 +41,8 @@ internal sealed class TransactionEngine
 
     public IntentRecovery Recovery { get; }
 
+    public StepSender Steps => _services.Steps;
+
     /// <summary>The transactions that wait or run.</summary>
     public int Count { get; private set; }
 

@@ -26,6 +26,7 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
         key.Length is < 1 or > KeyLimits.MaximumBytes ? new KeyTooLarge(key.Length, KeyLimits.MaximumBytes)
         : ring.Conflicts.AllowsTransactions(key.Span) ? null
         : ring.Conflicts.IsBecomingStrong(key.Span) ? new NotReady($"{TransactionEvaluator.Describe(key)} is still becoming strong")
+        : ring.Conflicts.IsStrong(key.Span) ? new NotReady($"{TransactionEvaluator.Describe(key)} is becoming ordinary")
         : new BadRequest(
             $"A transaction needs strong keys, but {TransactionEvaluator.Describe(key)} is ordinary. Nothing was changed. "
             + "Use a prefix that `akkakv cluster rules` lists as strong, or make one strong: "

@@ -6,9 +6,11 @@ namespace AkkaKv.Node;
 internal sealed class TransactionsHandle
 {
     private const long ReadBytesInFlight = 32 * 1024 * 1024;
+    private const int SweepMilliseconds = 1_000;
 
     private readonly NodeParts _node;
     private readonly TransactHandler _handler;
+    private bool _isSweeping;
 
     public TransactionsHandle(NodeParts node)
     {
@@ -33,27 +35,57 @@ internal sealed class TransactionsHandle
     /// <summary>Starts to resolve an intent that blocks a request. Any thread may call it.</summary>
     public void Recover(ReadOnlyMemory<byte> key, AttemptId attempt) => Loop.Post(_ => Engine.Recovery.Begin(key, attempt), this);
 
+    /// <summary>Reads a key that may have an intent. Any thread may call it, and the response arrives on <see cref="Loop"/>.</summary>
+    public void Read(Get read, Action<ClientReply> respond) =>
+        Start(async () => respond(await Engine.Environment.WaitingCluster.SendAsync(read).ConfigureAwait(false)));
+
+    /// <summary>Starts to remove what failed transactions have left behind, until the loop stops. Only the first call counts.</summary>
+    public void StartSweeping()
+    {
+        if (Interlocked.Exchange(ref _isSweeping, true)) return;
+        var rows = new RowSweeper(Engine.Environment, Engine.Steps, _node.Disk.TransactionRows);
+        var decisions = new DecisionSweeper(Engine, ProposeAsync);
+        Repeat(rows.RunAsync);
+        Repeat(() => decisions.RunAsync(IsFirstReachableMember()));
+    }
+
     /// <summary>Starts background work on <see cref="Loop"/>, outside the caller's actor.</summary>
     public void Start(Func<Task> work) => Loop.Post(_ => Engine.Environment.Detach(work()), this);
 
     /// <summary>Makes the ring require the feature. Completes on <see cref="Loop"/>.</summary>
-    public async Task<RequestFailure?> EnableAsync()
+    public Task<RequestFailure?> EnableAsync() => ProposeAsync(ring =>
+        ring.Features.Contains(NodeFeature.Transactions) ? null : ring.Needing(NodeFeature.Transactions) with { Epoch = ring.Epoch + 1 });
+
+    private async Task<RequestFailure?> ProposeAsync(RingUpdate change)
     {
         try
         {
-            await _node.RingChanges.ProposeAsync(Enabled).WaitAsync(_node.Context.Settings.RequestTimeout).ConfigureAwait(false);
+            await _node.RingChanges.ProposeAsync(change).WaitAsync(_node.Context.Settings.RequestTimeout).ConfigureAwait(false);
             return null;
         }
         catch (Exception e) when (e is RingChangeException or TimeoutException)
         {
-            return new NotReady($"it could not enable transactions in the ring ({e.Message.TrimEnd('.')})");
+            return new NotReady($"it could not prepare the ring for transactions ({e.Message.TrimEnd('.')})");
         }
         finally
         {
             await Loop.Resume();
         }
-
-        static RingDocument? Enabled(RingDocument ring) =>
-            ring.Features.Contains(NodeFeature.Transactions) ? null : ring.Needing(NodeFeature.Transactions) with { Epoch = ring.Epoch + 1 };
     }
+
+    private bool IsFirstReachableMember() => _node.Context.Ring is { } ring && !ring.Members.Select(member => member.ReplicaId)
+        .TakeWhile(member => member != _node.Context.Self).Any(_node.Peers.IsReachable);
+
+    private void Repeat(Func<Task> sweep) => Start(async () =>
+    {
+        await Loop.DelayAsync(SweepMilliseconds);
+        try
+        {
+            await sweep().ConfigureAwait(false);
+        }
+        finally
+        {
+            Repeat(sweep);
+        }
+    });
 }

@@ -14,7 +14,9 @@ namespace AkkaKv.Node;
 /// ends when they have finished.</item>
 /// <item><see cref="ConflictPolicy.Strong"/>.</item>
 /// </list>
-/// <para>Strong keys become ordinary in one step, because their replicas are ordered by ballot (<see cref="RegisterCodec"/>).</para>
+/// <para>Strong keys become ordinary in one step, because their replicas are ordered by ballot (<see cref="RegisterCodec"/>). But an
+/// ordinary key ignores intents, so in a ring with transactions, the new rules are first deferred (<see cref="DeferredRules"/>). Once all
+/// members reject new transactions on those keys, the running ones are finished (<see cref="DecisionSweeper"/>).</para>
 /// <para>A ring that changes write semantics marks all partitions as changed, so owners reject requests made under the previous
 /// ring.</para>
 /// </remarks>
@@ -32,31 +34,41 @@ internal static class RuleChange
     /// <param name="edit">The change.</param>
     public static RingDocument Apply(RingDocument ring, RuleEdit edit)
     {
-        var others = ring.ConflictRules.RemoveAll(rule => rule.Prefix.AsSpan().SequenceEqual(edit.Prefix.AsSpan()));
-        if (edit.Policy is null && others.Length == ring.ConflictRules.Length)
-            throw new RingChangeException($"There is no rule for {edit.Keys}.");
-        var before = new ConflictPolicies(ring.ConflictRules).Of(edit.Prefix.AsSpan());
-        var after = edit.Policy ?? new ConflictPolicies(others).Of(edit.Prefix.AsSpan());
-        var isBecoming = after == ConflictPolicy.Strong && before != ConflictPolicy.Strong;
-        if (before == ConflictPolicy.Strong && after != ConflictPolicy.Strong) ring = Fenced(ring);
-        if (edit.Policy is null && !isBecoming) return ring with { ConflictRules = others };
-        if (others.Length >= ConflictPolicies.MaximumRules)
-        {
-            throw new RingChangeException(
-                $"The limit of {ConflictPolicies.MaximumRules} rules has been reached. Remove an unused rule, or use shorter prefixes.");
-        }
-
-        var policy = !isBecoming ? after : ConflictPolicies.IsBecoming(before) ? before : ConflictPolicy.BecomingStrong;
-        return Marked(ring with { ConflictRules = others.Add(new ConflictRule(edit.Prefix, policy)) });
+        var rules = Edited(ring, edit);
+        if (SkipsConversion(ring, rules))
+            throw new RingChangeException("An earlier rule change is waiting for transactions. Retry when it is in effect.");
+        if (!Changes(ring, rules).Any(change => change.Before == ConflictPolicy.Strong)) return WithRules(ring, rules);
+        return ring.Features.Contains(NodeFeature.Transactions)
+            ? Fenced(ring) with { DeferredRules = new DeferredRules(rules) }
+            : WithRules(Fenced(ring), rules);
     }
 
-    /// <summary>Advances keys that are becoming strong by one step. Returns null if there are none or the members are not ready.</summary>
+    /// <summary>The prefixes whose rules are committed but not yet in effect.</summary>
+    public static IEnumerable<ImmutableArray<byte>> PendingPrefixes(RingDocument ring) =>
+        ring.ConflictRules.Where(rule => ConflictPolicies.IsBecoming(rule.Policy)).Select(rule => rule.Prefix)
+            .Concat(ring.DeferredRules is { } next ? Changes(ring, next.Rules).Select(change => change.Prefix) : []);
+
+    /// <summary>Puts deferred rules into effect. Returns null if they have changed, or if partitions are moving.</summary>
+    /// <param name="ring">The current ring.</param>
+    /// <param name="knownInEpoch">The <see cref="DeferredRules.KnownInEpoch"/> after which all decision keys were retired.</param>
+    public static RingDocument? Drained(RingDocument ring, long knownInEpoch) =>
+        ring.DeferredRules?.KnownInEpoch == knownInEpoch && ring.Partitions.All(partition => partition.Phase == MovePhase.None)
+            ? WithRules(Fenced(ring with { Epoch = ring.Epoch + 1 }), ring.DeferredRules.Rules)
+            : null;
+
+    /// <summary>Advances a pending rule change by one step. Returns null if there is none or the members are not ready.</summary>
     public static RingDocument? Next(RingDocument ring, IMoveProgress progress)
     {
         var members = ring.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId).ToList();
         if (ring.Partitions.Any(partition => partition.Phase != MovePhase.None)) return null;
         var isCompared = members.TrueForAll(member => progress.HoldsOnlyItsOwn(member, ring.Epoch));
         var isKnown = members.TrueForAll(member => progress.PersistedBy(member) >= ring.Epoch);
+        if (ring.DeferredRules is { } deferred)
+        {
+            var epoch = ring.Epoch + 1;
+            return isKnown && deferred.KnownInEpoch == 0 ? ring with { Epoch = epoch, DeferredRules = new(deferred.Rules, epoch) } : null;
+        }
+
         ImmutableArray<ConflictRule> rules =
         [
             .. ring.ConflictRules.Select(rule => rule.Policy switch
@@ -80,5 +92,44 @@ internal static class RuleChange
         }
 
         return ring with { Partitions = [.. ring.Partitions.Select(partition => partition with { ChangedInEpoch = ring.Epoch })] };
+    }
+
+    private static RingDocument WithRules(RingDocument ring, ImmutableArray<ConflictRule> rules) =>
+        Marked(ring with { ConflictRules = rules, DeferredRules = null });
+
+    /// <summary>The prefixes to which other rules would give another policy, possibly with duplicates.</summary>
+    private static IEnumerable<(ImmutableArray<byte> Prefix, ConflictPolicy Before)> Changes(
+        RingDocument ring, ImmutableArray<ConflictRule> rules)
+    {
+        var (before, after) = (new ConflictPolicies(ring.ConflictRules), new ConflictPolicies(rules));
+        return ring.ConflictRules.Concat(rules).Select(rule => (rule.Prefix, Before: before.Of(rule.Prefix.AsSpan())))
+            .Where(rule => rule.Before != after.Of(rule.Prefix.AsSpan()));
+    }
+
+    /// <summary>A deferred removal of a rule, followed by a strong rule for a shorter prefix, would skip the steps for its keys.</summary>
+    private static bool SkipsConversion(RingDocument ring, ImmutableArray<ConflictRule> rules)
+    {
+        var after = new ConflictPolicies(rules);
+        return ring.DeferredRules is not null && Changes(ring, rules).Any(change => after.IsStrong(change.Prefix.AsSpan()));
+    }
+
+    /// <summary>Applies an edit to the latest committed rules, which may be deferred.</summary>
+    private static ImmutableArray<ConflictRule> Edited(RingDocument ring, RuleEdit edit)
+    {
+        var rules = ring.DeferredRules?.Rules ?? ring.ConflictRules;
+        var others = rules.RemoveAll(rule => rule.Prefix.AsSpan().SequenceEqual(edit.Prefix.AsSpan()));
+        if (edit.Policy is null && others.Length == rules.Length) throw new RingChangeException($"There is no rule for {edit.Keys}.");
+        var before = new ConflictPolicies(ring.ConflictRules).Of(edit.Prefix.AsSpan());
+        var after = edit.Policy ?? new ConflictPolicies(others).Of(edit.Prefix.AsSpan());
+        var isBecoming = after == ConflictPolicy.Strong && before != ConflictPolicy.Strong;
+        if (edit.Policy is null && !isBecoming) return others;
+        if (others.Length >= ConflictPolicies.MaximumRules)
+        {
+            throw new RingChangeException(
+                $"The limit of {ConflictPolicies.MaximumRules} rules has been reached. Remove an unused rule, or use shorter prefixes.");
+        }
+
+        var policy = !isBecoming ? after : ConflictPolicies.IsBecoming(before) ? before : ConflictPolicy.BecomingStrong;
+        return others.Add(new ConflictRule(edit.Prefix, policy));
     }
 }

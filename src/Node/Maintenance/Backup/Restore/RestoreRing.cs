@@ -17,6 +17,8 @@ internal static class RestoreRing
     {
         if (ring.Partitions.Any(partition => partition.Phase != MovePhase.None))
             throw new RingChangeException("A restore cannot begin while partitions are moving. Wait until 'akkakv cluster moves' is done.");
+        if (ring.DeferredRules is not null)
+            throw new RingChangeException("A restore cannot begin while strong keys are becoming ordinary. Retry when that is done.");
         var next = ring.Needing(NodeFeature.Restore) with
         {
             Epoch = ring.Epoch + 1,

@@ -88,7 +88,7 @@ internal sealed class IndexRead
     }
 
     /// <summary>The distinct keys before <see cref="Next"/>, in byte order. Some may be deleted or expired.</summary>
-    public List<ReadOnlyMemory<byte>> Candidates()
+    public List<ReadOnlyMemory<byte>> Candidates(bool includesHidden = false)
     {
         Invariant.Assert(IsComplete);
         var heads = new PriorityQueue<(int Page, int Position), ReadOnlyMemory<byte>>(KeyComparer.Instance);
@@ -97,7 +97,8 @@ internal sealed class IndexRead
         while (heads.TryDequeue(out var head, out var key) && (_completeTo is not { } last || KeyBounds.Compare(key, last) <= 0))
         {
             Enqueue(head.Page, head.Position + 1);
-            if ((keys.Count > 0 && keys[^1].Span.SequenceEqual(key.Span)) || ReservedKeys.IsInternal(key.Span)) continue;
+            if (keys.Count > 0 && keys[^1].Span.SequenceEqual(key.Span)) continue;
+            if (!includesHidden && ReservedKeys.IsInternal(key.Span)) continue;
             // An index also has fallback copies and keys of partitions that have moved away. Only the owners' keys can be found.
             if (Ring.OwnerIdsOf(Ring.PartitionOf(Token.Of(key.Span))).Contains(_pages[head.Page].Node)) keys.Add(key);
         }

@@ -108,7 +108,7 @@ internal abstract class IndexedOperation : Operation
     protected void Stop(RequestFailure? failure)
     {
         EndRound();
-        if (_hasProgress) RespondAndEnd(Response(Page.ToRows(), Cursor));
+        if (_hasProgress) ListedIntents.Respond(Coordinator, this, Page.ToRows(), Page.OmitsValues, rows => Response(rows, Cursor));
         else GiveUp(failure);
     }
 

@@ -12,7 +12,7 @@ internal sealed class ListOperation(Coordinator coordinator, ulong ticket, Ring 
     /// <summary>Another round is needed mostly because candidates had no value, so each asks for four times as many.</summary>
     protected override int WantedKeys => Math.Min(Page.RemainingRows << (2 * Rounds), PageDraft.CandidateLimit);
 
-    protected override IReadOnlyList<ReadOnlyMemory<byte>> CandidatesOf(IndexRead index) => index.Candidates();
+    protected override IReadOnlyList<ReadOnlyMemory<byte>> CandidatesOf(IndexRead index) => index.Candidates(request.IsFromNode);
 
     protected override ReadOnlyMemory<byte> CursorAt(ReadOnlyMemory<byte> key) => key;
 

@@ -36,8 +36,11 @@ internal static class ListedRow
         Ring ring, ReadOnlyMemory<byte> key, List<ReadOnlyMemory<byte>> records, bool omitsValues, DateTimeOffset now)
     {
         var register = RegisterInheritance.NewestOf([.. records.Select(RegisterCodec.Decode)]).Register;
-        if (omitsValues) register = register with { Value = default, Before = register.Before?.WithoutValues() };
+        // A delete in flight may never be chosen, and the decision would then escape the sweep that precedes a rule change.
+        if (register.IsDeleted && TransactionKeys.Contains(key.Span)) return ListedIntents.Placeholder(register);
+        if (omitsValues) register = register.WithoutValues();
         if (register.Lease is not null) register = register with { ContentType = Acquire.ListedContentType };
+        if (register.Intent is { Changes: > 0 }) return ListedIntents.Placeholder(register);
         var time = now.ToUnixTimeMilliseconds();
         var call = new RegisterCall(new Get(key), _ => { }, held => StrongOperation.ContextOf(ring, Token.Of(key.Span), held));
         return call.Shown(register.At(time), time) as Found;

@@ -82,7 +82,7 @@ internal sealed class ScanOperation : Operation
             }
         }
 
-        if (_pages.Count >= Required) RespondAndEnd(Page());
+        if (_pages.Count >= Required) RespondWithPage();
         else SendNext();
     }
 
@@ -119,7 +119,7 @@ internal sealed class ScanOperation : Operation
         if (_pages.Count + _waiting < Required) RespondAndEnd(new NotEnoughReplicas(Required, _pages.Count + _waiting));
     }
 
-    private ClientReply Page()
+    private void RespondWithPage()
     {
         var rows = ImmutableArray.CreateBuilder<ScanRow>();
         var copies = Copies();
@@ -131,7 +131,12 @@ internal sealed class ScanOperation : Operation
             var key = RowKey.KeyOf(rowKey);
             if (ReservedKeys.IsInternal(key.Span)) continue;
             var visible = ListedRow.Of(Coordinator, Ring, key, records, _purgeNumber, _request.OmitsValues);
-            if (visible is RequestFailure failure) return failure;
+            if (visible is RequestFailure)
+            {
+                RespondAndEnd(visible);
+                return;
+            }
+
             if (visible is Found found) rows.Add(new ScanRow(key, found));
         }
 
@@ -139,7 +144,7 @@ internal sealed class ScanOperation : Operation
             : _completeTo is { } last ? ScanCursor.After(last.Span, _request.Prefix.Span, taken > 0 ? copies.Keys.Last() : _from.Span)
             : IsLastPartition ? []
             : RowKey.First(Ring.StartOf(_partition + 1));
-        return new ScanPage(rows.ToImmutable(), next);
+        ListedIntents.Respond(Coordinator, this, rows.ToImmutable(), _request.OmitsValues, page => new ScanPage(page, next));
     }
 
     /// <summary>The encoded records of each key, from all responses.</summary>

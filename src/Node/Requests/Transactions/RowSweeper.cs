@@ -1,0 +1,49 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Resolves the intents in this node's records that no request is waiting for, and discards obsolete before-images.</summary>
+internal sealed class RowSweeper(TransactionEnvironment environment, StepSender steps, TransactionRows rows)
+{
+    private const int Concurrency = 32;
+    private const int ImageBytesLimit = 16 * 1024 * 1024;
+    private const int ImagesPerRun = 4_096;
+
+    /// <summary>The keys that hold a before-image, with its snapshot.</summary>
+    private readonly Dictionary<ReadOnlyMemory<byte>, ulong> _images = new(KeyComparer.Instance);
+    private int _imageBytes;
+
+    /// <summary>Called about once a second, one call at a time.</summary>
+    public async Task RunAsync()
+    {
+        await StepSender.ForEachAsync(rows.TakeUnchanged(), InspectAsync, Concurrency).ConfigureAwait(false);
+        if (_images.Count == 0) return;
+
+        // The marker is read after the images, so a different snapshot is a later one.
+        if (await steps.ReadAsync(TransactionKeys.Snapshot, environment.DefaultDeadline).ConfigureAwait(false) is not { } marker) return;
+        var running = TransactionKeys.SnapshotOf(marker.Value);
+        var obsolete = _images.Where(image => image.Value != running).Select(image => image.Key).Take(ImagesPerRun).ToList();
+        await StepSender.ForEachAsync(obsolete, DiscardImageAsync, Concurrency).ConfigureAwait(false);
+    }
+
+    private static int BytesOf(ReadOnlyMemory<byte> key) => 64 + key.Length;
+
+    /// <summary>Reading a key waits for its intent, which starts a recovery.</summary>
+    private async ValueTask InspectAsync(ReadOnlyMemory<byte> key)
+    {
+        if (environment.Cluster.Ring?.Conflicts.IsStrong(key.Span) != true) return;
+        var read = await steps.ReadAsync(key, environment.DefaultDeadline).ConfigureAwait(false);
+        if (read is null) rows.Note(key, hasState: true);
+        if (_images.Remove(key)) _imageBytes -= BytesOf(key);
+        if (read is { ImageSnapshot: not 0 } && _imageBytes < ImageBytesLimit && _images.TryAdd(key, read.ImageSnapshot))
+            _imageBytes += BytesOf(key);
+    }
+
+    private async ValueTask DiscardImageAsync(ReadOnlyMemory<byte> key)
+    {
+        _images.Remove(key, out var snapshot);
+        _imageBytes -= BytesOf(key);
+        var discard = new ResolveIntent(key, default, isCommitted: false) { EndedSnapshot = snapshot };
+        if (await steps.SendAsync(discard, environment.DefaultDeadline).ConfigureAwait(false) is not KeyRead) rows.Note(key, hasState: true);
+    }
+}

@@ -1,0 +1,125 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>Deliberate bugs in the transaction protocol.</summary>
+public enum TransactionBug
+{
+    None,
+    ReadPassesIntent,
+    ValidationPrecedesStage,
+    ValidationPassesIntent,
+    MissingKeyHasNoRevision,
+    StageIgnoresRevision,
+    StageHasNoWriteId,
+    ResolveAppliesAnyIntent,
+    RecoveryKeepsDecisionKey,
+    UncertainDecisionIsRolledBack,
+    UnresolvedDecisionKeyIsReused,
+    UnresolvedDecisionKeyIsRetired,
+    ExpiryDropsIntent,
+    PurgeDropsIntent,
+    RetryIgnoresReceipt,
+    FailedRetryLeavesNoReceipt,
+
+    /// <summary>The effect of a missing age check, and of trusting a clock that has jumped ahead.</summary>
+    RequestOutlivesReceipt,
+    ListingPassesIntent,
+    NoBeforeImage,
+    WriteDropsBeforeImage,
+    ReleasedProposerDropsIntent,
+    MoveDropsIntent,
+    RuleChangeSkipsDrain,
+    IntentIsNeverRecovered,
+}
+
+/// <summary>Plants a bug by changing the requests and responses of the shipped code.</summary>
+internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
+{
+    private readonly Dictionary<(SimNode, Token), ClientReply> _firstReads = [];
+
+    public TransactionBug Bug => bug;
+
+    public WriteId WriteIdOf(WriteId id) => (bug, id.IsRetry) switch
+    {
+        (TransactionBug.RetryIgnoresReceipt, true) => id with { Source = run.Simulation.Chance.Guid() },
+        (TransactionBug.FailedRetryLeavesNoReceipt, true) => id.AsFirst(),
+        _ => id,
+    };
+
+    public WriteRequest DelayedCopyOf(WriteRequest step) => (bug, step) switch
+    {
+        (TransactionBug.StageHasNoWriteId, StageIntent) => step with { WriteId = null },
+        (TransactionBug.ResolveAppliesAnyIntent, ResolveIntent resolve) when Stored(step.Key).Intent is { } intent => resolve with { Attempt = intent.Attempt },
+        _ => step,
+    };
+
+    /// <summary>Sends a client's single-key request.</summary>
+    public async Task<ClientReply> SendSingleAsync(SimNode node, ClientRequest request)
+    {
+        if (bug == TransactionBug.ReadPassesIntent && request is Get && PastIntent(request) is { } old) return old;
+        if (bug == TransactionBug.ReleasedProposerDropsIntent && request is WriteRequest) await DropIntentAsync(node, request.Key);
+        var reply = await node.Transactions.RouteAsync(request);
+        if (bug == TransactionBug.WriteDropsBeforeImage && reply is WriteDone && Stored(request.Key).Image is { } image)
+            await node.Transactions.RouteAsync(new ResolveIntent(request.Key, default, isCommitted: false) { EndedSnapshot = image.Snapshot });
+        return reply;
+    }
+
+    public async Task<ClientReply> SendStepAsync(SimNode node, ClientRequest step, Func<ClientRequest, Task<ClientReply>> send)
+    {
+        if (bug == TransactionBug.None) return await send(step);
+        var isDecision = TransactionKeys.DecisionOf(step.Key.Span) is not null;
+        var reply = await send(Changed(step, isDecision));
+        if (step is ReadKey { IsValidation: false }) _firstReads[(node, Token.Of(step.Key.Span))] = reply;
+        if (step is StageIntent && LosesIntent(step.Key)) await DropIntentAsync(node, step.Key);
+        return (bug, step, reply) switch
+        {
+            (TransactionBug.ValidationPrecedesStage, ReadKey { IsValidation: true }, _) => _firstReads[(node, Token.Of(step.Key.Span))],
+            (TransactionBug.ValidationPassesIntent, ReadKey, KeyRead { Status: StepStatus.Conflict }) => PastIntent(step) ?? reply,
+            (TransactionBug.MissingKeyHasNoRevision, ReadKey, KeyRead { Status: StepStatus.Done, Value: null }) => new KeyRead(0),
+            (TransactionBug.RecoveryKeepsDecisionKey, Delete, _) when !run.IsHealed => new Deleted(default, "", ""),
+            (TransactionBug.UncertainDecisionIsRolledBack, Put, RequestTimeout) => new PreconditionFailed("", "") { IsRecorded = true },
+            (TransactionBug.UnresolvedDecisionKeyIsReused, ResolveIntent, RequestFailure) => new KeyRead(0),
+            (TransactionBug.IntentIsNeverRecovered, Get, _) when isDecision => new BadRequest("ignored"),
+            _ => reply,
+        };
+    }
+
+    /// <summary>A response that replaces a step; null to send the step.</summary>
+    public ClientReply? Shortcut(ClientRequest step) => bug == TransactionBug.ListingPassesIntent && step is Get ? PastIntent(step) : null;
+
+    /// <summary>Called with the decision keys that a sweep has listed.</summary>
+    public void OnListed(SimNode node, KeyPage page)
+    {
+        if (bug != TransactionBug.UnresolvedDecisionKeyIsRetired) return;
+        foreach (var row in page.Rows) _ = node.Transactions.RouteAsync(new Delete(row.Key) { IsFromNode = true });
+    }
+
+    private ClientRequest Changed(ClientRequest step, bool isDecision) => (bug, step) switch
+    {
+        (TransactionBug.MissingKeyHasNoRevision, ReadKey read) => read with { IsValidation = false },
+        (TransactionBug.StageIgnoresRevision, StageIntent stage) => stage with { ExpectedTag = null },
+        (TransactionBug.RecoveryKeepsDecisionKey, Delete) when isDecision && !run.IsHealed => new Get(step.Key) { IsFromNode = true },
+        (TransactionBug.NoBeforeImage, StageIntent stage) => stage with { Intent = stage.Intent with { Snapshot = 0 } },
+        (TransactionBug.RequestOutlivesReceipt, StageIntent { Intent.Value: { } value } stage) when TransactionKeys.Contains(step.Key.Span) =>
+            stage with { Intent = stage.Intent with { Value = value with { ExpiresAt = 1 } } },
+        _ => step,
+    };
+
+    private bool LosesIntent(ReadOnlyMemory<byte> key) => bug switch
+    {
+        TransactionBug.ExpiryDropsIntent => Stored(key).ExpiresAtUnixMilliseconds <= new NodeClock(run.Simulation.Events).GetUtcNow().ToUnixTimeMilliseconds(),
+        TransactionBug.MoveDropsIntent => run.Simulation.Ring.PartitionAt(run.Simulation.Ring.PartitionOf(Token.Of(key.Span))).Phase != MovePhase.None,
+        _ => false,
+    };
+
+    private Task DropIntentAsync(SimNode node, ReadOnlyMemory<byte> key) =>
+        Stored(key).Intent is { } intent ? node.Transactions.RouteAsync(new ResolveIntent(key, intent.Attempt, isCommitted: false)) : Task.CompletedTask;
+
+    /// <summary>The response to a read that ignores the key's intent; null if it has none.</summary>
+    private ClientReply? PastIntent(ClientRequest read) =>
+        Stored(read.Key) is { Intent: not null } held ? new RegisterCall(read, _ => { }).Apply(held with { Intent = null }, now: 0).Answer : null;
+
+    private Register Stored(ReadOnlyMemory<byte> key) => run.Simulation.Nodes.Select(node => node.Disk.RowOf(RowKey.Of(key.Span))).OfType<Row>()
+        .Select(row => RegisterCodec.Decode(row.Value)).MaxBy(record => record.Accepted)?.Register ?? new Register();
+}

@@ -1,0 +1,205 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>
+/// One seeded run of transactions and single-key requests during faults. The history must be strictly serializable. After the faults, every
+/// key must be usable, and no intent, before-image or decision key may remain.
+/// </summary>
+internal sealed class TransactionRun
+{
+    private const int Clients = 4;
+
+    private readonly Dictionary<string, int> _coverage = [];
+    private readonly TransactionUpkeep _upkeep;
+
+    /// <summary>The probability that a client's request is delayed, and that the client stops waiting early.</summary>
+    private readonly double _clientFaults;
+    private int _bits;
+
+    private TransactionRun(int seed, TransactionWorkload workload, TransactionBug bug, bool isTraced)
+    {
+        var shape = new Chance(seed ^ 0x5eed);
+        var spares = shape.Of(0.25) ? 2 : 0;
+        var faults = (shape.Of(0.5) ? StrongShape.DrawFaults(shape) : Faults.None with { SuspicionEveryMilliseconds = 2_000 }) with
+        {
+            ClockJumpEveryMilliseconds = shape.Of(0.15) ? shape.Between(50, 400) : 0,
+            IsOneClockWrong = shape.Of(0.5),
+            RingChangeEveryMilliseconds = spares > 0 ? shape.Between(100, 600) : 0,
+        };
+        Simulation = Simulation.With(faults, seed, nodes: shape.Between(3, 4), isTraced: isTraced, spares: spares, isModelled: false);
+        Simulation.Moves.MaximumPartitions = 16;
+        Simulation.Ring = new Ring(Simulation.Ring.Document with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
+        foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
+        if (isTraced) Simulation.Trace.Add($"{workload.Name}, {faults}");
+        (Workload, Keys) = (workload, [.. Enumerable.Range(0, workload.Keys).Select(number => $"key{seed % 7}/{number}")]);
+        (History, Acknowledged, _clientFaults) = (new SerialHistory(Keys.Length), new long[Keys.Length], shape.OneOf([0, 0, 0.2]));
+        (Bugs, _upkeep) = (new TransactionBugs(this, bug), new TransactionUpkeep(this));
+        var steps = new StepFaults(this, Chance);
+        Simulation.InterceptStep = async (node, request, send) =>
+        {
+            var reply = request is ClientRequest step
+                ? Bugs.Shortcut(step) is { } shortcut ? await Later(node, shortcut) : await Bugs.SendStepAsync(node, step, sent => steps.SendAsync(node, sent, send))
+                : await send(request);
+            if (reply is KeyPage page) Bugs.OnListed(node, page);
+            if (request is StageIntent stage && reply is KeyRead read) Cover($"{(stage.Intent.Changes == 0 ? "lock" : "stage")}: {read.Status}");
+            if (isTraced) Simulation.Trace.Add($"{node} step {Trace.Short(request)}: {Trace.Short(reply)}");
+            return reply;
+        };
+    }
+
+    /// <summary>The timeout of clients' requests, which leaves time for a recovery.</summary>
+    public static TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(1_500);
+
+    public Simulation Simulation { get; }
+
+    public TransactionWorkload Workload { get; }
+
+    public TransactionBugs Bugs { get; }
+
+    public ImmutableArray<string> Keys { get; }
+
+    public SerialHistory History { get; }
+
+    /// <summary>For each key, the bits whose addition has been acknowledged.</summary>
+    public long[] Acknowledged { get; }
+
+    /// <summary>The bits that are added outside transactions.</summary>
+    public long SingleKeyBits { get; set; }
+
+    public bool IsHealed { get; private set; }
+
+    private Chance Chance => Simulation.Chance;
+
+    /// <summary>Runs a seed to completion; throws <see cref="SimulationFault"/> on a violation.</summary>
+    /// <returns>The events that the run covered.</returns>
+    public static IReadOnlyDictionary<string, int> Run(int seed, Action<string>? trace = null, TransactionBug bug = default, string? workload = null)
+    {
+        var all = TransactionWorkload.All;
+        var run = new TransactionRun(seed, workload is null ? all[seed % all.Count] : all.Single(one => one.Name == workload), bug, trace is not null);
+        try
+        {
+            run.Run();
+            return run._coverage;
+        }
+        finally
+        {
+            foreach (var line in run.Simulation.Trace.Lines) trace!(line);
+        }
+    }
+
+    public void Cover(string what) => _coverage[what] = _coverage.GetValueOrDefault(what) + 1;
+
+    public long NextBit() => 1L << _bits++;
+
+    public SimNode AnyNode() => Chance.OneOf(Simulation.Members);
+
+    public Task DelayAsync(int milliseconds)
+    {
+        var delay = new TaskCompletionSource();
+        Simulation.Events.After(milliseconds * 1_000L, delay.SetResult);
+        return delay.Task;
+    }
+
+    /// <summary>Runs a client's request on a node. Returns a timeout if the client stops waiting.</summary>
+    public Task<ClientReply> CallAsync(SimNode node, Func<Task<ClientReply>> serve)
+    {
+        var (response, events, faults) = (new TaskCompletionSource<ClientReply>(), Simulation.Events, IsHealed ? 0 : _clientFaults);
+        events.After(Chance.Between(100, Chance.Of(faults) ? 300_000 : 500), () => node.WhenRunning(() =>
+        {
+            if (node.IsUp) node.Transactions.Engine.Environment.Detach(RespondAsync());
+            else response.TrySetResult(new NotReady("it is down"));
+        }));
+        events.After(Chance.Of(faults) ? Chance.Between(1_000, 50_000) : 2_200_000, () => response.TrySetResult(new RequestTimeout(0, 0)));
+        return response.Task;
+
+        async Task RespondAsync()
+        {
+            var reply = await serve();
+            events.After(Chance.Between(100, 500), () => response.TrySetResult(reply));
+        }
+    }
+
+    private static async Task<ClientReply> Later(SimNode node, ClientReply reply)
+    {
+        await node.Transactions.DelayAsync(0);
+        return reply;
+    }
+
+    private void Run()
+    {
+        var faults = new FaultSchedule(Simulation);
+        faults.Begin();
+        Every(50, () => Chance.OneOf(Simulation.Nodes).TakeRing(Simulation.Ring));
+        Every(100, _upkeep.StartSweepers);
+        if (Chance.Of(0.3)) Every(20, _upkeep.Purge);
+        List<Task> tasks = [.. Enumerable.Range(0, Clients).Select(_ => new TransactionClient(this).RunAsync())];
+        if (Workload.BacksUp) tasks.Add(new SimBackup(this).RunAsync());
+        if (Workload.ChangesRule) tasks.Add(MakeOrdinaryAsync());
+        var work = Task.WhenAll(tasks);
+        Wait(Task.WhenAny(work, DelayAsync(2_500)));
+
+        IsHealed = true;
+        Simulation.Wait(5);
+        var hadClockFaults = Simulation.Faults.ClockJumpEveryMilliseconds > 0;
+        Simulation.Faults = Faults.None;
+        faults.End();
+        Simulation.Settle();
+        Wait(work);
+        if (hadClockFaults) Simulation.Wait(8_000);
+        CheckGarbage();
+        CheckHistory();
+        _coverage["partition pulled"] = Simulation.Checker.Coverage.GetValueOrDefault("partition pulled");
+    }
+
+    private async Task MakeOrdinaryAsync()
+    {
+        await DelayAsync(Chance.Between(10, 200));
+        while (Simulation.Ring.IsMoving) await DelayAsync(50);
+        var next = RingChange.Apply(Simulation.Ring.Document, [new RuleEdit([], ConflictPolicy.Siblings)]);
+        if (Bugs.Bug == TransactionBug.RuleChangeSkipsDrain) next = next with { ConflictRules = [], DeferredRules = null };
+        Simulation.Moves.Decide(next);
+        Every(30, Simulation.Moves.Step);
+    }
+
+    private void CheckGarbage()
+    {
+        for (var round = 0; ; round++)
+        {
+            var garbage = _upkeep.Scan();
+            var running = Simulation.Members.Sum(node => node.Transactions.Engine.Count);
+            foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
+            if (garbage.Count + running == 0 && Simulation.Ring.Document.DeferredRules is null) return;
+            if (round == 30) throw new SimulationFault($"The sweep never finished: {running} transactions, garbage in {string.Join(", ", garbage)}.".Replace('\0', '.'));
+            Simulation.Moves.Step();
+            _upkeep.StartSweepers();
+            Simulation.Wait(2_100);
+        }
+    }
+
+    private void CheckHistory()
+    {
+        foreach (var key in Keys)
+        {
+            var read = new TransactionClient(this).SendAsync(new Get(key) { R = Consistency.All });
+            Wait(read);
+            if (read.Result is not (Found or NotFound)) throw new SimulationFault($"{key} cannot be read after the faults: {read.Result}");
+        }
+
+        if (!History.IsStrictlySerializable()) throw new SimulationFault($"The history is not strictly serializable:\n{History}");
+    }
+
+    private void Every(int milliseconds, Action action) => Simulation.Events.After(Chance.Between(0, milliseconds * 2_000), () =>
+    {
+        if (IsHealed) return;
+        action();
+        Every(milliseconds, action);
+    });
+
+    private void Wait(Task task)
+    {
+        Simulation.RunUntil(() => task.IsCompleted, "the clients were done");
+        task.GetAwaiter().GetResult();
+    }
+}

@@ -1,0 +1,58 @@
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>The kinds of request that clients send. Every written number is a bit that no other request uses.</summary>
+internal enum CallKind
+{
+    Get,
+    Put,
+    PutExpiring,
+    Delete,
+    Add,
+
+    /// <summary>Lists all keys. Checked only in workloads that never clear a bit.</summary>
+    List,
+    ReadTwo,
+    PutTwo,
+    AddTwo,
+
+    /// <summary>Reads one key and writes another, which exposes write skew.</summary>
+    ReadAndPut,
+
+    /// <summary>If one key exists, deletes it and writes another.</summary>
+    Move,
+
+    /// <summary>Reads two keys, possibly with a reservation, and then writes them if their versions are unchanged.</summary>
+    CompareAndSet,
+
+    /// <summary>Writes two keys without reading them or leaving a receipt, as <c>MSET</c> does.</summary>
+    BlindPutTwo,
+
+    /// <summary>Swaps the value of an undeclared key, which another key's value selects, as a script can.</summary>
+    Follow,
+}
+
+/// <summary>What a run does. Narrow workloads reach rare interleavings much sooner than the mixed one.</summary>
+internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
+{
+    public static IReadOnlyList<TransactionWorkload> All { get; } =
+    [
+        new("mixed", [.. Enum.GetValues<CallKind>().Except([CallKind.List, CallKind.Add, CallKind.AddTwo])]),
+        new("skew", CallKind.Get, CallKind.ReadAndPut, CallKind.ReadAndPut, CallKind.Follow),
+        new("flip", CallKind.Put, CallKind.Delete, CallKind.ReadTwo) { Keys = 2, CallsPerClient = 14 },
+        new("overwrite", CallKind.Get, CallKind.Put, CallKind.BlindPutTwo, CallKind.ReadTwo),
+        new("expiry", CallKind.PutExpiring, CallKind.Get, CallKind.PutTwo, CallKind.ReadTwo),
+        new("conditions", CallKind.Put, CallKind.Move, CallKind.Move, CallKind.CompareAndSet),
+        new("counters", CallKind.Add, CallKind.AddTwo, CallKind.AddTwo, CallKind.Get, CallKind.List) { BacksUp = true },
+        new("backup", CallKind.PutTwo, CallKind.Move, CallKind.ReadAndPut, CallKind.BlindPutTwo) { BacksUp = true },
+        new("rule", CallKind.AddTwo, CallKind.AddTwo, CallKind.ReadTwo) { ChangesRule = true },
+    ];
+
+    public int Keys { get; init; } = 3;
+
+    public int CallsPerClient { get; init; } = 5;
+
+    public bool BacksUp { get; init; }
+
+    /// <summary>True to make the keys ordinary during the run.</summary>
+    public bool ChangesRule { get; init; }
+}
