@@ -14,13 +14,20 @@ internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, 
 /// <summary>The cluster as a backup sees it. Failures throw <see cref="CliException"/>. Thread-safe.</summary>
 internal interface IBackupSource
 {
-    /// <param name="cluster">The cluster that the node must belong to; null for any.</param>
+    /// <param name="backup">A backup whose cluster and snapshot the node must confirm; null for none.</param>
     /// <param name="cancellation">Cancels the request.</param>
-    Task<ClusterMetadata> DescribeAsync(Guid? cluster, CancellationToken cancellation);
+    Task<ClusterMetadata> DescribeAsync(BackupManifest? backup, CancellationToken cancellation);
+
+    /// <summary>Returns the ID of a new snapshot, or null while another backup is running.</summary>
+    Task<ulong?> TryBeginSnapshotAsync(Guid cluster, CancellationToken cancellation);
+
+    Task RenewSnapshotAsync(BackupManifest backup, CancellationToken cancellation);
+
+    Task EndSnapshotAsync(BackupManifest backup, CancellationToken cancellation);
 
     /// <summary>Returns an <see cref="ExportedRange"/>, followed by the entries that differ from the encoded digests.</summary>
     Task<ReadOnlyMemory<byte>> ExportAsync(
-        Guid cluster, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
+        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
 
     /// <summary>Returns the cluster's latest restore.</summary>
     Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation);
@@ -37,9 +44,9 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
     /// <summary>Long, because a busy node throttles exports.</summary>
     private static readonly TimeSpan ExportAttemptLimit = TimeSpan.FromSeconds(45);
 
-    public async Task<ClusterMetadata> DescribeAsync(Guid? cluster, CancellationToken cancellation)
+    public async Task<ClusterMetadata> DescribeAsync(BackupManifest? backup, CancellationToken cancellation)
     {
-        var metadata = ReadMetadata(await SendAsync(Post("metadata", cluster), cancellation));
+        var metadata = ReadMetadata(await SendAsync(Post("metadata", QueryOf(backup)), cancellation));
         try
         {
             return metadata with { Restore = await ReadRestoreAsync(cancellation) };
@@ -66,10 +73,31 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         }
     }
 
-    public async Task<ReadOnlyMemory<byte>> ExportAsync(
-        Guid cluster, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    public async Task<ulong?> TryBeginSnapshotAsync(Guid cluster, CancellationToken cancellation)
     {
-        var request = Post("export", cluster, string.Create(CultureInfo.InvariantCulture, $"&first={first}&last={last}")) with
+        try
+        {
+            var response = await SendAsync(Post("begin", $"cluster={cluster}"), cancellation);
+            return ulong.TryParse(AdminQuery.Read<BackupSnapshotResponse>(response).Snapshot, CultureInfo.InvariantCulture, out var id)
+                ? id
+                : throw CliException.BadResponse(response.Server, new FormatException("The snapshot's ID is invalid."));
+        }
+        catch (CliException e) when (e.Error == BackupErrors.SnapshotBusy)
+        {
+            return null;
+        }
+    }
+
+    public Task RenewSnapshotAsync(BackupManifest backup, CancellationToken cancellation) =>
+        SendAsync(Post("renew", QueryOf(backup)), cancellation);
+
+    public Task EndSnapshotAsync(BackupManifest backup, CancellationToken cancellation) =>
+        SendAsync(Post("end", QueryOf(backup)), cancellation);
+
+    public async Task<ReadOnlyMemory<byte>> ExportAsync(
+        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    {
+        var request = Post("export", string.Create(CultureInfo.InvariantCulture, $"{QueryOf(backup)}&first={first}&last={last}")) with
         {
             // An aborted attempt may still be reading its body when the caller reuses the buffer.
             Body = known.ToArray(),
@@ -83,7 +111,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         RestoreApi.ReadLatestAsync(client, timeout, cancellation);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => SendAsync(
-        Post("record", manifest.ClusterId) with
+        Post("record", $"cluster={manifest.ClusterId}") with
         {
             ContentType = "application/json",
             Body = ApiJson.Serialize(new LastBackupInfo
@@ -98,8 +126,12 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         },
         cancellation);
 
-    private static KvRequest Post(string verb, Guid? cluster, string query = "") =>
-        new() { Method = HttpMethod.Post, Target = $"/cluster/backup:{verb}{(cluster is null ? "" : $"?cluster={cluster}")}{query}" };
+    /// <summary>Always names a snapshot, because the node would otherwise begin one. Earlier releases ignore the parameter.</summary>
+    private static string QueryOf(BackupManifest? backup) =>
+        backup is null ? "snapshot=0" : $"cluster={backup.ClusterId}&snapshot={backup.SnapshotId}";
+
+    private static KvRequest Post(string verb, string query) =>
+        new() { Method = HttpMethod.Post, Target = $"/cluster/backup:{verb}?{query}" };
 
     private async Task<KvResponse> SendAsync(KvRequest request, CancellationToken cancellation)
     {
@@ -108,7 +140,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
             var response = await client.SendAsync(request, timeout, cancellation);
             return response.IsSuccess ? response : throw AdminQuery.Refusal(response);
         }
-        catch (CliException e) when (e.Error == "BackupIncomplete")
+        catch (CliException e) when (e.Error == BackupErrors.Incomplete)
         {
             throw new CliException(
                 ExitCode.Unavailable, $"The backup cannot be completed. {e.Message}",

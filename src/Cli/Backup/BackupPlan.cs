@@ -41,20 +41,12 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
 
         if (checkpoint is { ParentId: null })
             warn($"The unfinished full backup {checkpoint.Id} is discarded, because this run does not have --full.");
-        var backup = new BackupManifest
-        {
-            Id = BackupId.After(ids, cluster.Time),
-            ParentId = parent?.Manifest.Id,
-            ClusterId = cluster.Ring.ClusterId,
-            StartedAt = cluster.Time,
-            LastRestoreId = cluster.Restore?.Id,
-            PartialReason = RestoreOverlap.ReasonOf(cluster.Restore),
-            HighestRevision = cluster.MinimumFencingToken,
-            Ring = cluster.EncodedRing,
-            Segments = [],
-        };
-        return new BackupPlan(backup, parent, IsResumed: false);
+        return Begin(BackupId.After(ids, cluster.Time), cluster.Ring.ClusterId, parent, cluster);
     }
+
+    /// <summary>A new backup that replaces this one, with the same sequence number and parent.</summary>
+    public BackupPlan Restarted(ClusterMetadata cluster) =>
+        Begin(BackupId.At(Checkpoint.Id, cluster.Time), Checkpoint.ClusterId, Parent, cluster);
 
     /// <summary>The inclusive token ranges that remain, split into equal slices for parallel downloads.</summary>
     public IEnumerable<(ulong First, ulong Last)> Remaining(int slices)
@@ -72,6 +64,25 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
 
             next = after;
         }
+    }
+
+    private static BackupPlan Begin(string id, Guid clusterId, BackupChain? parent, ClusterMetadata cluster)
+    {
+        if (cluster.Ring.ClusterId != clusterId)
+            throw new CliException(ExitCode.Failed, "A server belongs to another cluster.", "Use one cluster's servers.", "WrongCluster");
+        var backup = new BackupManifest
+        {
+            Id = id,
+            ParentId = parent?.Manifest.Id,
+            ClusterId = clusterId,
+            StartedAt = cluster.Time,
+            LastRestoreId = cluster.Restore?.Id,
+            PartialReason = RestoreOverlap.ReasonOf(cluster.Restore),
+            HighestRevision = cluster.MinimumFencingToken,
+            Ring = cluster.EncodedRing,
+            Segments = [],
+        };
+        return new BackupPlan(backup, parent, IsResumed: false);
     }
 
     /// <summary>Returns the cluster's latest backup, unless its chain is damaged, too long, or twice the size of its full backup.</summary>

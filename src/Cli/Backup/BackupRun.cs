@@ -71,11 +71,12 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
     private async Task<BackupManifest> CommitAsync(CancellationToken cancellation)
     {
         // Store the newer ring. The first one may have come from a node that had not yet received the latest change.
-        var cluster = await source.DescribeAsync(plan.Checkpoint.ClusterId, cancellation);
+        var cluster = await source.DescribeAsync(plan.Checkpoint, cancellation);
         var manifest = Current() with
         {
             CompletedAt = cluster.Time,
             CheckpointedAt = null,
+            SnapshotId = 0,
             PartialReason = RestoreOverlap.ReasonOf(plan.Checkpoint, cluster.Restore),
         };
         if (cluster.Ring.Epoch > manifest.DecodeRing().Epoch) manifest = manifest with { Ring = cluster.EncodedRing };

@@ -86,7 +86,7 @@ internal sealed class RangeDownload(
     {
         _request.ResetWrittenCount();
         foreach (var digest in _known.TakeWhile(digest => digest.Token <= last)) digest.WriteTo(_request);
-        var response = await source.ExportAsync(plan.Checkpoint.ClusterId, first, last, _request.WrittenMemory, cancellation);
+        var response = await source.ExportAsync(plan.Checkpoint, first, last, _request.WrittenMemory, cancellation);
         try
         {
             var range = ExportedRange.Read(response.Span);

@@ -25,18 +25,21 @@ internal static class BackupCreateCommand
             var (repository, source) = (new BackupRepository(target), new BackupClient(connection, client.TimeoutOf(parsed)));
             var report = new Report(terminal, client.IsJson(parsed));
 
-            var cluster = await source.DescribeAsync(cluster: null, cancellation);
+            var cluster = await source.DescribeAsync(backup: null, cancellation);
             await using var held = await target.LockAsync(cancellation);
-            var plan = await BackupPlan.ChooseAsync(
+            var first = await BackupPlan.ChooseAsync(
                 repository, cluster, parsed.GetValue(full), terminal.Time.GetUtcNow(), report.Warn, cancellation);
-            report.Starting(plan);
             var cleanup = new BackupCleanup(source, repository, held, report.Warn);
-            await cleanup.FreeSpaceAsync(plan, cancellation);
-            var run = new BackupRun(source, repository, held, plan, terminal.Time);
-            var running = run.RunAsync(cancellation);
-            await BackupDisplay.FollowAsync(
-                terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
-            var manifest = await running;
+            var (manifest, isResumed) = await new SnapshotBackup(source, terminal.Time, report.Warn).RunAsync(first, async plan =>
+            {
+                report.Starting(plan);
+                await cleanup.FreeSpaceAsync(plan, cancellation);
+                var run = new BackupRun(source, repository, held, plan, terminal.Time);
+                var running = run.RunAsync(cancellation);
+                await BackupDisplay.FollowAsync(
+                    terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
+                return await running;
+            }, cancellation);
             if (manifest.PartialReason is { } reason)
                 report.Warn($"{BackupSummary.PartialWarning(manifest.Id, reason)} It does not count toward --keep.");
 
@@ -46,7 +49,7 @@ internal static class BackupCreateCommand
                 deleted = await cleanup.RunAsync(manifest, parsed.GetValue(keep) is > 0 and var count ? count : null, cancellation));
             var isRecorded = await report.TryAsync(
                 "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
-            report.Finished(manifest, plan.IsResumed, deleted, target.Location);
+            report.Finished(manifest, isResumed, deleted, target.Location);
             return (int)(isRecorded && isClean ? ExitCode.Success : ExitCode.Failed);
         });
         return command;

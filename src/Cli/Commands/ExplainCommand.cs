@@ -44,6 +44,8 @@ internal static class ExplainCommand
         console.Write(table);
         foreach (var replica in response.Replicas)
         {
+            if (replica.Intent is { } intent)
+                console.MarkupLineInterpolated($"{replica.Name} has an intent to {intent.Kind} the key, of transaction {intent.Attempt}.");
             if (replica.HintsFor is not { Count: > 0 } targets) continue;
             console.MarkupLineInterpolated($"{replica.Name} has a hint for {string.Join(" and ", targets)}, which may lack this key.");
         }

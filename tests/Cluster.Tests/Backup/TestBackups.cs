@@ -11,6 +11,7 @@ namespace AkkaKv.Cli.Tests;
 internal sealed class TestBackups : IBackupSource
 {
     private int _exports;
+    private ulong _lastSnapshot;
 
     public FakeTimeProvider Time { get; init; } = new(new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero));
 
@@ -28,6 +29,11 @@ internal sealed class TestBackups : IBackupSource
 
     /// <summary>The cluster's latest restore.</summary>
     public RestoreResponse Restore { get; set; } = new();
+
+    public bool HasTransactions { get; set; }
+
+    /// <summary>The running snapshot; null for none.</summary>
+    public ulong? Snapshot { get; set; }
 
     public int Exports => _exports;
 
@@ -55,16 +61,20 @@ internal sealed class TestBackups : IBackupSource
         var repository = new BackupRepository(target);
         await using var held = await target.LockAsync(CancellationToken.None);
         var cluster = await DescribeAsync(null, CancellationToken.None);
-        var plan = await BackupPlan.ChooseAsync(repository, cluster, isFull, Time.GetUtcNow(), Warnings.Add, CancellationToken.None);
+        var first = await BackupPlan.ChooseAsync(repository, cluster, isFull, Time.GetUtcNow(), Warnings.Add, CancellationToken.None);
         var cleanup = new BackupCleanup(this, repository, held, Warnings.Add);
-        await cleanup.FreeSpaceAsync(plan, CancellationToken.None);
-        var manifest = await new BackupRun(this, repository, held, plan, Time).RunAsync(CancellationToken.None);
+        var (manifest, _) = await new SnapshotBackup(this, Time, Warnings.Add).RunAsync(first, async plan =>
+        {
+            await cleanup.FreeSpaceAsync(plan, CancellationToken.None);
+            return await new BackupRun(this, repository, held, plan, Time).RunAsync(CancellationToken.None);
+        }, CancellationToken.None);
         await cleanup.RunAsync(manifest, keep, CancellationToken.None);
         return manifest;
     }
 
-    public Task<ClusterMetadata> DescribeAsync(Guid? cluster, CancellationToken cancellation)
+    public Task<ClusterMetadata> DescribeAsync(BackupManifest? backup, CancellationToken cancellation)
     {
+        if (backup is not null) RequireSnapshot(backup);
         var ring = new RingDocument
         {
             ClusterId = ClusterId,
@@ -75,14 +85,16 @@ internal sealed class TestBackups : IBackupSource
             WriteQuorum = 2,
             ReadQuorum = 2,
             ContextKey = [],
+            Features = HasTransactions ? [NodeFeature.Transactions] : [],
         };
         return Task.FromResult(new ClusterMetadata(Time.GetUtcNow(), RingCodec.Encode(ring), ring, MinimumFencingToken: 1) { Restore = Restore });
     }
 
-    public Task<ReadOnlyMemory<byte>> ExportAsync(Guid cluster, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    public Task<ReadOnlyMemory<byte>> ExportAsync(BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
         Interlocked.Increment(ref _exports);
         OnExport(first);
+        RequireSnapshot(backup);
         var digests = EntryDigest.ReadAll(known.Span).ToDictionary(digest => digest.Token, digest => digest.Digest);
         Assert.InRange(digests.Count, 0, ExportedRange.MaximumKnownDigests);
         Assert.All(digests.Keys, token => Assert.InRange(token, first, last));
@@ -106,6 +118,22 @@ internal sealed class TestBackups : IBackupSource
     public Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation) => Task.FromResult(Restore);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => Task.CompletedTask;
+
+    public Task<ulong?> TryBeginSnapshotAsync(Guid cluster, CancellationToken cancellation) =>
+        Task.FromResult(Snapshot is null ? Snapshot = ++_lastSnapshot : null);
+
+    public Task RenewSnapshotAsync(BackupManifest backup, CancellationToken cancellation) => Task.CompletedTask;
+
+    public Task EndSnapshotAsync(BackupManifest backup, CancellationToken cancellation)
+    {
+        if (Snapshot == backup.SnapshotId) Snapshot = null;
+        return Task.CompletedTask;
+    }
+
+    private void RequireSnapshot(BackupManifest backup)
+    {
+        if (HasTransactions && backup.SnapshotId != Snapshot) throw new CliException(ExitCode.Failed, "lost", error: "SnapshotLost");
+    }
 
     private static BackupRow Encode(KeyValuePair<string, string> row) => new(
         Encoding.UTF8.GetBytes(row.Key),

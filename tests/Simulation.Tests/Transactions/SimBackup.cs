@@ -2,45 +2,109 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>Copies one key at a time while clients write. Apart from single-key writes, the copy must be a state that the keys have had.</summary>
+/// <summary>
+/// Two competing backups, which export one key at a time through any node while clients write. Apart from single-key writes, each copy must
+/// be a state that the keys had when its snapshot began. Streams are not simulated, so the owners' rows are read directly.
+/// </summary>
 internal sealed class SimBackup(TransactionRun run)
 {
+    private const int Attempts = 4;
+
+    /// <summary>The shorter limit lets one backup replace the snapshot of the other.</summary>
+    private readonly TimeSpan _idleLimit = TimeSpan.FromMilliseconds(run.Simulation.Chance.OneOf([60, 1_000, 1_000]));
+
     private Simulation Simulation => run.Simulation;
 
-    public async Task RunAsync()
+    public Task RunAsync() => Task.WhenAll(RetryAsync(), RetryAsync());
+
+    private async Task RetryAsync()
     {
-        const ulong Snapshot = 7;
-        await run.DelayAsync(Simulation.Chance.Between(0, 150));
-        var began = Simulation.Events.Now;
-        var marker = new Put(TransactionKeys.Snapshot, BitConverter.GetBytes(Snapshot)) { TimeToLive = TimeSpan.FromSeconds(30), IsFromNode = true };
-        if (await SendAsync(marker) is not Written) return;
-        var (opened, copy) = (Simulation.Events.Now, new List<long>());
+        for (var attempt = 0; attempt < Attempts; attempt++)
+        {
+            await PauseAsync();
+            var began = Simulation.Events.Now;
+            if (await StepAsync(run.AnyNode(), snapshots => snapshots.BeginAsync(isImplicit: false)) is not { } snapshot) continue;
+            var (opened, copy) = (Simulation.Events.Now, await CopyAsync(snapshot));
+            await StepAsync(run.AnyNode(), async snapshots => await snapshots.TryEndAsync(snapshot) ? snapshot : 0);
+            if (copy is null) continue;
+            run.Cover("backed up");
+            run.History.Add(new ObservedCall(
+                $"backup {string.Join(' ', copy)}", began, opened, values => values.Zip(copy).All(pair => ((pair.First ^ pair.Second) & ~run.SingleKeyBits) == 0)));
+            return;
+        }
+    }
+
+    /// <summary>Returns null if a step has failed.</summary>
+    private async Task<List<long>?> CopyAsync(ulong snapshot)
+    {
+        var copy = new List<long>();
         foreach (var key in run.Keys)
         {
-            await run.DelayAsync(Simulation.Chance.Between(0, 150));
-            if (await ReadAsync(key) is not { } register) return;
-            copy.Add(TransactionClient.NumberOf(register.AsOf(Snapshot).Value));
+            await PauseAsync();
+            var node = run.AnyNode();
+            if (await ExportAsync(node, UnicodeText.ToUtf8(key), snapshot) is not { } value) return null;
+            if (await StepAsync(node, snapshots => snapshots.RenewAsync(snapshot)) is null) return null;
+            copy.Add(value);
         }
 
-        if (await SendAsync(new Delete(marker.Key) { Condition = new(WriteConditionKind.Exists), IsFromNode = true }) is not Deleted) return;
-        run.Cover("backed up");
-        run.History.Add(new ObservedCall(
-            $"backup {string.Join(' ', copy)}", began, opened, values => values.Zip(copy).All(pair => ((pair.First ^ pair.Second) & ~run.SingleKeyBits) == 0)));
+        return await StepAsync(run.AnyNode(), snapshots => snapshots.ConfirmAsync(snapshot)) is null ? null : copy;
     }
 
-    private Task<ClientReply> SendAsync(ClientRequest request)
+    private async Task<long?> ExportAsync(SimNode node, ReadOnlyMemory<byte> key, ulong snapshot)
     {
-        var node = run.AnyNode();
-        return run.CallAsync(node, () => node.Transactions.RouteAsync(request));
+        var (ring, token, rowKey) = (Simulation.Ring, Token.Of(key.Span), RowKey.Of(key.Span));
+        var (partition, copies) = (ring.PartitionOf(token), new List<ReplicaCopy>());
+        foreach (var member in Simulation.Members)
+        {
+            await run.DelayAsync(Simulation.Chance.Between(0, 3));
+            if (!member.IsUp) continue;
+            copies.Add(new ReplicaCopy(member.Id, token, int.MaxValue));
+            if (member.Disk.RowOf(rowKey) is { } stored) copies[^1].Add(new ReplicaRow(rowKey, stored.Value));
+        }
+
+        // A real export fails without a majority, and is fenced by ring changes.
+        if (Simulation.Ring != ring || ring.MajorityOf(partition).Unreachable(owner => copies.Exists(copy => copy.Source == owner)) is not null) return null;
+        if (CopyMerge.Merge(ring, partition, copies, token) is not [var merged]) return 0;
+        var rows = new SnapshotRows(ring, snapshot);
+        var row = rows.FromMerged(merged);
+        if (row.Record.IsEmpty)
+        {
+            if (await ReadAsync(node, key) is not { } register) return null;
+            row = rows.FromRead(row, register);
+        }
+
+        if (RecordOutline.Of(row.Record.Span).HasTransactionState) throw new SimulationFault("A backup contains transaction state.");
+        return TransactionClient.NumberOf(RegisterCodec.Decode(row.Record).Register.Value);
     }
 
-    private async Task<Register?> ReadAsync(string key)
+    private Task PauseAsync() => run.DelayAsync(Simulation.Chance.Between(0, Simulation.Chance.OneOf([20, 150])));
+
+    /// <summary>Returns the snapshot's ID, or null if the step has failed.</summary>
+    private async Task<ulong?> StepAsync(SimNode node, Func<BackupSnapshots, Task<ulong>> step)
     {
-        var (node, read) = (run.AnyNode(), default(Register));
+        var reply = await run.CallAsync(node, async () =>
+        {
+            try
+            {
+                var engine = node.Transactions.Engine;
+                return new KeyRead(await step(new(engine.Environment, engine.Steps) { IdleLimit = _idleLimit, Lifetime = TimeSpan.FromSeconds(10) }));
+            }
+            catch (SnapshotException e)
+            {
+                run.Cover(e.Error);
+                return new NotReady(e.Message);
+            }
+        });
+        return (reply as KeyRead)?.Revision;
+    }
+
+    private async Task<Register?> ReadAsync(SimNode node, ReadOnlyMemory<byte> key)
+    {
+        var read = default(Register);
         await run.CallAsync(node, () =>
         {
             var done = new TaskCompletionSource<ClientReply>();
-            node.Coordinator.ReadRegister(UnicodeText.ToUtf8(key), 0, (register, failure) =>
+            node.Coordinator.ReadRegister(key, 0, (register, failure) =>
             {
                 read = register;
                 done.SetResult(failure ?? (ClientReply)new KeyRead(0));

@@ -14,11 +14,11 @@ internal static class BackupId
         SequenceOf(left).CompareTo(SequenceOf(right)) is not 0 and var order ? order : string.CompareOrdinal(left, right));
 
     /// <summary>Returns an ID that sorts after all of the given ones.</summary>
-    public static string After(IEnumerable<string> ids, DateTimeOffset startedAt)
-    {
-        var sequence = (ids.Select(SequenceOf).DefaultIfEmpty().Max() + 1).ToString("D6", CultureInfo.InvariantCulture);
-        return $"{sequence}-{startedAt.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}";
-    }
+    public static string After(IEnumerable<string> ids, DateTimeOffset startedAt) =>
+        Of(ids.Select(SequenceOf).DefaultIfEmpty().Max() + 1, startedAt);
+
+    /// <summary>Returns an ID with the same sequence number and another time.</summary>
+    public static string At(string id, DateTimeOffset startedAt) => Of(SequenceOf(id), startedAt);
 
     /// <summary>A valid ID is also a safe file name.</summary>
     public static bool IsValid(string id) =>
@@ -26,6 +26,9 @@ internal static class BackupId
         && sequence.All(char.IsAsciiDigit)
         && time.All(char.IsAsciiLetterOrDigit)
         && DateTime.TryParseExact(time, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
+
+    private static string Of(long sequence, DateTimeOffset startedAt) =>
+        $"{sequence:D6}-{startedAt.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}";
 
     private static long SequenceOf(string id) => long.Parse(id.AsSpan(0, id.IndexOf('-')), CultureInfo.InvariantCulture);
 }

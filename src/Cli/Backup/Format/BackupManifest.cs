@@ -64,6 +64,11 @@ internal sealed record BackupManifest
     /// <summary>When a checkpoint was written, according to the writer's clock; null for a completed backup.</summary>
     public DateTimeOffset? CheckpointedAt { get; init; }
 
+    /// <summary>The snapshot under which a checkpoint's segments were read; 0 for none, and for a completed backup.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
+    public ulong SnapshotId { get; init; }
+
     /// <summary>The cluster's latest restore when the backup began; null if there was none, or if it is unknown.</summary>
     public long? LastRestoreId { get; init; }
 

@@ -222,7 +222,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     {
         if (_node.Ring is not null) return;
         var hello = new LaneHello(Guid.Empty, _node.Self, _node.Settings.Name, 0, 0, _disk.Directory.Starts);
-        keeper.Tell(hello with { Features = _peers.Features.Reported }, Self);
+        keeper.Tell(hello with { Features = _peers.Features.Supported }, Self);
     }
 
     private void OnResponse(RingAnswer response)

@@ -29,10 +29,16 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
     public static ImmutableArray<NodeFeature> Own { get; } =
         [.. Enum.GetValues<NodeFeature>().Except([NodeFeature.ProtectedAkkaPort, NodeFeature.Channels])];
 
-    /// <summary>The features that this node reports: those of its release, and those that depend on its settings.</summary>
-    public ImmutableArray<NodeFeature> Reported { get; } = Own
+    /// <summary>The features that this node supports: those of its release, and those that depend on its settings.</summary>
+    public ImmutableArray<NodeFeature> Supported { get; } = Own
         .AddRange(security.IsAkkaPortProtected ? new[] { NodeFeature.ProtectedAkkaPort } : [])
         .AddRange(hasBroker ? new[] { NodeFeature.Channels } : []);
+
+    /// <summary>False to withhold <see cref="NodeFeature.Transactions"/> for as long as the ring does not require it.</summary>
+    public bool AllowsTransactions { get; init; } = true;
+
+    /// <summary>The features that this node reports as a member.</summary>
+    public ImmutableArray<NodeFeature> Reported => Supported.RemoveAll(IsWithheld);
 
     /// <summary>Why this release cannot use a ring, or null if it can.</summary>
     public static string? Obstacle(RingDocument ring) => Shortfall(ring, Own) is { Length: > 0 } lacking
@@ -61,7 +67,7 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
 
     /// <summary>True if a replica is known to support a feature.</summary>
     public bool Knows(ReplicaId replica, NodeFeature feature) => replica == self
-        ? Reported.Contains(feature)
+        ? Supported.Contains(feature) && !IsWithheld(feature)
         : (peerProgress.Of(replica)?.Features ?? _outside.GetValueOrDefault(replica, [])).Contains(feature);
 
     /// <summary>Why this node rejects a member's lane, or null if the member supports all of the ring's features.</summary>
@@ -110,6 +116,9 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
             : $"This change requires the feature {feature} on every node. These nodes have not reported support for it: "
                 + $"{string.Join(", ", lacking)}. Upgrade them and retry.";
     }
+
+    private bool IsWithheld(NodeFeature feature) =>
+        feature == NodeFeature.Transactions && !AllowsTransactions && _ring?.Features.Contains(feature) != true;
 
     private List<string> Lacking(IEnumerable<RingMember> members, NodeFeature feature) =>
         [.. members.Where(member => member.IsPresent && !Knows(member.ReplicaId, feature)).Select(member => member.Name)];

@@ -11,6 +11,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(AkkaCommandResponse))]
 [JsonSerializable(typeof(AkkaEventInfo))]
 [JsonSerializable(typeof(BackupMetadataResponse))]
+[JsonSerializable(typeof(BackupSnapshotResponse))]
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(CommitResponse))]
 [JsonSerializable(typeof(CompactionResponse))]

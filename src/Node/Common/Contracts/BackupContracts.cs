@@ -39,3 +39,18 @@ internal sealed record LastBackupInfo
 
     public bool IsIncremental { get; set; }
 }
+
+[Description("The snapshot that keeps transactions whole in a backup.")]
+internal sealed record BackupSnapshotResponse
+{
+    [Description("The snapshot's ID, in decimal. It is 0 if the cluster has never run a transaction.")]
+    public string Snapshot { get; set; } = "";
+}
+
+/// <summary>The error codes of the backup routes.</summary>
+internal static class BackupErrors
+{
+    public const string Incomplete = "BackupIncomplete";
+    public const string SnapshotBusy = "SnapshotBusy";
+    public const string SnapshotLost = "SnapshotLost";
+}

@@ -64,7 +64,19 @@ internal sealed record ReplicaInfo
     [Description("The promised ballot of a strong key.")]
     public string? Promised { get; set; }
 
+    public IntentInfo? Intent { get; set; }
+
     public IReadOnlyList<SiblingInfo>? Siblings { get; set; }
+}
+
+[Description("A transaction's provisional write. Requests for the key wait until it is resolved.")]
+internal sealed record IntentInfo
+{
+    [Description("Identifies the attempt to commit. It is the same for all of its keys.")]
+    public string Attempt { get; set; } = "";
+
+    [Description("put, delete or lock.")]
+    public string Kind { get; set; } = "";
 }
 
 [Description("One version in a replica's record.")]

@@ -15,6 +15,9 @@ internal static class TransactionKeys
     /// <summary>Exists while a backup runs. The value starts with the snapshot's nonzero ID, in eight little-endian bytes.</summary>
     public static ReadOnlyMemory<byte> Snapshot { get; } = (byte[])[.. Prefix, .. "snapshot"u8];
 
+    /// <summary>Written before the first intent, and never deleted. Unlike the ring, it can be read linearizably.</summary>
+    public static ReadOnlyMemory<byte> Enabled { get; } = (byte[])[.. Prefix, .. "enabled"u8];
+
     public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
 
     public static byte[] Decision(Guid id) => [.. DecisionPrefix.Span, .. Encoding.ASCII.GetBytes(id.ToString("N"))];

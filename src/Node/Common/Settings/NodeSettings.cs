@@ -38,6 +38,7 @@ public sealed record NodeSettings
         Cluster = ClusterSettings.Read(read);
         ValueBytesLimit = (int)read.Bytes("akkakv.limits.value-bytes", 1, 1024 * 1024);
         SiblingLimits = SiblingLimits.Read(read);
+        AllowsTransactions = read.Switch("akkakv.transactions");
         MinimumFencingToken = read.LongNumber("akkakv.locks.minimum-token", 1, 1L << 52);
         RequestsInFlight = read.Number("akkakv.limits.requests-in-flight", 1, 1_000_000);
         BytesInFlight = read.Bytes("akkakv.limits.bytes-in-flight", 1024 * 1024, 1L << 40);
@@ -143,6 +144,9 @@ public sealed record NodeSettings
 
     /// <summary>The limits on the number and total size of a key's siblings.</summary>
     internal SiblingLimits SiblingLimits { get; }
+
+    /// <summary>False to prevent the cluster's first transaction, after which earlier releases cannot run.</summary>
+    internal bool AllowsTransactions { get; }
 
     /// <summary>The lowest fencing token for a new lock holder.</summary>
     internal long MinimumFencingToken { get; }

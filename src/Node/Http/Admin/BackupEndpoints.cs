@@ -14,17 +14,28 @@ internal static class BackupEndpoints
 
     private static ApiParameter ClusterId => new("cluster", "The expected cluster ID. Other clusters respond with 409.");
 
+    private static ApiParameter Snapshot =>
+        new("snapshot", "The backup's snapshot, or 0 for none. The response is 409 if it is lost. If omitted, the node manages one.");
+
+    private static ApiParameter RequiredSnapshot => Required("snapshot", "The snapshot's ID.");
+
     /// <summary>Creates the routes for one node, with their own limit on concurrent exports.</summary>
     public static HttpRoute[] CreateRoutes()
     {
         var slots = new SemaphoreSlim(ExportLimit);
         return
         [
-            Step("metadata", (http, node) => DescribeAsync(http, node.Context), () => ApiOperation.Returning<BackupMetadataResponse>(
-                "backupMetadata", "Get the ring and the time for a backup", ClusterId)),
-            Step("export", (http, node) => ExportAsync(http, node.Backups, slots), () => new(
+            Step("metadata", DescribeAsync, () => ApiOperation.Returning<BackupMetadataResponse>(
+                "backupMetadata", "Get the ring and the time for a backup", ClusterId, Snapshot)),
+            Step("begin", BeginAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
+                "beginSnapshot", "Begin the snapshot of a backup, unless another backup is running", ClusterId)),
+            Step("renew", RenewAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
+                "renewSnapshot", "Renew the snapshot of a backup", RequiredSnapshot, ClusterId)),
+            Step("end", EndAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
+                "endSnapshot", "End the snapshot of a backup", RequiredSnapshot, ClusterId)),
+            Step("export", (http, node) => ExportAsync(http, node, slots), () => new(
                 "exportRange", "Export the keys of a token range for a backup",
-                [Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId],
+                [Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId, Snapshot],
                 new(200, "A header and the changed entries. The response may end before the last token.", ApiContent.Binary),
                 ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."))
             {
@@ -49,19 +60,91 @@ internal static class BackupEndpoints
         return expected.Length > 0 && !(Guid.TryParse(expected, out var id) && id == ring.Document.ClusterId)
             ? HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error(
                 "WrongCluster", $"{node.Context.Settings.Name} belongs to another cluster. Use the servers of one cluster only."))
-            : handler(http, node);
+            : RunAsync(http, node, handler);
     }
 
-    private static Task DescribeAsync(HttpContext http, NodeContext node) => HttpDoor.OkAsync(http, new BackupMetadataResponse
+    private static async Task RunAsync(HttpContext http, NodeParts node, NodeHandler handler)
     {
-        Time = node.Time.GetUtcNow(),
-        Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(node.Ring!.Document))),
-        MinimumFencingToken = node.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
-    });
+        try
+        {
+            await handler(http, node).ConfigureAwait(false);
+        }
+        catch (SnapshotException e) when (e.Error != BackupErrors.Incomplete)
+        {
+            await HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error(e.Error, e.Message)).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is ExportException or SnapshotException)
+        {
+            http.Response.Headers.RetryAfter = "1";
+            await HttpDoor.JsonAsync(http, StatusCodes.Status503ServiceUnavailable, ApiJson.Error(BackupErrors.Incomplete, e.Message))
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A backup calls this first without the cluster's ID, and with it before it commits its manifest.</summary>
+    private static async Task DescribeAsync(HttpContext http, NodeParts node)
+    {
+        var (snapshot, time, ring) = (SnapshotOf(http), node.Context.Time.GetUtcNow(), node.Context.Ring!.Document);
+        if (snapshot > 0 || http.Request.Query["cluster"].ToString().Length > 0)
+        {
+            var id = await StepAsync(http, node, snapshots => snapshots.ConfirmAsync(snapshot)).ConfigureAwait(false);
+            if (snapshot is null) await StepAsync(http, node, snapshots => snapshots.TryEndAsync(id)).ConfigureAwait(false);
+        }
+        else if (snapshot is null && await BeginImplicitAsync(http, node).ConfigureAwait(false) is > 0 and var id)
+        {
+            // The client must not resume a backup from another snapshot. It compares the generation, which restores ignore.
+            ring = ring with { Generation = (int)(id >> 34) | (1 << 30) };
+        }
+
+        await HttpDoor.OkAsync(http, new BackupMetadataResponse
+        {
+            Time = time,
+            Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(ring))),
+            MinimumFencingToken = node.Context.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
+        }).ConfigureAwait(false);
+    }
+
+    /// <summary>Begins a snapshot for the CLI of 0.2.0, which waits for another backup only if the status is 503.</summary>
+    private static async Task<ulong> BeginImplicitAsync(HttpContext http, NodeParts node)
+    {
+        try
+        {
+            return await StepAsync(http, node, snapshots => snapshots.BeginAsync(isImplicit: true)).ConfigureAwait(false);
+        }
+        catch (SnapshotException e) when (e.Error == BackupErrors.SnapshotBusy)
+        {
+            throw new ExportException($"{e.Message} To wait for it, raise --timeout or upgrade the CLI.");
+        }
+    }
+
+    private static Task BeginAsync(HttpContext http, NodeParts node) =>
+        RespondAsync(http, StepAsync(http, node, snapshots => snapshots.BeginAsync(isImplicit: false)));
+
+    private static Task RenewAsync(HttpContext http, NodeParts node) => RespondAsync(http, CheckAsync(http, node, RequiredSnapshotOf(http)));
+
+    private static Task EndAsync(HttpContext http, NodeParts node)
+    {
+        var id = RequiredSnapshotOf(http);
+        return RespondAsync(http, StepAsync(http, node, async snapshots => await snapshots.TryEndAsync(id).ConfigureAwait(false)
+            ? id
+            : throw new ExportException("The snapshot's replicas are unavailable. Try again, or let it expire.")));
+    }
+
+    private static Task<ulong> CheckAsync(HttpContext http, NodeParts node, ulong? snapshot) =>
+        StepAsync(http, node, snapshots => snapshots.RenewAsync(snapshot));
+
+    private static Task<T> StepAsync<T>(HttpContext http, NodeParts node, Func<BackupSnapshots, Task<T>> step) =>
+        node.Transactions.SnapshotAsync(step, http.RequestAborted);
+
+    private static async Task RespondAsync(HttpContext http, Task<ulong> snapshot)
+    {
+        var id = (await snapshot.ConfigureAwait(false)).ToString(CultureInfo.InvariantCulture);
+        await HttpDoor.OkAsync(http, new BackupSnapshotResponse { Snapshot = id }).ConfigureAwait(false);
+    }
 
     private static RingDocument WithoutSecret(RingDocument ring) => ring with { ContextKey = [.. new byte[ring.ContextKey.Length]] };
 
-    private static async Task ExportAsync(HttpContext http, BackupHandle backups, SemaphoreSlim slots)
+    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
     {
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
@@ -69,18 +152,14 @@ internal static class BackupEndpoints
         try
         {
             var known = await ReadKnownAsync(http, range).ConfigureAwait(false);
-            await backups.Export!.RunAsync(range, known, body =>
+            var snapshot = SnapshotOf(http) ?? await CheckAsync(http, node, snapshot: null).ConfigureAwait(false);
+            await node.Backups.Export!.RunAsync(range, snapshot, known, async body =>
             {
+                await CheckAsync(http, node, snapshot).ConfigureAwait(false);
                 CacheHeaders.Add(http);
                 http.Response.ContentType = "application/octet-stream";
-                return ResponseBody.SendAsync(http, body);
+                await ResponseBody.SendAsync(http, body).ConfigureAwait(false);
             }, http.RequestAborted).ConfigureAwait(false);
-        }
-        catch (ExportException e)
-        {
-            http.Response.Headers.RetryAfter = "1";
-            await HttpDoor.JsonAsync(http, StatusCodes.Status503ServiceUnavailable, ApiJson.Error("BackupIncomplete", e.Message))
-                .ConfigureAwait(false);
         }
         finally
         {
@@ -147,6 +226,13 @@ internal static class BackupEndpoints
             throw new BadHttpInput($"The body is invalid: {e.Message}");
         }
     }
+
+    private static ulong? SnapshotOf(HttpContext http) => http.Request.Query.ContainsKey("snapshot") ? RequiredSnapshotOf(http) : null;
+
+    private static ulong RequiredSnapshotOf(HttpContext http) =>
+        ulong.TryParse(http.Request.Query["snapshot"].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+            ? id
+            : throw new BadHttpInput("'snapshot' must be an ID that /cluster/backup:begin has returned.");
 
     private static Token TokenOf(HttpContext http, string name) =>
         ulong.TryParse(http.Request.Query[name].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var token)

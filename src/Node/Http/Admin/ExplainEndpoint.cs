@@ -113,6 +113,11 @@ internal static class ExplainEndpoint
             Revision = register.Register.Revision,
             Accepted = register.HasAccepted ? Format(register.Accepted) : null,
             Promised = Format(register.Promised),
+            Intent = register.Register.Intent is not { } intent ? null : new IntentInfo
+            {
+                Attempt = $"{intent.Attempt.Decision:N}/{intent.Attempt.Number}",
+                Kind = intent.Changes == 0 ? "lock" : intent.Value is null ? "delete" : "put",
+            },
         };
     }
 

@@ -17,18 +17,21 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
 
     /// <summary>Exports a range, or a nonempty part at its start.</summary>
     /// <param name="range">The tokens.</param>
+    /// <param name="snapshot">The backup's snapshot. The response counts only if that still exists afterward.</param>
     /// <param name="known">The digests of the caller's previous backup in that range.</param>
     /// <param name="send">Receives the encoded response, which is valid until the returned task completes.</param>
     /// <param name="cancellation">Cancels the export.</param>
     /// <exception cref="ExportException">The result could lack an acknowledged write, or contain a deleted one.</exception>
-    public async Task RunAsync(TokenRange range, EntryDigest[] known, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellation)
+    public async Task RunAsync(
+        TokenRange range, ulong snapshot, EntryDigest[] known, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
             using var buffers = new ExportBuffers();
             try
             {
-                await send(await ExportAsync(range, known, buffers, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
+                var response = await ExportAsync(range, snapshot, known, buffers, cancellation).ConfigureAwait(false);
+                await send(response).ConfigureAwait(false);
                 return;
             }
             catch (ExportException e) when (e.IsRace && attempt < Attempts)
@@ -43,35 +46,31 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
     }
 
     private async Task<ReadOnlyMemory<byte>> ExportAsync(
-        TokenRange range, EntryDigest[] known, ExportBuffers buffers, CancellationToken cancellation)
+        TokenRange range, ulong snapshot, EntryDigest[] known, ExportBuffers buffers, CancellationToken cancellation)
     {
         await Scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
         var read = new RangeRead(source, range, buffers, limitBytes);
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = Scheduler.Begin(WorkClass.Backup);
-        var rows = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last);
+        var converted = new SnapshotRows(read.Ring, snapshot);
+        var rows = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last).ConvertAll(converted.FromMerged);
         foreach (var batch in Enumerable.Range(0, rows.Count).Where(index => rows[index].Record.IsEmpty).Chunk(ParallelRegisterReads))
         {
             var reads = batch.Select(index => ReadChosenAsync(rows[index], read.Ring, cancellation));
             var chosen = await Task.WhenAll(reads).ConfigureAwait(false);
-            for (var i = 0; i < batch.Length; i++) rows[batch[i]] = chosen[i];
+            for (var i = 0; i < batch.Length; i++) rows[batch[i]] = converted.FromRead(rows[batch[i]], chosen[i]);
         }
 
         var header = new ExportedRange
         {
             Last = read.Range.Last.Value,
-            HighestRevision = Math.Max(read.FloorRevision, (ulong)read.Ring.Document.RevisionFloor),
+            HighestRevision = Math.Max(Math.Max(read.FloorRevision, converted.HighestRevision), (ulong)read.Ring.Document.RevisionFloor),
             BytesRead = copies.Max(copy => copy.Bytes),
         };
         return ExportEncoder.Encode(header, rows, known, buffers);
     }
 
-    private async Task<ReplicaRow> ReadChosenAsync(ReplicaRow row, Ring ring, CancellationToken cancellation)
-    {
-        // The coordinator may keep the key after the pooled buffer has been returned.
-        var register = await source.ReadRegisterAsync(RowKey.KeyOf(row.RowKey).ToArray(), ring.Epoch, cancellation).ConfigureAwait(false);
-        // A read does not report a ballot. Any whose round bounds the revision makes a valid record.
-        var ballot = new Ballot((register.Revision / RegisterInheritance.RevisionsPerRound) + 1, Proposer: 1);
-        return row with { Record = RegisterCodec.Encode(RegisterRecord.Proposed(ballot, register)) };
-    }
+    /// <summary>Copies the key, because the coordinator may keep it after the pooled buffer has been returned.</summary>
+    private Task<Register> ReadChosenAsync(ReplicaRow row, Ring ring, CancellationToken cancellation) =>
+        source.ReadRegisterAsync(RowKey.KeyOf(row.RowKey).ToArray(), ring.Epoch, cancellation);
 }

@@ -60,7 +60,10 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     public HeartbeatDelays Lateness { get; } = new();
 
     /// <summary>The features that each member's release supports.</summary>
-    public NodeFeatures Features { get; } = new(context.Self, peerProgress, context.Settings.Security, context.Settings.Redis is not null);
+    public NodeFeatures Features { get; } = new(context.Self, peerProgress, context.Settings.Security, context.Settings.Redis is not null)
+    {
+        AllowsTransactions = context.Settings.AllowsTransactions,
+    };
 
     /// <summary>Each peer's last reported sync progress, persisted on disk.</summary>
     public PeerProgressFile Progress => peerProgress;

@@ -51,8 +51,18 @@ internal sealed class DecisionPool(TransactionEnvironment environment, StepSende
     /// <summary>Earlier releases would drop intents, so the ring must exclude them before the first one is staged.</summary>
     private async ValueTask<RequestFailure?> EnableAsync()
     {
-        if (environment.Cluster.Ring!.Document.Features.Contains(NodeFeature.Transactions)) return null;
-        if (_enabling is not { IsCompleted: false }) _enabling = environment.EnableAsync();
+        if (_enabling is { IsCompletedSuccessfully: true, Result: null }) return null;
+        if (_enabling is not { IsCompleted: false }) _enabling = AnnounceAsync();
         return await SharedTask.JoinAsync(_enabling).ConfigureAwait(false);
+    }
+
+    /// <summary>Updates the ring, and then the key from which a running backup learns that it needs a snapshot.</summary>
+    private async Task<RequestFailure?> AnnounceAsync()
+    {
+        var isRequired = environment.Cluster.Ring!.Document.Features.Contains(NodeFeature.Transactions);
+        if (!isRequired && await environment.EnableAsync().ConfigureAwait(false) is { } failure) return failure;
+        var put = new Put(TransactionKeys.Enabled, ReadOnlyMemory<byte>.Empty) { Condition = new(WriteConditionKind.DoesNotExist) };
+        var reply = await steps.SendAsync(put, environment.DefaultDeadline).ConfigureAwait(false);
+        return reply is PreconditionFailed ? null : reply as RequestFailure;
     }
 }

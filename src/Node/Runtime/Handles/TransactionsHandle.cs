@@ -49,6 +49,14 @@ internal sealed class TransactionsHandle
         Repeat(() => decisions.RunAsync(IsFirstReachableMember()));
     }
 
+    /// <summary>Runs a step of a backup's snapshot on <see cref="Loop"/>, and completes on the thread pool.</summary>
+    public Task<T> SnapshotAsync<T>(Func<BackupSnapshots, Task<T>> step, CancellationToken cancellation)
+    {
+        var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Start(async () => result.SetFromTask(await Task.WhenAny([step(new(Engine.Environment, Engine.Steps))]).ConfigureAwait(false)));
+        return result.Task.WaitAsync(cancellation);
+    }
+
     /// <summary>Starts background work on <see cref="Loop"/>, outside the caller's actor.</summary>
     public void Start(Func<Task> work) => Loop.Post(_ => Engine.Environment.Detach(work()), this);
 

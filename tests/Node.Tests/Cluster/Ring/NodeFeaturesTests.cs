@@ -49,6 +49,20 @@ public sealed class NodeFeaturesTests : IDisposable
     }
 
     [Fact]
+    public void Disabled_transactions_should_be_withheld_only_until_the_ring_requires_them()
+    {
+        using var node = new LoneNode("akkakv.transactions = off");
+        var (features, required) = (node.Parts.Peers.Features, node.Document.Needing(NodeFeature.Transactions));
+        Assert.Contains(NodeFeature.Transactions, Features.Reported);
+        Assert.DoesNotContain(NodeFeature.Transactions, features.Reported);
+        Assert.Contains("n1", features.ObstacleTo(node.Document, required), StringComparison.Ordinal);
+
+        features.Use(required);
+        Assert.Null(features.RefusalOf(Hello(LoneNode.Second, 1, [.. features.Reported])));
+        Assert.Contains("Transactions", features.RefusalOf(Hello(LoneNode.Second, 1)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Member_features_should_survive_a_restart()
     {
         var files = new FaultInjectionFileSystem();

@@ -8,6 +8,8 @@ namespace AkkaKv.Node.Tests;
 
 public sealed class RangeExportTests
 {
+    private const ulong Snapshot = 7;
+
     private static readonly Record Old = Write(null, A, "old");
     private static readonly Record New = Write(Old, B, "new");
     private static readonly Record Deleted = Write(Old, B, value: null);
@@ -165,6 +167,32 @@ public sealed class RangeExportTests
         Assert.Equal(7UL, ExportedRange.Read(await ResponseAsync(new RangeExport(cluster), TokenRange.All, [])).HighestRevision);
     }
 
+    [Theory]
+    [InlineData("strong/k", Snapshot, null, "image")]
+    [InlineData("strong/k", Snapshot - 1, null, "current")]
+    [InlineData("strong/k", Snapshot - 1, 0UL, "resolved")]
+    [InlineData("strong/k", Snapshot - 1, Snapshot, "current")]
+    [InlineData("strong/k", Snapshot, Snapshot, "image")]
+    [InlineData("ordinary", Snapshot - 1, 0UL, "current")]
+    public async Task Key_should_be_exported_as_of_the_snapshot_without_transaction_state(string key, ulong image, ulong? intent, string expected)
+    {
+        var cluster = new FakeExportSource { Chosen = Holding("resolved", 3) };
+        var register = Holding("current", 2) with
+        {
+            Image = new BeforeImage(image, Holding("image", 1)),
+            Intent = intent is null ? null : new Intent(new(Guid.NewGuid(), 1)) { Changes = 1, Snapshot = intent.Value, StagedBy = new(Guid.NewGuid(), 1) },
+        };
+        cluster.Store(key, RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(2, 1), register)), A, B, C);
+
+        var response = await ResponseAsync(new RangeExport(cluster), TokenRange.All, []);
+
+        var record = Assert.Single(Assert.Single(EntriesOf(response)).Rows).Record;
+        Assert.Equal((expected, false), (Describe(RecordCodec.Decode(record)), RecordOutline.Of(record.Span).HasTransactionState));
+        Assert.InRange(ExportedRange.Read(response).HighestRevision, 2UL, 3UL);
+
+        static Register Holding(string value, ulong revision) => new() { IsDeleted = false, Value = Encoding.UTF8.GetBytes(value), Revision = revision };
+    }
+
     [Fact]
     public async Task Response_should_contain_only_what_differs_from_the_known_digests()
     {
@@ -241,7 +269,7 @@ public sealed class RangeExportTests
     private static async Task<byte[]> ResponseAsync(RangeExport export, TokenRange range, EntryDigest[] known)
     {
         byte[] response = [];
-        await export.RunAsync(range, known, body => Task.FromResult(response = body.ToArray()), CancellationToken.None);
+        await export.RunAsync(range, Snapshot, known, body => Task.FromResult(response = body.ToArray()), CancellationToken.None);
         return response;
     }
 

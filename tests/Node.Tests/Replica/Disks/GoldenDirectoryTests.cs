@@ -29,6 +29,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("4e8907b")]
     [InlineData("815c59c")]
     [InlineData("65b98f7")]
+    [InlineData("cbccf86")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -68,6 +69,9 @@ public sealed class GoldenDirectoryTests
             case "815c59c":
                 await CheckSiblingsAsync(kv);
                 await CheckRetryMarkAsync(kv);
+                break;
+            case "cbccf86":
+                await CheckTransactionsAsync(kv, node);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
@@ -149,6 +153,15 @@ public sealed class GoldenDirectoryTests
         var id = new WriteId(Guid.ParseExact(new string('1', 32), "N"), 1);
         Assert.IsType<Written>(await kv.SendAsync(new Put("retried", "first") { WriteId = id }));
         Assert.Equal("later", await kv.GetAsync<string>("retried"));
+    }
+
+    /// <summary>Two keys have an unresolved intent, and the third has a before-image.</summary>
+    private static async Task CheckTransactionsAsync(IAkkaKvClient kv, TestNode node)
+    {
+        Assert.Contains(NodeFeature.Transactions, node.Running.Parts.Context.Ring!.Document.Features);
+        Assert.Equal("after", await kv.GetAsync<string>("strong/committed"));
+        Assert.Equal("before", await kv.GetAsync<string>("strong/undecided"));
+        Assert.Equal("after", await kv.GetAsync<string>("strong/image"));
     }
 
     private static async Task CheckHashAsync(TestNode node)

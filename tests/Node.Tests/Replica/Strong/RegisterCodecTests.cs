@@ -28,6 +28,24 @@ public sealed class RegisterCodecTests
     }
 
     [Fact]
+    public void Transaction_state_should_match_the_golden_files()
+    {
+        var locked = new Intent(new AttemptId(Writer, 3)) { StartedAt = 11, StagedBy = new WriteId(Writer, 43) };
+        var put = locked with { Changes = 2, Snapshot = 9, Value = new StoredValue("jane"u8.ToArray(), "text/plain", 1_800_000_000_000) };
+        var record = new RegisterRecord(new Ballot(5, 0x1122), new Ballot(4, 0x1122), Written);
+        Check("register-intent-v1", record with { Register = Written with { Intent = put } });
+        Check("register-image-v1", record with { Register = new Register { Revision = 8, Intent = locked, Image = new BeforeImage(9, Written) } });
+    }
+
+    [Fact]
+    public void Nested_before_image_should_be_rejected()
+    {
+        var nested = Written with { Image = new BeforeImage(2, Written with { Image = new BeforeImage(1, Written) }) };
+
+        Assert.Throws<InvalidDataException>(() => RegisterCodec.Decode(RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(4, 1), nested))));
+    }
+
+    [Fact]
     public void Remembered_writes_in_an_unusual_layout_should_take_linear_memory()
     {
         const int Count = 5000;
@@ -63,6 +81,7 @@ public sealed class RegisterCodecTests
         var golden = Convert.FromHexString(File.ReadAllText(file).Trim());
         Assert.Equal(golden, bytes);
         var back = RegisterCodec.Decode(golden);
+        Assert.Equal(golden, RegisterCodec.Encode(back));
         Assert.Equal((record.Promised, record.Accepted, record.Register.Revision), (back.Promised, back.Accepted, back.Register.Revision));
         Assert.Equal(record.Register.Value.ToArray(), back.Register.Value.ToArray());
         Assert.Equal(record.Register.Remembered, back.Register.Remembered.AsEnumerable());

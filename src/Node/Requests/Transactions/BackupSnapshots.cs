@@ -1,0 +1,128 @@
+using System.Buffers.Binary;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Begins, renews and ends the snapshot of a backup. It keeps no state, so any node can take the next step.</summary>
+/// <remarks>
+/// <para>Every write of the marker is conditional on the read before it, and each snapshot gets a new random ID. An ID therefore never
+/// returns, and a read that finds it proves that all before-images have been kept until then. The times affect only progress.</para>
+/// <para>The snapshot 0 has no marker, and lasts until the cluster's first transaction. See docs/design/backup.md.</para>
+/// </remarks>
+internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSender steps)
+{
+    /// <summary>How long a snapshot outlives its last renewal, so that an interrupted backup can resume.</summary>
+    public TimeSpan Lifetime { get; init; } = TimeSpan.FromMinutes(15);
+
+    /// <summary>Another backup may replace a snapshot that has not been renewed for this long.</summary>
+    public TimeSpan IdleLimit { get; init; } = TimeSpan.FromSeconds(15);
+
+    private RingDocument Ring => (environment.Cluster.Ring ?? throw SnapshotException.Unavailable(new NotReady("it has no ring"))).Document;
+
+    private bool HasTransactions => Ring.Features.Contains(NodeFeature.Transactions);
+
+    /// <summary>Returns the ID of a new snapshot.</summary>
+    /// <param name="isImplicit">True for a client that does not know about snapshots, and so cannot name its own.</param>
+    /// <exception cref="SnapshotException">Another backup is running, or the marker is unavailable.</exception>
+    public async Task<ulong> BeginAsync(bool isImplicit)
+    {
+        if (!HasTransactions) return 0;
+        var read = await ReadAsync().ConfigureAwait(false);
+        // An implicit snapshot is renewed only by exports, which can be slow.
+        if (Marker.Of(read) is { } other && IdleTimeOf(read) < IdleLimit * (other.IsImplicit ? 3 : 1)) throw SnapshotException.Busy();
+        var marker = new Marker(BinaryPrimitives.ReadUInt64LittleEndian(environment.NewId().ToByteArray()) | 1, Ring.Epoch, isImplicit);
+        return await TryReplaceAsync(read, marker).ConfigureAwait(false) ? marker.Id : throw SnapshotException.Busy();
+    }
+
+    /// <summary>Checks that a snapshot has lasted until now, extends it, and returns its ID.</summary>
+    /// <param name="snapshot">The ID; null for the implicit snapshot.</param>
+    /// <exception cref="SnapshotException">The snapshot is lost, or the marker is unavailable.</exception>
+    public async Task<ulong> RenewAsync(ulong? snapshot)
+    {
+        if (snapshot is null or 0 && !HasTransactions) return 0;
+        if (snapshot == 0) throw FirstTransaction();
+        var read = await ReadAsync().ConfigureAwait(false);
+        if (Marker.Of(read) is not { } marker || !(snapshot is null ? marker.IsImplicit : marker.Id == snapshot))
+        {
+            throw SnapshotException.Lost(snapshot is null
+                ? "the backup was idle for too long, or began before the cluster's first transaction"
+                : "the backup was idle for too long");
+        }
+
+        // Keys that become ordinary lose their before-images. Comparing the rules would miss a change that has been reverted.
+        if (Ring.Partitions.All(partition => partition.ChangedInEpoch > marker.RingEpoch))
+            throw SnapshotException.Lost("a rule change, a restore or another ring change affected all partitions");
+        if (IdleTimeOf(read) >= IdleLimit / 10) await TryReplaceAsync(read, marker).ConfigureAwait(false);
+        return marker.Id;
+    }
+
+    /// <summary>The last check of a backup. Unlike <see cref="RenewAsync"/>, it does not rely on this node's ring being current.</summary>
+    /// <inheritdoc cref="RenewAsync"/>
+    public async Task<ulong> ConfirmAsync(ulong? snapshot)
+    {
+        var id = await RenewAsync(snapshot).ConfigureAwait(false);
+        if (id != 0 || environment.Cluster.Ring!.Conflicts is { HasStrong: false, HasBecoming: false }) return id;
+        // Members of earlier releases can serve a Get, but not a ReadKey.
+        var reply = await steps.SendAsync(new Get(TransactionKeys.Enabled), environment.DefaultDeadline).ConfigureAwait(false);
+        return reply is NotFound ? id : throw (reply is RequestFailure failure ? SnapshotException.Unavailable(failure) : FirstTransaction());
+    }
+
+    /// <summary>Ends a snapshot if it still exists, so that its before-images are discarded and the next backup can begin.</summary>
+    /// <returns>False if the marker is unavailable. The snapshot then expires.</returns>
+    public async Task<bool> TryEndAsync(ulong snapshot)
+    {
+        if (snapshot == 0 || !HasTransactions) return snapshot == 0;
+        var deadline = environment.DefaultDeadline;
+        while (environment.Now < deadline && await steps.ReadAsync(TransactionKeys.Snapshot, deadline).ConfigureAwait(false) is { } read)
+        {
+            if (Marker.Of(read)?.Id != snapshot) return true;
+            var delete = new Delete(TransactionKeys.Snapshot) { Condition = Unchanged(read) };
+            var reply = await steps.SendAsync(delete, deadline).ConfigureAwait(false);
+            if (reply is not PreconditionFailed) return reply is not RequestFailure;
+        }
+
+        return false;
+    }
+
+    private static SnapshotException FirstTransaction() => SnapshotException.Lost("the cluster has run its first transaction");
+
+    private static WriteCondition Unchanged(KeyRead read) =>
+        read.Value is null ? new(WriteConditionKind.DoesNotExist) : new(WriteConditionKind.ETagIs, Register.ETagOf(read.Revision));
+
+    /// <summary>A renewal far in the future counts as old, so that a wrong clock cannot block backups.</summary>
+    private TimeSpan IdleTimeOf(KeyRead read) =>
+        (environment.Cluster.Time.GetUtcNow() + Lifetime - DateTimeOffset.FromUnixTimeMilliseconds(read.Value!.ExpiresAt ?? 0)).Duration();
+
+    private async Task<KeyRead> ReadAsync()
+    {
+        if (!HasTransactions) throw SnapshotException.Unavailable(new NotReady("its ring does not have transactions yet"));
+        var reply = await steps.SendAsync(new ReadKey(TransactionKeys.Snapshot), environment.DefaultDeadline).ConfigureAwait(false);
+        return reply as KeyRead ?? throw SnapshotException.Unavailable((RequestFailure)reply);
+    }
+
+    private async Task<bool> TryReplaceAsync(KeyRead read, Marker marker)
+    {
+        var put = new Put(TransactionKeys.Snapshot, marker.Encode()) { TimeToLive = Lifetime, Condition = Unchanged(read) };
+        var reply = await steps.SendAsync(put, environment.DefaultDeadline).ConfigureAwait(false);
+        return reply is RequestFailure failure and not PreconditionFailed ? throw SnapshotException.Unavailable(failure) : reply is Written;
+    }
+
+    /// <summary>The value of <see cref="TransactionKeys.Snapshot"/>.</summary>
+    private sealed record Marker(ulong Id, long RingEpoch, bool IsImplicit)
+    {
+        private const int Bytes = 17;
+
+        public static Marker? Of(KeyRead read) => read.Value is { Bytes.Span: { Length: >= Bytes } bytes }
+            ? new(TransactionKeys.SnapshotOf(read.Value), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]), bytes[16] != 0)
+            : null;
+
+        public byte[] Encode()
+        {
+            var bytes = new byte[Bytes];
+            BinaryPrimitives.WriteUInt64LittleEndian(bytes, Id);
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), RingEpoch);
+            bytes[16] = IsImplicit ? (byte)1 : (byte)0;
+            return bytes;
+        }
+    }
+}
