@@ -1,11 +1,9 @@
-using AkkaKv.Testing;
-
 namespace AkkaKv.Cli.Tests;
 
 public sealed class SnapshotBackupTests : IDisposable
 {
     private readonly TestBackups _cluster = new() { HasTransactions = true };
-    private readonly TempDirectory _folder = new();
+    private readonly TemporaryFolder _folder = new();
     private readonly DirectoryTarget _target;
 
     public SnapshotBackupTests()

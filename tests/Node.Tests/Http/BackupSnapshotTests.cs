@@ -11,7 +11,7 @@ public sealed class BackupSnapshotTests : IAsyncLifetime
     private NodeParts Parts => _cluster[0].Running.Parts;
 
     public async Task InitializeAsync() =>
-        _cluster = await OneNode.StartAsync("""akkakv { cluster { partitions = 8, consistency.strong = [""] }, request.timeout = 60s }""");
+        _cluster = await OneNode.StartAsync("""akkakv { cluster { partitions = 8, consistency.strong = ["a", "b", "c"] }, request.timeout = 60s }""");
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
