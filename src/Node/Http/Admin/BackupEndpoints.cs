@@ -120,7 +120,8 @@ internal static class BackupEndpoints
     private static Task BeginAsync(HttpContext http, NodeParts node) =>
         RespondAsync(http, StepAsync(http, node, snapshots => snapshots.BeginAsync(isImplicit: false)));
 
-    private static Task RenewAsync(HttpContext http, NodeParts node) => RespondAsync(http, CheckAsync(http, node, RequiredSnapshotOf(http)));
+    private static Task RenewAsync(HttpContext http, NodeParts node) =>
+        RespondAsync(http, CheckAsync(http, node, RequiredSnapshotOf(http)));
 
     private static Task EndAsync(HttpContext http, NodeParts node)
     {

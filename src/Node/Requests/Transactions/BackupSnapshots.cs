@@ -64,7 +64,8 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         if (id != 0 || environment.Cluster.Ring!.Conflicts is { HasStrong: false, HasBecoming: false }) return id;
         // Members of earlier releases can serve a Get, but not a ReadKey.
         var reply = await steps.SendAsync(new Get(TransactionKeys.Enabled), environment.DefaultDeadline).ConfigureAwait(false);
-        return reply is NotFound ? id : throw (reply is RequestFailure failure ? SnapshotException.Unavailable(failure) : FirstTransaction());
+        if (reply is RequestFailure failure) throw SnapshotException.Unavailable(failure);
+        return reply is NotFound ? id : throw FirstTransaction();
     }
 
     /// <summary>Ends a snapshot if it still exists, so that its before-images are discarded and the next backup can begin.</summary>
