@@ -12,6 +12,11 @@ internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOn
     /// <summary>Used only on the router's loop. Commands call <see cref="RedisSession.RunInQueueAsync"/>.</summary>
     public KeyQueues Keys { get; } = new(cluster);
 
+    /// <summary>Commits operations on several keys. Used only on the router's loop.</summary>
+    public TransactionEngine? Transactions { get; init; }
+
+    public bool HasTransactions => Transactions?.IsSupported == true;
+
     public ScriptService Scripts { get => field ?? throw new InvalidOperationException("There is no script service."); init; }
 
     public NodeParts Node { get => field ?? throw new InvalidOperationException("There is no node."); init; }

@@ -52,12 +52,11 @@ public sealed class ConnectionCommandTests(RedisCluster redis)
     }
 
     [Theory]
-    [InlineData("MULTI; SET {t}a 1; SET {t}b 1; EXEC", "Hash tags do not help.")]
+    [InlineData("MULTI; SET {t}a 1; DBSIZE; EXEC", "no command on a whole database")]
     [InlineData("CONFIG SET notify-keyspace-events Ex", "AkkaKv has no keyspace notifications.")]
     [InlineData("config set maxmemory 0 Notify-Keyspace-Events K", "AkkaKv has no keyspace notifications.")]
     [InlineData("CONFIG SET maxmemory 0", "most Redis settings have no equivalent")]
     [InlineData("MULTI; LPUSH l 1; GET; EXEC", "previous errors. The first was: The command 'lpush' is not supported.")]
-    [InlineData("WATCH a b; MULTI; EXEC", "previous errors. The first was: CROSSSLOT")]
     public async Task Last_error_should_name_the_cause(string commands, string cause)
     {
         using var client = await redis.ConnectAsync();

@@ -30,9 +30,9 @@ public sealed class KeyQueueTests : RedisScenario
     [Fact]
     public void Commands_on_different_keys_should_overlap()
     {
-        var replies = Task.WhenAll(Client.SendAsync("INCR a"), Client.SendAsync("SET b 1"), Client.SendAsync("MGET c d"));
-        Assert.Equal("Get Put Get Get", Server.Sent);
-        Assert.Equal(["Integer 1", "Status OK", "Array [Null, Null]"], Client.Wait(replies));
+        var replies = Task.WhenAll(Client.SendAsync("INCR a"), Client.SendAsync("SET b 1"), Client.SendAsync("MGET c"));
+        Assert.Equal("Get Put Get", Server.Sent);
+        Assert.Equal(["Integer 1", "Status OK", "Array [Null]"], Client.Wait(replies));
     }
 
     [Fact]

@@ -5,9 +5,9 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>Three simulated nodes without faults, each with a Redis server. All keys start out strong.</summary>
 public abstract class RedisScenario
 {
-    protected RedisScenario()
+    protected RedisScenario(bool hasTransactions = false)
     {
-        Servers = [.. Cluster.Simulation.OwnersOf("redis/0/k").Select(node => new SimRedisServer(node))];
+        Servers = [.. Cluster.Simulation.OwnersOf("redis/0/k").Select(node => new SimRedisServer(node, hasTransactions))];
         (Client, Other) = (Server.Connect(), Servers[2].Connect());
     }
 

@@ -9,10 +9,13 @@ internal sealed class SimRedisServer : IClusterClient
     private readonly SimNode _node;
     private readonly int _incarnation;
 
-    public SimRedisServer(SimNode node)
+    public SimRedisServer(SimNode node, bool hasTransactions = false)
     {
         (_node, _incarnation) = (node, node.Incarnation);
-        Services = new RedisServices(this, [.. Enumerable.Range(0, 16).Select(number => UnicodeText.ToUtf8($"redis/{number}/"))]);
+        Services = new RedisServices(this, [.. Enumerable.Range(0, 16).Select(number => UnicodeText.ToUtf8($"redis/{number}/"))])
+        {
+            Transactions = hasTransactions ? node.Transactions.Engine : null,
+        };
     }
 
     public RedisServices Services { get; }
@@ -114,6 +117,8 @@ internal sealed class SimRedisClient : IRedisConnection
     /// <summary>Pipelines a command that need not be in the command table.</summary>
     public Task<string> SendAsync(RedisCommand? command, params string[] words)
     {
+        // Otherwise xUnit would wait for the background work of the engine, which stops with the simulation.
+        SynchronizationContext.SetSynchronizationContext(null);
         var reply = new TaskCompletionSource<string>();
         _waiting.Enqueue((command, CommandArguments.Of(words), reply));
         StartCommands();

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>A command that may have several keys. Outside a transaction, it works key by key.</summary>
+/// <summary>A command that may have several keys.</summary>
 internal sealed record MultiKeyCommand(
     string Name, int Arity, CommandTraits Traits, Func<IKeyScope, CommandArguments, ValueTask<RespValue>> Run)
     : RedisCommand(Name, Arity, Traits);
@@ -35,6 +35,7 @@ internal static class CommandExecutor
         KeyCommand => true,
         ScriptCommand => ScriptCommand.DeclaredKeys(arguments) == 1,
         MultiKeyCommand when arguments.Count > KeyByKey.Concurrency => false,
+        MultiKeyCommand multiple when CommandKeys.MayBeSeveral(multiple, arguments) => false,
         { Name: "exec" } => session.Transaction.CanOverlap,
         _ => (command.Traits & CommandTraits.Concurrent) != 0,
     };
@@ -45,6 +46,8 @@ internal static class CommandExecutor
         _ when IsQueued(session, command) => new(session.Transaction.Queue(session, command, arguments)),
         KeyCommand single => new ClusterScope(session).RunAsync(
             session.Database, arguments[single.Keys.First], KeyAccessRules.Of(single, arguments), single.Apply, arguments),
+        MultiKeyCommand multiple when CommandKeys.MayBeSeveral(multiple, arguments) && session.Services.HasTransactions =>
+            RunAtomicallyAsync(session, multiple, arguments),
         MultiKeyCommand multiple => multiple.Run(new ClusterScope(session), arguments),
         ScriptCommand script => RunScriptAsync(session, script, arguments),
         _ => ((SessionCommand)command).Run(session, arguments),
@@ -52,6 +55,18 @@ internal static class CommandExecutor
 
     public static bool IsQueued(RedisSession session, RedisCommand command) =>
         session.Transaction.IsOpen && (command.Traits & CommandTraits.ControlsTransaction) == 0;
+
+    /// <summary>Runs a command as a transaction if its keys allow that, and otherwise key by key.</summary>
+    private static ValueTask<RespValue> RunAtomicallyAsync(RedisSession session, MultiKeyCommand command, CommandArguments arguments)
+    {
+        var (keys, rules) = (CommandKeys.Distinct(CommandKeys.Of(session, command, arguments)), session.Services.Cluster.Ring?.Conflicts);
+        if (keys.Count > Transaction.MaximumKeys || keys.Exists(key => rules?.AllowsTransactions(key.Span) == false)) return EachAsync();
+        var mayWrite = command.Traits.HasFlag(CommandTraits.Write);
+        var plan = new TransactionPlan(session, session.Database, mayWrite, run => command.Run(run, arguments));
+        return new MultiKeyTransaction(plan) { Keys = keys, Fallback = EachAsync }.RunAsync();
+
+        ValueTask<RespValue> EachAsync() => command.Run(new ClusterScope(session), arguments);
+    }
 
     private static ValueTask<RespValue> RunScriptAsync(RedisSession session, ScriptCommand script, CommandArguments arguments)
     {
@@ -62,6 +77,9 @@ internal static class CommandExecutor
         var expected = ScriptCommand.DeclaredKeys(arguments) > 0
             ? new TransactionKey(session.Database, session.StoredKey(arguments[3].Span))
             : null;
-        return TransactionOperation.RunAsync(plan, expected);
+        var multiKey = !CanOverlap(session, script, arguments) && session.Services.HasTransactions
+            ? new MultiKeyTransaction(plan) { Keys = CommandKeys.Distinct(CommandKeys.Of(session, script, arguments)), ReadsKeys = true }
+            : null;
+        return TransactionOperation.RunAsync(plan, expected, multiKey);
     }
 }

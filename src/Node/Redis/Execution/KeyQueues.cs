@@ -11,6 +11,9 @@ internal sealed class KeyQueues(IClusterClient cluster)
 
     private const int UncertainKeyLimit = 16_384;
 
+    /// <summary>Smaller replies are bounded by the number of operations.</summary>
+    private const int SmallReplyBytes = 4 * 1024;
+
     private static readonly RespValue _full =
         RespValue.Error("TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
 
@@ -64,6 +67,23 @@ internal sealed class KeyQueues(IClusterClient cluster)
 
     /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
     public void Advance(StaleWrite stale) => _writer.Next(stale.Stamp);
+
+    /// <summary>Takes a reply's share of <see cref="UncommittedReplies"/>. Returns false if there is no room.</summary>
+    public bool TryHoldReply(RespValue reply, ref long shareBytes)
+    {
+        var size = default(ReplyBudget);
+        size.TryAdd(reply);
+        if (size.Bytes <= SmallReplyBytes) return true;
+        if (!UncommittedReplies.HasRoomFor(size.Bytes)) return false;
+        UncommittedReplies.Take(shareBytes = size.Bytes);
+        return true;
+    }
+
+    public void ReleaseReply(ref long shareBytes)
+    {
+        UncommittedReplies.Return(shareBytes);
+        shareBytes = 0;
+    }
 
     public bool IsUncertain(byte[] key) => _uncertain.Count > 0 && _uncertain.Contains(key);
 

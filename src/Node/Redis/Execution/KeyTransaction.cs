@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// One run of a transaction or script, against a copy of one key. Nothing leaves this object until the copy has been committed, so a run
+/// One run of a transaction or script, against a copy of one key or a view of many. Nothing leaves it until the commit, so a run
 /// can be dropped and repeated. Not thread-safe, but <see cref="Call"/> may be used away from the event loop.
 /// </summary>
 /// <param name="plan">The transaction.</param>
@@ -47,6 +47,18 @@ internal sealed class KeyTransaction(
 
     /// <summary>The first key that a command used, if it was not loaded. The transaction must then run again with that key.</summary>
     public TransactionKey? WantedKey { get; private set; }
+
+    /// <summary>Gives access to any key; null if the run is limited to one.</summary>
+    public ViewKeys? View { get; init; }
+
+    /// <summary>True if the run was aborted because it is limited to one key.</summary>
+    public bool NeedsSeveralKeys { get; private set; }
+
+    public RespValue AbortForSeveralKeys()
+    {
+        NeedsSeveralKeys |= !IsAborted;
+        return Abort(RedisFailures.CrossSlot);
+    }
 
     /// <summary>Discards all changes. The client gets the error of the first call.</summary>
     public RespValue Abort(RespValue error) => Error ??= error;
@@ -154,16 +166,27 @@ internal sealed class KeyTransaction(
 
     private RespValue Run(
         int database, ReadOnlySpan<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,
-        CommandArguments arguments) => Touch(database, key, access) ?? apply(state!, arguments);
+        CommandArguments arguments)
+    {
+        if (Touch(database, key, access) is { } error) return error;
+        if (View is null) return apply(state!, arguments);
+        var reply = View.Apply([.. Session.Services.Prefixes[database].Span, .. key], access, apply, arguments);
+        return View.Failure is { } failure ? Abort(RedisFailures.ToError(failure, isWrite: false)) : reply;
+    }
 
-    /// <summary>Aborts the run unless a key is the loaded one. The user's right to that key has been checked.</summary>
+    /// <summary>Aborts the run unless it may use a key. The user's right to the loaded key has already been checked.</summary>
     private RespValue? Touch(int database, ReadOnlySpan<byte> key, KeyAccess access)
     {
         if (Error is not null) return Error;
         var prefix = Session.Services.Prefixes[database].Span;
-        if (loaded?.Database != database || !key.SequenceEqual(loaded.Stored.AsSpan(prefix.Length)))
+        if (View is not null)
         {
-            if (!HasKey) WantedKey = new TransactionKey(database, [.. prefix, .. key]);
+            if (KeyAccessRules.Check(Session, database, [.. prefix, .. key], access) is { } denied) return Abort(denied);
+        }
+        else if (loaded?.Database != database || !key.SequenceEqual(loaded.Stored.AsSpan(prefix.Length)))
+        {
+            if (HasKey) return AbortForSeveralKeys();
+            WantedKey = new TransactionKey(database, [.. prefix, .. key]);
             return Abort(RedisFailures.CrossSlot);
         }
 

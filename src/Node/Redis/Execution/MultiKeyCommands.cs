@@ -1,9 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>
-/// The commands that take several keys. Each key is atomic on its own. A command whose purpose is atomicity across keys works with one key
-/// only.
-/// </summary>
+/// <summary>The commands that take several keys. Those whose purpose is atomicity fail in a scope that works key by key.</summary>
 internal static class MultiKeyCommands
 {
     private const CommandTraits Reads = CommandTraits.Concurrent;
@@ -29,9 +26,9 @@ internal static class MultiKeyCommands
         // These write after they have read, so a later command must not start meanwhile.
         new MultiKeyCommand("copy", -3, CommandTraits.Write, CopyAsync) { Keys = _two },
         new MultiKeyCommand("bitop", -4, CommandTraits.Write, CombineBitsAsync) { Keys = new KeyPositions(2, -1) },
-        new MultiKeyCommand("rename", 3, Writes, (scope, names) => RenameAsync(scope, names, RespValue.Ok)) { Keys = _two },
-        new MultiKeyCommand("renamenx", 3, Writes, (scope, names) => RenameAsync(scope, names, RespValue.Integer(0))) { Keys = _two },
-        new MultiKeyCommand("move", 3, Writes, (scope, _) => new(CrossSlot(scope))) { Keys = new KeyPositions(1, 1) },
+        new MultiKeyCommand("rename", 3, Writes, (scope, names) => RenameAsync(scope, names, replaces: true)) { Keys = _two },
+        new MultiKeyCommand("renamenx", 3, Writes, (scope, names) => RenameAsync(scope, names, replaces: false)) { Keys = _two },
+        new MultiKeyCommand("move", 3, Writes, MoveAsync) { Keys = new KeyPositions(1, 1) },
         new MultiKeyCommand("swapdb", 3, Writes, (scope, _) => new(CrossSlot(scope))),
     ];
 
@@ -91,8 +88,21 @@ internal static class MultiKeyCommands
             // A trial run finds an invalid expiry time or a value that is too large before any key is written.
             var trial = new KeyState(cluster.Time.GetUtcNow().ToUnixTimeMilliseconds(), cluster.ValueBytesLimit);
             if (StringCommands.Set(trial, arguments[index + 1], options, command) is { IsError: true } invalid) return invalid;
-            if (options.Condition != SetCondition.None && !arguments[index].Span.SequenceEqual(arguments[last].Span))
+            if (options.Condition != SetCondition.None && !IsAtomic(pairs.Scope)
+                && !arguments[index].Span.SequenceEqual(arguments[last].Span))
                 return CrossSlot(pairs.Scope);
+        }
+
+        if (options.Condition != SetCondition.None && IsAtomic(pairs.Scope))
+        {
+            var (mustExist, holds) = (options.Condition == SetCondition.IfExists, true);
+            var read = await pairs.RunAsync(KeyAccess.Update, (key, _) =>
+            {
+                holds &= key.Exists == mustExist;
+                return RespValue.Ok;
+            }).ConfigureAwait(false);
+            if (read.IsError || !holds) return read.IsError ? read : RespValue.Integer(0);
+            options = options with { Condition = SetCondition.None };
         }
 
         if (options.Condition != SetCondition.None) pairs = pairs with { First = last, Count = 1 };
@@ -121,16 +131,23 @@ internal static class MultiKeyCommands
             else if (database < 0 || database >= scope.Session.Services.Prefixes.Count) return RedisErrors.DatabaseOutOfRange;
         }
 
-        if (database == scope.Database && arguments[1].Span.SequenceEqual(arguments[2].Span)) return _sameObject;
+        return await CopyValueAsync(scope, arguments[1], (int)database, arguments[2], replaces).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns 1, or 0 if the source is missing or the target may not be replaced.</summary>
+    private static async ValueTask<RespValue> CopyValueAsync(
+        IKeyScope scope, ReadOnlyMemory<byte> name, int database, ReadOnlyMemory<byte> target, bool replaces)
+    {
+        if (database == scope.Database && name.Span.SequenceEqual(target.Span)) return _sameObject;
         var access = replaces ? KeyAccess.Overwrite : KeyAccess.Update;
-        if (scope.Check((int)database, arguments[2], access) is { } denied) return denied;
+        if (scope.Check(database, target, access) is { } denied) return denied;
         var source = default(KeySnapshot);
-        var read = await scope.RunAsync(scope.Database, arguments[1], KeyAccess.Read, (key, _) =>
+        var read = await scope.RunAsync(scope.Database, name, KeyAccess.Read, (key, _) =>
         {
             source = KeySnapshot.Of(key);
             return RespValue.Integer(0);
         }).ConfigureAwait(false);
-        return read.IsError || !source.Exists ? read : await scope.RunAsync((int)database, arguments[2], access, (key, _) =>
+        return read.IsError || !source.Exists ? read : await scope.RunAsync(database, target, access, (key, _) =>
         {
             if (key.Exists && !replaces) return RespValue.Integer(0);
             key.Set(source.Value, source.ContentType, source.ExpiresAt);
@@ -154,12 +171,37 @@ internal static class MultiKeyCommands
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Only a rename to the same name involves a single key.</summary>
-    private static ValueTask<RespValue> RenameAsync(IKeyScope scope, CommandArguments arguments, RespValue unchanged) =>
-        arguments[1].Span.SequenceEqual(arguments[2].Span)
-            ? scope.RunAsync(scope.Database, arguments[1], KeyAccess.Read, (key, _) => key.Exists ? unchanged : _noSuchKey)
-            : new(CrossSlot(scope));
+    private static async ValueTask<RespValue> RenameAsync(IKeyScope scope, CommandArguments arguments, bool replaces)
+    {
+        var (isSame, unchanged) = (arguments[1].Span.SequenceEqual(arguments[2].Span), replaces ? RespValue.Ok : RespValue.Integer(0));
+        if (!isSame && !IsAtomic(scope)) return CrossSlot(scope);
+        var read = await scope.RunAsync(scope.Database, arguments[1], KeyAccess.Read, (key, _) => key.Exists ? unchanged : _noSuchKey)
+            .ConfigureAwait(false);
+        if (isSame || read.IsError) return read;
+        var moved = await MoveValueAsync(scope, arguments[1], scope.Database, arguments[2], replaces).ConfigureAwait(false);
+        return replaces && !moved.IsError ? RespValue.Ok : moved;
+    }
+
+    private static ValueTask<RespValue> MoveAsync(IKeyScope scope, CommandArguments arguments)
+    {
+        if (!arguments.TryGetInteger(2, out var database)) return new(RedisErrors.NotAnInteger);
+        if (database < 0 || database >= scope.Session.Services.Prefixes.Count) return new(RedisErrors.DatabaseOutOfRange);
+        return IsAtomic(scope) ? MoveValueAsync(scope, arguments[1], (int)database, arguments[1], replaces: false) : new(CrossSlot(scope));
+    }
+
+    private static async ValueTask<RespValue> MoveValueAsync(
+        IKeyScope scope, ReadOnlyMemory<byte> name, int database, ReadOnlyMemory<byte> target, bool replaces)
+    {
+        var copied = await CopyValueAsync(scope, name, database, target, replaces).ConfigureAwait(false);
+        return copied.IsError || copied.Number == 0 ? copied : await scope.RunAsync(scope.Database, name, KeyAccess.Delete, (key, _) =>
+        {
+            key.Delete();
+            return copied;
+        }).ConfigureAwait(false);
+    }
+
+    private static bool IsAtomic(IKeyScope scope) => scope is KeyTransaction { View: not null };
 
     private static RespValue CrossSlot(IKeyScope scope) =>
-        (scope as KeyTransaction)?.Abort(RedisFailures.CrossSlot) ?? RedisFailures.CrossSlot;
+        (scope as KeyTransaction)?.AbortForSeveralKeys() ?? RedisFailures.CrossSlot;
 }

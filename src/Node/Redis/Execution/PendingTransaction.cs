@@ -1,8 +1,10 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 internal readonly record struct QueuedCommand(RedisCommand Command, CommandArguments Arguments);
 
-/// <summary>A connection's watched key, and the commands that it has queued since <c>MULTI</c>. Used only on its event loop.</summary>
+/// <summary>A connection's watched keys, and the commands that it has queued since <c>MULTI</c>. Used only on its event loop.</summary>
 internal sealed class PendingTransaction
 {
     /// <summary>A larger transaction runs alone, so that a pipeline cannot keep many of them in memory.</summary>
@@ -11,10 +13,18 @@ internal sealed class PendingTransaction
     private static readonly RespValue _queued = RespValue.Status("QUEUED");
 
     private CommandBudget _budget;
+    private ReadOnlyMemory<byte>? _firstKey;
 
     /// <summary>The queued commands; null outside <c>MULTI</c>.</summary>
     public List<QueuedCommand>? Commands { get; private set; }
 
+    /// <summary>The <see cref="KeyRead.Tag"/> of each watched key; null if none is watched, or the cluster had no transactions.</summary>
+    public Dictionary<ReadOnlyMemory<byte>, ulong>? WatchedTags { get; set; }
+
+    /// <summary>True if the watched keys and the commands other than scripts name several keys.</summary>
+    public bool HasSeveralKeys { get; private set; }
+
+    /// <summary>The first watched key.</summary>
     public (TransactionKey Key, KeyVersion Version)? Watched { get; set; }
 
     /// <summary>
@@ -30,9 +40,13 @@ internal sealed class PendingTransaction
     public int Count => Commands?.Count ?? 0;
 
     /// <summary>True if <c>EXEC</c> finds its key at once, and neither needs nor changes the connection's state afterward.</summary>
-    public bool CanOverlap { get; private set; } = true;
+    public bool CanOverlap { get => field && !HasSeveralKeys; private set; } = true;
 
-    public void Open() => Commands = [];
+    public void Open()
+    {
+        (Commands, HasSeveralKeys) = ([], WatchedTags?.Count > 1);
+        if (Watched is var (key, _)) _firstKey = key.Stored;
+    }
 
     public RespValue Queue(RedisSession session, RedisCommand command, CommandArguments arguments)
     {
@@ -43,6 +57,10 @@ internal sealed class PendingTransaction
         if (QueueError is not null) return _queued;
         (command as ScriptCommand)?.Prepare(session, arguments);
         CanOverlap &= command is KeyCommand or MultiKeyCommand && _budget.Bytes <= OverlappingBytesLimit;
+        // These can use one name in two databases.
+        CanOverlap &= command.Name is not ("move" or "copy");
+        HasSeveralKeys = HasSeveralKeys || (command is not ScriptCommand
+            && CommandKeys.Of(session, command, arguments).Any(key => !key.Span.SequenceEqual((_firstKey ??= key).Span)));
         Commands!.Add(new QueuedCommand(command, arguments));
         return _queued;
     }
@@ -54,12 +72,12 @@ internal sealed class PendingTransaction
         Commands?.Clear();
     }
 
-    public void Unwatch() => (Watched, WatchError) = (null, null);
+    public void Unwatch() => (Watched, WatchedTags, WatchError) = (null, null, null);
 
-    /// <summary>Leaves <c>MULTI</c>, and forgets the watched key.</summary>
+    /// <summary>Leaves <c>MULTI</c>, and forgets the watched keys.</summary>
     public void Reset()
     {
-        (Commands, QueueError, CanOverlap, _budget) = (null, null, true, default);
+        (Commands, QueueError, CanOverlap, HasSeveralKeys, _firstKey, _budget) = (null, null, true, false, null, default);
         Unwatch();
     }
 

@@ -11,7 +11,11 @@ namespace AkkaKv.Node;
 internal static class RedisFailures
 {
     public static RespValue CrossSlot { get; } = RespValue.Error(
-        "CROSSSLOT Only operations on one key are atomic, but this one uses several keys. Hash tags do not help. Nothing was changed.");
+        "CROSSSLOT These keys cannot be used atomically. That needs transactions on all nodes, strong keys within a transaction's limits, "
+        + "no command on a whole database, and a script that declares its keys. Hash tags do not help. Nothing was changed.");
+
+    public static RespValue TooManyReplies { get; } =
+        RespValue.Error("TRYAGAIN Too many large replies are waiting on this node. Nothing was changed. Try again.");
 
     /// <param name="failure">The failure.</param>
     /// <param name="isWrite">True if the request was a write, which may take effect despite a timeout.</param>

@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -67,6 +68,8 @@ internal static class TransactionCommands
         {
             var key = new TransactionKey(session.Database, session.StoredKey(arguments[i].Span));
             if (transaction.Watched is not var (watched, _)) reply = await WatchKeyAsync(session, key).ConfigureAwait(false);
+            else if (transaction.WatchedTags is { } tags)
+                reply = tags.ContainsKey(key.Stored) ? reply : await WatchKeyAsync(session, key).ConfigureAwait(false);
             else if (!watched.Stored.AsSpan().SequenceEqual(key.Stored)) reply = RedisFailures.CrossSlot;
         }
 
@@ -83,10 +86,29 @@ internal static class TransactionCommands
         var read = new VersionOperation(ReadLevel.ETag);
         var reply = await session.RunInQueueAsync(key.Stored, read).ConfigureAwait(false);
         // A missing key has no ETag, so only its revision reveals a value that is written and deleted again.
-        if (!reply.IsError && read.Version == default)
+        if (!reply.IsError && read.Version == default && session.Transaction.Watched is null)
             reply = await session.RunInQueueAsync(key.Stored, read = new VersionOperation(ReadLevel.Revision)).ConfigureAwait(false);
-        if (!reply.IsError) session.Transaction.Watched = (key, read.Version);
+        if (!reply.IsError && (session.Transaction.WatchedTags is not null || session.Services.HasTransactions))
+            reply = await WatchTagAsync(session, key.Stored).ConfigureAwait(false);
+        if (!reply.IsError) session.Transaction.Watched ??= (key, read.Version);
         return reply;
+    }
+
+    private static async ValueTask<RespValue> WatchTagAsync(RedisSession session, byte[] key)
+    {
+        if (session.Transaction.WatchedTags?.Count >= Transaction.MaximumKeys)
+            return RespValue.Error($"ERR A connection can watch at most {Transaction.MaximumKeys} keys. Split the transaction.");
+        var cluster = session.Services.Cluster;
+        for (var started = cluster.Time.GetTimestamp(); cluster.Time.GetElapsedTime(started) < cluster.RequestTimeout;)
+        {
+            var reply = await cluster.SendWithRetriesAsync(new ReadKey(key)).ConfigureAwait(false);
+            if (reply is not KeyRead read) return RedisFailures.ToError((RequestFailure)reply, isWrite: false);
+            if (read.Status != StepStatus.Done) continue;
+            (session.Transaction.WatchedTags ??= new(KeyComparer.Instance))[key] = read.Tag;
+            return RespValue.Ok;
+        }
+
+        return RedisFailures.ToError(new RequestTimeout(0, 0), isWrite: false);
     }
 
     private static ValueTask<RespValue> ExecAsync(RedisSession session)
@@ -94,13 +116,18 @@ internal static class TransactionCommands
         var transaction = session.Transaction;
         if (transaction.Commands is not { } commands) return new(RespValue.Error("ERR EXEC without MULTI"));
         var (watched, failure) = (transaction.Watched, transaction.WatchError ?? transaction.QueueError);
+        var (tags, runsAlone, hasSeveralKeys) = (transaction.WatchedTags, !transaction.CanOverlap, transaction.HasSeveralKeys);
         transaction.Reset();
         // Many clients show only the reply to EXEC. The first sentence is the same as in Redis.
         if (failure is { } error)
             return new(RespValue.Error($"EXECABORT Transaction discarded because of previous errors. The first was: {ReasonOf(error)}"));
         var mayWrite = commands.Exists(item => item.Command is not SessionCommand && item.Command.Traits.HasFlag(CommandTraits.Write));
         var plan = new TransactionPlan(session, session.Database, mayWrite, run => RunAsync(run, commands)) { Watched = watched?.Version };
-        return TransactionOperation.RunAsync(plan, watched?.Key);
+        if (!runsAlone || (tags is null && (watched is not null || !session.Services.HasTransactions)))
+            return TransactionOperation.RunAsync(plan, watched?.Key, multiKey: null);
+        var keys = CommandKeys.Distinct(commands.SelectMany(item => CommandKeys.Of(session, item.Command, item.Arguments)));
+        var multiKey = new MultiKeyTransaction(plan) { Keys = keys, Watched = tags };
+        return hasSeveralKeys ? multiKey.RunAsync() : TransactionOperation.RunAsync(plan, watched?.Key, multiKey);
     }
 
     private static async ValueTask<RespValue> RunAsync(KeyTransaction run, List<QueuedCommand> commands)

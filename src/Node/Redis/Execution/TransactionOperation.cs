@@ -21,12 +21,6 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     /// <summary>A script that derives its key from the time can choose another key in each run.</summary>
     private const int KeyChoiceLimit = 8;
 
-    /// <summary>Smaller replies are bounded by the number of operations.</summary>
-    private const int SmallReplyBytes = 4 * 1024;
-
-    private static readonly RespValue _outOfMemory =
-        RespValue.Error("TRYAGAIN Too many large replies are waiting on this node. Nothing was changed. Try again.");
-
     /// <summary>The reply's share of <see cref="KeyQueues.UncommittedReplies"/>.</summary>
     private long _replyBytes;
 
@@ -45,7 +39,8 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     /// <summary>Runs a transaction in the queue of the first key that it touches, and then its deferred commands.</summary>
     /// <param name="plan">The transaction.</param>
     /// <param name="key">The key that it is expected to touch, or that it watches. If null, a first run finds the key.</param>
-    public static async ValueTask<RespValue> RunAsync(TransactionPlan plan, TransactionKey? key)
+    /// <param name="multiKey">Runs instead if the transaction touches a second key; null to return an error.</param>
+    public static async ValueTask<RespValue> RunAsync(TransactionPlan plan, TransactionKey? key, MultiKeyTransaction? multiKey)
     {
         var session = plan.Session;
         for (var choices = 0; choices < KeyChoiceLimit; choices++)
@@ -53,6 +48,8 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
             var access = plan.MayWrite ? KeyAccess.Update : KeyAccess.Read;
             if (key is not null && KeyAccessRules.Check(session, key.Database, key.Stored, access) is { } denied)
             {
+                // The transaction may only read this key, and write others.
+                if (multiKey is not null) return await multiKey.RunAsync().ConfigureAwait(false);
                 if (choices > 0 || plan.Watched is not null) return denied;
                 key = null;
             }
@@ -72,6 +69,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
             }
 
             if (run is null) return reply;
+            if (run.NeedsSeveralKeys && multiKey is not null) return await multiKey.RunAsync().ConfigureAwait(false);
             if (run.WantedKey is null) return run.Error ?? await run.RunDeferredAsync(reply).ConfigureAwait(false);
             key = run.WantedKey;
         }
@@ -81,7 +79,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
 
     public override void Complete()
     {
-        ReleaseReply();
+        Queues.ReleaseReply(ref _replyBytes);
         base.Complete();
     }
 
@@ -94,7 +92,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     public override void DiscardResult()
     {
         _run = null;
-        ReleaseReply();
+        Queues.ReleaseReply(ref _replyBytes);
         base.DiscardResult();
     }
 
@@ -104,23 +102,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
         if (plan.Watched?.DiffersFrom(version) == true) return (RespValue.NullArray, false);
         var run = _run = new KeyTransaction(plan, key, state, writeError);
         var reply = await plan.Body(run).ConfigureAwait(false);
-        if (!run.IsAborted && !TryHoldReply(reply)) run.Abort(_outOfMemory);
+        if (!run.IsAborted && !Queues.TryHoldReply(reply, ref _replyBytes)) run.Abort(RedisFailures.TooManyReplies);
         return run.IsAborted ? default : (reply, true);
-    }
-
-    private bool TryHoldReply(RespValue reply)
-    {
-        var size = default(ReplyBudget);
-        size.TryAdd(reply);
-        if (size.Bytes <= SmallReplyBytes) return true;
-        if (!Queues.UncommittedReplies.HasRoomFor(size.Bytes)) return false;
-        Queues.UncommittedReplies.Take(_replyBytes = size.Bytes);
-        return true;
-    }
-
-    private void ReleaseReply()
-    {
-        Queues.UncommittedReplies.Return(_replyBytes);
-        _replyBytes = 0;
     }
 }

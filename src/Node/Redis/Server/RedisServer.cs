@@ -32,6 +32,7 @@ internal sealed class RedisServer
         Services = new RedisServices(new RouterLink(node, settings.OutputBytes / 4), [.. prefixes])
         {
             Node = node,
+            Transactions = node.Transactions.Engine,
             Server = this,
             PubSub = new PubSub(routerLoop, node.Channels, settings, Meters),
             Scripts = new ScriptService(settings.Scripts),

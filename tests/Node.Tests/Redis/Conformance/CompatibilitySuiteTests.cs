@@ -14,10 +14,6 @@ public sealed class CompatibilitySuiteTests(RedisCluster cluster, ITestOutputHel
     /// <summary>The cases that use only supported commands but are expected to fail, and why.</summary>
     private static readonly Dictionary<string, string> Differences = new()
     {
-        ["move command"] = "Moving a key to another database would have to change two stored keys atomically.",
-        ["msetnx command"] = "The condition would have to hold for several keys at once.",
-        ["rename command"] = "Renaming would have to change two keys atomically.",
-        ["renamenx command"] = "Renaming would have to change two keys atomically.",
         ["swapdb command"] = "A database is a key prefix, so swapping two would have to move every key atomically.",
     };
 

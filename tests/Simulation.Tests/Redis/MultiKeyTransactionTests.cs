@@ -1,0 +1,58 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: true)
+{
+    [Theory]
+    [InlineData("MULTI; SET a 1; SET b 2; EXEC; MGET a b", "Array [Bulk 1, Bulk 2]")]
+    [InlineData("SET a 1; MULTI; INCR a; INCR b; EXEC; INCR a", "Integer 3")]
+    [InlineData("MULTI; SET a 1; SELECT 1; SET a 2; EXEC; GET a", "Bulk 2")]
+    [InlineData("WATCH a b; MULTI; SET c 1; EXEC", "Array [Status OK]")]
+    [InlineData("WATCH a; MULTI; SET c 1; EXEC", "Array [Status OK]")]
+    [InlineData("WATCH a b; SET b 1; DEL b; MULTI; SET a 1; EXEC", "NullArray")]
+    [InlineData("SET b 1; MSETNX a 2 b 2; MGET a b", "Array [Null, Bulk 1]")]
+    [InlineData("MSETNX a 1 b 2 a 3; MGET a b", "Array [Bulk 3, Bulk 2]")]
+    [InlineData("MSET a 1 b 2; RENAME a b; MGET a b", "Array [Null, Bulk 1]")]
+    [InlineData("MSET a 1 b 2; RENAMENX a b", "Integer 0")]
+    [InlineData("MSET a 1 b 2; DEL a a b c", "Integer 2")]
+    [InlineData("RENAME a b", "Error ERR no such key")]
+    [InlineData("SET a 1 EXAT 9999999999; MOVE a 1; SELECT 1; EXPIRETIME a", "Integer 9999999999")]
+    [InlineData("MSET a ab b c; BITOP OR c a b; COPY c d; GET d", "Bulk cb")]
+    public void Last_reply_should_be_as_in_Redis(string commands, string reply) => Assert.Equal(reply, Client.Run(commands).Split("; ")[^1]);
+
+    [Fact]
+    public void Concurrent_MSETs_should_not_interleave()
+    {
+        for (var round = 0; round < 30; round++)
+        {
+            Client.Wait(Task.WhenAll(Client.SendAsync("MSET a 1 b 1"), Other.SendAsync("MSET b 2 a 2")));
+            Assert.Matches(@"Bulk (\d), Bulk \1", Client.Run("MGET a b"));
+        }
+    }
+
+    [Fact]
+    public void Script_should_need_the_right_to_each_undeclared_key()
+    {
+        var script = Script(transaction => CallAsync(transaction, "MSET a 1 b 2"));
+        Client.Rights = key => key == "redis/0/b" ? AccessRight.Read : AccessRight.Write;
+        Assert.Equal(("Error NOPERM denied", "Null"), (Client.Wait(Client.SendAsync(script, "eval", "", "0")), Other.Run("GET a")));
+        Assert.Equal(("Status OK", "Bulk 2"), (Other.Wait(Other.SendAsync(script, "eval", "", "0")), Other.Run("GET b")));
+    }
+
+    [Fact]
+    public void Too_many_keys_should_fail_a_transaction_but_not_a_command()
+    {
+        var set = $"MSET {string.Join(' ', Enumerable.Range(0, Transaction.MaximumKeys + 1).Select(number => $"k{number} v"))}";
+        Assert.Matches("Error ERR .*; Null$", Client.Run($"MULTI; {set}; EXEC; GET k0"));
+        Assert.Equal("Status OK; Bulk v", Client.Run($"{set}; GET k0"));
+    }
+
+    [Fact]
+    public void Uncertain_write_should_be_settled_before_a_transaction_on_its_key()
+    {
+        Server.Services.Keys.MarkUncertain("redis/0/a"u8.ToArray());
+        Assert.EndsWith("Array [Integer 1, Integer 1]", Client.Run("MULTI; INCR a; INCR b; EXEC"), StringComparison.Ordinal);
+        Assert.Equal("Delete Get", Server.Sent);
+    }
+}
