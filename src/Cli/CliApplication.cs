@@ -51,6 +51,7 @@ internal static class CliApplication
         GetCommand.Create(terminal),
         DeleteCommand.Create(terminal),
         AddCommand.Create(terminal),
+        TransactionCommand.Create(terminal),
         LockCommand.Create(terminal),
         ListCommand.Create(terminal),
         WatchCommand.Create(terminal),

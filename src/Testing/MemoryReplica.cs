@@ -34,7 +34,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             if (_isClosed) return NotReady.ClientDisposed;
             if (request is MultiRequest several)
                 return several.Fault() ?? (ClientReply)new MultiReply([.. several.Requests.Select(HandleOne)]);
-            return HandleOne(request);
+            return request is Transact transaction ? Run(transaction) : HandleOne(request);
         }
     }
 
@@ -136,6 +136,27 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         Scan scan => Page(scan),
         _ => throw new ArgumentException($"A client cannot send a {request.GetType().Name}.", nameof(request)),
     };
+
+    private ClientReply Run(Transact request)
+    {
+        if (TransactionLimits.Validate(request, RequestLimits.DefaultValueBytes) is { } invalid) return invalid;
+        if (!request.Keys.All(cluster.IsStrong))
+            return new BadRequest("Transactions need strong keys, but one key is ordinary. Pass its prefix to WithStrongPrefixes.");
+        if (!hasMajority) return new NotEnoughReplicas(2, 1);
+        return _results.Once(request, new MemoryTransaction(cluster.Time, ReadCommitted, Write).Run);
+    }
+
+    private KeyRead ReadCommitted(ReadOnlyMemory<byte> key)
+    {
+        if (!_rows.TryGetValue(new MemoryRow(key), out var row)) return new KeyRead(0);
+        if (LiveRevisionOf(row) == 0) return new KeyRead(row.Revision);
+        var version = row.Record!.Siblings[0];
+        return new KeyRead(row.Revision)
+        {
+            Value = new StoredValue(version.Value, version.ContentType, version.ExpiresAtUnixMilliseconds),
+            FencingToken = (ulong)(LeaseOf(row)?.FencingToken ?? 0),
+        };
+    }
 
     private ClientReply Read(Get get)
     {

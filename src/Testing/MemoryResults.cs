@@ -10,10 +10,16 @@ internal sealed class MemoryResults
     private readonly Dictionary<(Token Key, WriteId Write), ClientReply> _results = [];
     private readonly Queue<(Token Key, WriteId Write)> _byAge = new();
 
-    public ClientReply Once(WriteRequest write, Func<WriteRequest, ClientReply> execute)
+    public ClientReply Once(WriteRequest write, Func<WriteRequest, ClientReply> execute) =>
+        Once(write, Token.Of(write.Key.Span), write.WriteId, execute);
+
+    public ClientReply Once(Transact transaction, Func<Transact, ClientReply> execute) =>
+        Once(transaction, default, transaction.IsReadOnly ? null : transaction.WriteId, execute);
+
+    private ClientReply Once<T>(T write, Token key, WriteId? writeId, Func<T, ClientReply> execute)
     {
-        if (write.WriteId is not { } id) return execute(write);
-        var entry = (Token.Of(write.Key.Span), id.AsFirst());
+        if (writeId is not { } id) return execute(write);
+        var entry = (key, id.AsFirst());
         if (_results.TryGetValue(entry, out var result)) return result;
         result = execute(write);
         if (result is RequestFailure) return result;

@@ -231,7 +231,8 @@ internal sealed class KvClient : IDisposable
     private HttpRequestMessage CreateMessage(KvRequest request, Uri server, TimeSpan limit, bool isRetry)
     {
         var milliseconds = Math.Max(1, (long)limit.TotalMilliseconds);
-        var timeout = request.TakesTimeout ? string.Create(CultureInfo.InvariantCulture, $"&timeout={milliseconds}") : "";
+        var separator = request.Target.Contains('?', StringComparison.Ordinal) ? '&' : '?';
+        var timeout = request.TakesTimeout ? string.Create(CultureInfo.InvariantCulture, $"{separator}timeout={milliseconds}") : "";
         var message = new HttpRequestMessage(request.Method, new Uri(server, $".{request.Target}{timeout}"));
         // If the connection closes, HttpClient silently resends a request without content, which would hide an attempt of a write.
         if (request.Body is not null || request.WriteId is not null)

@@ -76,6 +76,16 @@ internal sealed record KvRequest
         TakesTimeout = true,
     };
 
+    public static KvRequest Transaction(ReadOnlyMemory<byte> json) => new()
+    {
+        Method = HttpMethod.Post,
+        Target = "/kv:txn",
+        Body = json,
+        ContentType = "application/json",
+        WriteId = WriteIds.NextStamp(),
+        TakesTimeout = true,
+    };
+
     public static KvRequest Get(ReadOnlySpan<byte> key, string? quorum, string? context) => new()
     {
         Method = HttpMethod.Get,

@@ -64,7 +64,8 @@ internal sealed class KvResponse
     /// </summary>
     public AttemptOutcome Outcome => IsSuccess ? AttemptOutcome.Final : ReadError()?.Error switch
     {
-        "LeaseHeld" or "UnfitValue" => AttemptOutcome.Final,
+        "LeaseHeld" or "UnfitValue" or "ConditionFailed" => AttemptOutcome.Final,
+        "TransactionAborted" => AttemptOutcome.NotApplied,
         "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite" or "TooManyLogins" =>
             AttemptOutcome.NotApplied,
         _ => IsWorthRetrying ? AttemptOutcome.Unknown : AttemptOutcome.NotApplied,

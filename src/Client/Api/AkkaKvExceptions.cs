@@ -46,4 +46,9 @@ public sealed class AkkaKvTimeoutException(RequestFailure failure, string? key =
     /// The write to retry with <see cref="IAkkaKvClient.SendAsync"/>; null for a read. Retrying it is idempotent.
     /// </summary>
     public WriteRequest? Repetition { get; } = repetition;
+
+    /// <summary>
+    /// The transaction whose outcome is unknown; otherwise null. If sent within <see cref="Transact.RetryWindow"/>, it takes effect once.
+    /// </summary>
+    public Transact? Transaction { get; init; }
 }

@@ -65,7 +65,7 @@ internal static class RequestBuilder
             RequestTimeout => new AkkaKvTimeoutException(
                 failure, key,
                 request is WriteRequest write ? WriteRetries.NextAttempt(write, failure) with { OmitsMetadata = false } : null),
-            PreconditionFailed or VersionMismatch => new AkkaKvPreconditionException(failure, key),
+            PreconditionFailed or VersionMismatch or ConditionFailed => new AkkaKvPreconditionException(failure, key),
             Unauthorized or Forbidden => new AkkaKvAccessException(failure, key),
             { IsTransient: true } => new AkkaKvUnavailableException(failure, key),
             _ => new AkkaKvException(failure, key),

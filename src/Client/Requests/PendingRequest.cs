@@ -61,7 +61,8 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>
     /// False for a write that is already a retry. A silent node may run it much later, when it could overwrite a newer write.
     /// </summary>
-    public bool CanBeHedged => !IsWrite || ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false };
+    public bool CanBeHedged =>
+        !IsWrite || ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false } or Transact { WriteId.IsRetry: false };
 
     public int BackoffCount { get; set; }
 
@@ -72,7 +73,8 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     private bool IsWrite =>
         Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
-            or MessageKind.Acquire or MessageKind.Release;
+            or MessageKind.Acquire or MessageKind.Release
+        || (Kind == MessageKind.Transact && ProtocolCodec.Decode(Kind, Body) is Transact { IsReadOnly: false });
 
     /// <summary>Lets the caller stop waiting. A node may still execute the request.</summary>
     /// <param name="cancelled">Called on cancellation, on any thread. It must end the request.</param>
@@ -97,7 +99,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>Sets the retry flag of a write, which also keeps it from being hedged.</summary>
     public void MarkAsRetry()
     {
-        if (ProtocolCodec.Decode(Kind, Body) is WriteRequest write)
+        var request = ProtocolCodec.Decode(Kind, Body);
+        if (request is Transact { WriteId: { } id } transaction) Body = ProtocolCodec.Encode(transaction with { WriteId = id.AsRetry() });
+        else if (request is WriteRequest write)
             Body = ProtocolCodec.Encode(write with { WriteId = write.WriteId!.Value.AsRetry() });
     }
 

@@ -12,6 +12,7 @@ namespace AkkaKv.Protocol;
 internal sealed class RequestSender(ClientLoop loop)
 {
     private readonly WriterPool _writers = new(new WriteIdSource());
+    private TransactionSender? _transactions;
 
     /// <summary>Sends any request, and records telemetry if there is a listener. Failures are returned as replies.</summary>
     public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken) =>
@@ -23,6 +24,8 @@ internal sealed class RequestSender(ClientLoop loop)
     {
         ClientRequest one => BeginAsync<ClientReply>(one, throws: false, cancellationToken, span)!,
         MultiRequest several => SendAllAsync(several, cancellationToken),
+        Transact { WriteId: null, IsReadOnly: false } transaction => TransactWithNewIdAsync(transaction, cancellationToken),
+        Transact transaction => TransactAsync(transaction, span, cancellationToken),
         ListKeys list => ListAsync(list, span, cancellationToken),
         Scan scan => loop.SendAsync<ClientReply>(
             MessageKind.Scan, ProtocolCodec.Encode(scan), StartTokenOf(scan), scan.Timeout, throws: false, cancellationToken, span)!,
@@ -77,6 +80,25 @@ internal sealed class RequestSender(ClientLoop loop)
         // Older releases have no error code for an unknown message. They name its kind by number.
         return reply is BadRequest rejected && rejected.Reason.Contains($"kind {(int)MessageKind.ListKeys}", StringComparison.Ordinal)
             ? new IndexNotReady("the node that received the request runs an older release")
+            : reply!;
+    }
+
+    private async Task<ClientReply> TransactWithNewIdAsync(Transact request, CancellationToken cancellationToken)
+    {
+        var sender = LazyInitializer.EnsureInitialized(ref _transactions, () => new((sent, token) => TransactAsync(sent, null, token)));
+        return (await sender.SendAsync(request, cancellationToken).ConfigureAwait(false)).Reply;
+    }
+
+    private async Task<ClientReply> TransactAsync(Transact request, Activity? span, CancellationToken cancellationToken)
+    {
+        if (TransactionLimits.Validate(request, Transact.MaximumBytes) is { } invalid) return invalid;
+        // Both requests of a reservation must reach the same node.
+        var token = Token.Of(request.Reservation == Guid.Empty ? request.Keys.FirstOrDefault().Span : request.Reservation.ToByteArray());
+        var reply = await loop.SendAsync<ClientReply>(
+            MessageKind.Transact, ProtocolCodec.Encode(request), token, request.Timeout, throws: false, cancellationToken, span)
+            .ConfigureAwait(false);
+        return reply is BadRequest rejected && rejected.Reason.Contains($"kind {(int)MessageKind.Transact}", StringComparison.Ordinal)
+            ? new BadRequest("The node that received the request runs a release without transactions. Upgrade every node.")
             : reply!;
     }
 

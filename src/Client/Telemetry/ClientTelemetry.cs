@@ -34,6 +34,7 @@ internal static class ClientTelemetry
             Release => ("release", 1),
             ListKeys => ("list", 1),
             Scan => ("scan", 1),
+            Transact => ("transact", 1),
             _ => ("put", 1),
         };
         using var span = Source.StartActivity(operation, ActivityKind.Client);
@@ -45,7 +46,7 @@ internal static class ClientTelemetry
         {
             var reply = await send(span).ConfigureAwait(false);
             if (reply is RequestFailure failure)
-                Fail(failure.Error, isError: failure is not (PreconditionFailed or VersionMismatch or LeaseHeld));
+                Fail(failure.Error, isError: failure is not (PreconditionFailed or VersionMismatch or LeaseHeld or ConditionFailed));
             return reply;
         }
         catch (Exception e)

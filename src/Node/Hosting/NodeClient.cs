@@ -20,6 +20,8 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
         if ((request as MultiRequest)?.Fault() is { } error) return error;
         if (request is WriteRequest { WriteId: null } unnamed)
             return (await WriteSender.SendAsync(this, unnamed, cancellationToken).ConfigureAwait(false)).Reply;
+        if (request is Transact { WriteId: null, IsReadOnly: false } transaction)
+            return (await TransactionSender.Of(this).SendAsync(transaction, cancellationToken).ConfigureAwait(false)).Reply;
         var (watch, timeout) = (Stopwatch.StartNew(), request.Timeout ?? Options.Timeout);
         var isUncertain = false;
         while (true)
@@ -33,6 +35,8 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
             if (reply is RequestTimeout && request is WriteRequest write)
                 (isUncertain, request) = (true, WriteRetries.NextAttempt(write, reply));
+            if (reply is RequestTimeout && request is Transact { IsReadOnly: false, WriteId: { } id } uncertain)
+                (isUncertain, request) = (true, uncertain with { WriteId = id.AsRetry() });
         }
     }
 
@@ -57,6 +61,7 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
         MultiRequest several => several with { Timeout = left },
         ListKeys list => list with { Timeout = left },
         Scan scan => scan with { Timeout = left },
+        Transact transaction => transaction with { Timeout = left },
         _ => request,
     };
 }

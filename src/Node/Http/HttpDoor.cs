@@ -60,7 +60,7 @@ public static class HttpDoor
         Forbidden => StatusCodes.Status403Forbidden,
         TooManyLogins => StatusCodes.Status429TooManyRequests,
         VersionMismatch or UnfitValue => StatusCodes.Status409Conflict,
-        PreconditionFailed => StatusCodes.Status412PreconditionFailed,
+        PreconditionFailed or ConditionFailed => StatusCodes.Status412PreconditionFailed,
         LeaseHeld => StatusCodes.Status423Locked,
         ValueTooLarge or TooManySiblings or TooManyEntries or RequestTooLarge or AnswerTooLarge => StatusCodes.Status413PayloadTooLarge,
         UnsupportedContentEncoding => StatusCodes.Status415UnsupportedMediaType,
@@ -108,6 +108,7 @@ public static class HttpDoor
     {
         json.WriteString("error", NameOf(failure));
         json.WriteString("message", failure.Message);
+        if (failure is ConditionFailed failed) json.WriteNumber("condition", failed.Index);
         if (failure is StaleWrite stale) json.WriteString("stamp", stale.Stamp.ToString(CultureInfo.InvariantCulture));
     }
 

@@ -407,6 +407,17 @@ public sealed class KeyCommandTests
         Assert.Equal((ExitCode.Failed, "akkakv: UnfitValue from the server.\n"), (refused.ExitCode, refused.Error));
     }
 
+    [Fact]
+    public async Task Txn_should_retry_with_the_same_write_id_and_report_a_failed_condition()
+    {
+        await using var server = await FakeServer.OpenAsync();
+        server.FailFirst(FakeServer.Answer(503, "Timeout"), FakeServer.Answer(412, "ConditionFailed"));
+
+        Assert.Equal(ExitCode.ConditionFailed, (await RunAsync(server, "txn", "-")).ExitCode);
+        var ids = server.Seen.Select(seen => $"{seen.Headers["X-AkkaKv-Write-Id"]}").ToList();
+        Assert.Equal([ids[0], ids[0] + ";retry"], ids);
+    }
+
     private static Task<CliRun> RunAsync(FakeServer server, params string[] args)
     {
         string[] option = ["--server", server.Address.ToString()];

@@ -17,6 +17,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     [InlineData("FirstSteps", "john")]
     [InlineData("MergingCart", "apple, pear")]
     [InlineData("BulkLoad", "3 users stored", "user/ada: User { Name = Ada, City = London }", "user/alan:", "user/grace:")]
+    [InlineData("Stock", "Reserved stock for 3 of 5 orders")]
     [InlineData("Lock", "Charged with token 1")]
     public async Task Program_should_print_what_it_promises(string sample, params string[] lines)
     {
@@ -151,7 +152,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
 
         public async Task InitializeAsync()
         {
-            _cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/"]""");
+            _cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/", "counter/"]""");
 
             // The samples use the default timeout, so the nodes must already have compiled the code that serves .NET clients.
             await using var kv = Connect();

@@ -82,6 +82,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         }
 
         await CheckAsync(200, "POST /kv:add?key=strong/count&by=2");
+        await CheckAsync(200, "POST /kv:txn", """{"then":[{"op":"put","key":"strong/t","value":"1","ttl":60},{"op":"get","key":"strong/t"}]}""");
+        await CheckAsync(412, "POST /kv:txn", """{"if":[{"key":"strong/count","exists":false}],"then":[]}""");
         await CheckAsync(200, "GET /cluster/explain?key=strong/count");
         var lease = await CheckAsync(200, "POST /kv:acquire?key=strong/lock&ttl=60&wait=1");
         await CheckAsync(423, "POST /kv:acquire?key=strong/lock&ttl=60");

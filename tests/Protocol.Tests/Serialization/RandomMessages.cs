@@ -31,6 +31,7 @@ internal static class RandomMessages
         if (type == typeof(ReadOnlyMemory<byte>)) return (ReadOnlyMemory<byte>)Bytes(random, random.Next(200));
         if (type == typeof(Consistency)) return new Consistency(random.Next(-4, 6));
         if (type == typeof(WriteRequest)) return Of(OneOf(random, typeof(Put), typeof(Delete)), random);
+        if (type == typeof(ClientRequest)) return Of(OneOf(random, typeof(Get), typeof(Put), typeof(Delete), typeof(Add)), random);
         if (type == typeof(ClientReply))
             return Of(OneOf(random, typeof(Written), typeof(Deleted), typeof(Found), typeof(NotFound), typeof(RequestTimeout)), random);
         if (type == typeof(WatchEvent)) return Of(OneOf(random, [.. TypesOf(typeof(WatchEvent))]), random);
@@ -55,7 +56,9 @@ internal static class RandomMessages
         var value = constructor is null
             ? Activator.CreateInstance(type)!
             : constructor.Invoke([.. constructor.GetParameters().Select(parameter => Of(parameter.ParameterType, random))]);
-        foreach (var property in Structure.Parts(type).Where(property => property.CanWrite)) property.SetValue(value, Of(property.PropertyType, random));
+        // The steps of a transaction do not transmit the options that they inherit from client requests.
+        var parts = Structure.Parts(type).Where(part => value is not ITransactionStep || part.DeclaringType == type || part.Name == nameof(WriteId));
+        foreach (var property in parts.Where(property => property.CanWrite)) property.SetValue(value, Of(property.PropertyType, random));
         return value;
     }
 

@@ -69,6 +69,24 @@ internal static class Samples
         ["failure-watch-unsupported-v1"] = new WatchUnsupported("n2"),
         ["failure-too-many-watches-v1"] = new TooManyWatches(100_000),
         ["failure-index-not-ready-v1"] = new IndexNotReady("n2 runs an older release"),
+        ["failure-condition-failed-v1"] = new ConditionFailed(1, "the key has version 8", "8"),
+        ["failure-transaction-aborted-v1"] = new TransactionAborted("its keys were busy"),
+        ["transact-v1"] = new Transact(
+            [TransactionCondition.VersionIs("name", "7"), TransactionCondition.HoldsLock("lock", 3)],
+            [new Put("name", "john"), new Get("name"), new Delete("other"), new Add(Bytes("count"), -2)])
+        {
+            WriteId = Write,
+            Timeout = TimeSpan.FromSeconds(5),
+        },
+        ["transacted-v1"] = new Transacted([new("8") { Value = Bytes("john"), ContentType = "text/plain", ExpiresAtUnixMilliseconds = 9 }, new("")]),
+        ["read-key-v1"] = new ReadKey(Bytes("name")) { IsValidation = true },
+        ["stage-intent-v1"] = new StageIntent(Bytes("name"), new Intent(new(Write.Source, 2)) { Changes = 1, Value = new(Bytes("john")) })
+        {
+            WriteId = Write,
+            ExpectedTag = 14,
+        },
+        ["resolve-intent-v1"] = new ResolveIntent(Bytes("name"), new(Write.Source, 2), isCommitted: true) { WriteId = Write },
+        ["key-read-v1"] = new KeyRead(7) { Value = new(Bytes("john"), "text/plain", 9), FencingToken = 3 },
         ["multi-get-v1"] = new MultiGet([new Get("name"), new Get("other") { R = Consistency.One, Context = Bytes("context") }])
         {
             Timeout = TimeSpan.FromSeconds(5),

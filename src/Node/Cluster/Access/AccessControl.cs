@@ -137,8 +137,9 @@ internal sealed class AccessControl
     private void AuditDeletions(Caller caller, IProtocolMessage request, IPAddress? source)
     {
         if (request is Delete delete) Audit.Deleting(caller, source, delete.Key.Span);
-        if (request is not MultiPut multi) return;
-        foreach (var entry in multi.Requests) AuditDeletions(caller, entry, source);
+        var entries = request is Transact transaction ? transaction.Operations.AsEnumerable() : (request as MultiPut)?.Requests;
+        if (entries is null) return;
+        foreach (var entry in entries) AuditDeletions(caller, entry, source);
     }
 
     private bool AdmitsAnonymous(AccessMode mode, Caller caller, IPAddress? source)

@@ -12,7 +12,8 @@ internal static class AccessRules
     /// <summary>True if messages of a type have a rule. A new kind of single-key request needs one unless it is a write.</summary>
     public static bool Covers(Type message) =>
         message == typeof(Get) || message == typeof(ListKeys) || message == typeof(Scan) || message == typeof(ClientRingQuery)
-        || message == typeof(WatchKeys) || message.IsAssignableTo(typeof(WriteRequest)) || message.IsAssignableTo(typeof(MultiRequest));
+        || message == typeof(WatchKeys) || message.IsAssignableTo(typeof(WriteRequest)) || message.IsAssignableTo(typeof(MultiRequest))
+        || message == typeof(Transact);
 
     /// <summary>Does not allocate for single-key requests.</summary>
     public static bool Allows(Caller caller, IProtocolMessage message) => message switch
@@ -23,6 +24,7 @@ internal static class AccessRules
         WatchKeys watch => caller.Has(AccessRight.Read, watch.Key.Span),
         ListKeys list => caller.Has(AccessRight.Read, list.Prefix.Span) || IsReadable(caller, KeyBounds.Of(list)),
         MultiRequest multi => HasLogin(caller) && FirstDenied(caller, multi) is null,
+        Transact transaction => HasLogin(caller) && FirstDenied(caller, transaction) is null,
         ClientRingQuery => HasLogin(caller),
         _ => false,
     };
@@ -35,6 +37,7 @@ internal static class AccessRules
         ListKeys list => $"ListKeys {AuditText.Quote(list.Prefix.Span)}",
         WatchKeys watch => $"WatchKeys {AuditText.Quote(watch.Key.Span)}",
         MultiRequest multi when FirstDenied(caller, multi) is { } entry => Describe(caller, entry),
+        Transact transaction when FirstDenied(caller, transaction) is { } entry => $"Transact with {Describe(caller, entry)}",
         _ => message.GetType().Name,
     };
 
@@ -48,6 +51,7 @@ internal static class AccessRules
             $"The {(message is WatchKeys ? "watch" : "listing")} includes keys that the user '{caller.Name}' may not read. "
             + "Limit it to one of the prefixes that 'akkakv whoami' shows."),
         MultiRequest multi when FirstDenied(caller, multi) is { } entry => Denial(caller, entry),
+        Transact transaction when FirstDenied(caller, transaction) is { } entry => Denial(caller, entry),
         _ => new Forbidden($"Clients may not send {message.GetType().Name} messages."),
     };
 
@@ -59,6 +63,16 @@ internal static class AccessRules
 
     private static ClientRequest? FirstDenied(Caller caller, MultiRequest multi) =>
         multi.Requests.FirstOrDefault(entry => !Allows(caller, entry));
+
+    /// <summary>A condition counts as a read. A reservation delays writers, so it needs the write right to one of its keys.</summary>
+    private static ClientRequest? FirstDenied(Caller caller, Transact transaction)
+    {
+        var entries = transaction.Conditions.Select(condition => new Get(condition.Key)).Concat(transaction.Operations);
+        if (entries.FirstOrDefault(entry => !Allows(caller, entry)) is { } denied) return denied;
+        return transaction.ReservesFor > TimeSpan.Zero && !transaction.Keys.Any(key => caller.Has(AccessRight.Write, key.Span))
+            ? new Put(transaction.Keys.FirstOrDefault(), ReadOnlyMemory<byte>.Empty)
+            : null;
+    }
 
     private static bool IsReadable(Caller caller, KeyBounds range)
     {

@@ -35,6 +35,8 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(MovesResponse))]
 [JsonSerializable(typeof(MultiGetBody))]
 [JsonSerializable(typeof(MultiPutBody))]
+[JsonSerializable(typeof(TransactionBody))]
+[JsonSerializable(typeof(TransactionResponse))]
 [JsonSerializable(typeof(MultiResponse))]
 [JsonSerializable(typeof(PasswordBody))]
 [JsonSerializable(typeof(ReadinessResponse))]

@@ -13,4 +13,7 @@ internal sealed record ErrorResponse
 
     [Description("For StaleWrite, the number that the next write ID must exceed. A string, because it can exceed 2^53.")]
     public string? Stamp { get; set; }
+
+    [Description("For ConditionFailed, the index of the first condition that does not hold, from 0.")]
+    public int? Condition { get; set; }
 }

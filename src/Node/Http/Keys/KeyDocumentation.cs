@@ -13,6 +13,8 @@ internal static class KeyDocumentation
     public static readonly ApiParameter Deadline = new("timeout", "The request timeout in milliseconds.", ApiType.Integer);
     public static readonly ApiParameter Ttl = new("ttl", "The TTL in seconds, with up to three decimal places.", ApiType.Number);
     public static readonly ApiParameter Holder = new("holder", "The holder ID: 32 hexadecimal digits.");
+    public static readonly ApiParameter WriteIdHeader =
+        Header("X-AkkaKv-Write-Id", "Makes the write idempotent: 32 hexadecimal digits, '-' and a number. Append ';retry' on a retry.");
 
     public static readonly ApiParameter[] Conditions =
     [
@@ -20,7 +22,7 @@ internal static class KeyDocumentation
         Header("If-Match", "Write only if the key has this ETag; * matches any value."),
         Header("If-None-Match", "Must be *. Write only if the key does not exist."),
         Header(KvRequest.ContextHeader, "The context of a read. The write supersedes exactly the versions that the read returned."),
-        Header("X-AkkaKv-Write-Id", "Makes the write idempotent: 32 hexadecimal digits, '-' and a number. Append ';retry' on a retry."),
+        WriteIdHeader,
     ];
 
     public static readonly ApiParameter[] ReadParameters =

@@ -47,6 +47,7 @@ internal sealed class KvRequest
             {
                 "/kv:add" => AddParameters,
                 "/kv:acquire" => AcquireParameters,
+                TransactionEndpoint.Path => ["timeout"],
                 _ => ReleaseParameters,
             }
             : HttpMethods.IsDelete(http.Method) ? DeleteParameters
@@ -256,6 +257,14 @@ internal sealed class KvRequest
     }
 
     /// <summary>Form data in the body would otherwise be silently ignored, and the defaults used instead.</summary>
+    public async Task<Transact> ReadTransactionAsync()
+    {
+        if (Condition().Kind != WriteConditionKind.None || HeaderOf(ContextHeader) is not null)
+            throw new BadHttpInput("A transaction accepts no condition or context header. Put its conditions in the list 'if'.");
+        using var document = await JsonBody.ParseAsync(_http).ConfigureAwait(false);
+        return TransactionReader.Read(document.RootElement) with { Timeout = Timeout, WriteId = WriteIdOf() };
+    }
+
     private void RejectBody()
     {
         if (_http.ContentLength is > 0 || _http.Headers.TransferEncoding.Count > 0)

@@ -1,10 +1,10 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Globalization;
-using System.Text;
 using System.Text.Json;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Http.Features;
+using static AkkaKv.Node.JsonBody;
 
 namespace AkkaKv.Node;
 
@@ -14,9 +14,6 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed class MultiRequestReader
 {
-    /// <summary>Fits the largest allowed request with base64 values, property names and escapes.</summary>
-    private const int BodyLimit = 2 * MultiRequest.MaximumBytes;
-
     private static readonly string[] GetParameters = ["r", "strict", "timeout"];
     private static readonly string[] PutParameters = ["w", "timeout", "ttl"];
     private static readonly string[] KeyNames = ["key", "key64", "context"];
@@ -106,7 +103,7 @@ internal sealed class MultiRequestReader
 
     private async Task<ImmutableArray<T>> ReadAsync<T>(string list, Func<JsonElement, T> read)
     {
-        using var document = await ParseAsync().ConfigureAwait(false);
+        using var document = await ParseAsync(_http).ConfigureAwait(false);
         var root = document.RootElement;
         if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty(list, out var entries)
             || entries.ValueKind != JsonValueKind.Array)
@@ -115,37 +112,7 @@ internal sealed class MultiRequestReader
         }
 
         if (root.GetPropertyCount() > 1) throw new BadHttpInput($"The body must contain only '{list}'; options belong in the query.");
-        // Checked before the entries are read, because there may be millions of them.
-        if (entries.GetArrayLength() > MultiRequest.MaximumEntries)
-            throw new BadHttpInput(new TooManyEntries(entries.GetArrayLength(), MultiRequest.MaximumEntries));
-        var all = ImmutableArray.CreateBuilder<T>(entries.GetArrayLength());
-        foreach (var entry in entries.EnumerateArray())
-        {
-            try
-            {
-                all.Add(read(entry));
-            }
-            catch (Exception e) when (e is BadHttpInput or InvalidOperationException)
-            {
-                // JsonElement throws InvalidOperationException for property names that are not valid Unicode.
-                throw new BadHttpInput($"Entry {all.Count} of '{list}': {e.Message}");
-            }
-        }
-
-        return all.MoveToImmutable();
-    }
-
-    private async Task<JsonDocument> ParseAsync()
-    {
-        var body = await RequestBody.ReadAsync(_http, BodyLimit, (bytes, limit) => new RequestTooLarge(bytes, limit)).ConfigureAwait(false);
-        try
-        {
-            return JsonDocument.Parse(body, new JsonDocumentOptions { AllowDuplicateProperties = false });
-        }
-        catch (JsonException e)
-        {
-            throw new BadHttpInput($"The body is not JSON: {e.Message}");
-        }
+        return ReadList(entries, list, read);
     }
 
     private TimeSpan? Timeout() => _target.TextOf("timeout") is not { } text ? null
@@ -170,34 +137,6 @@ internal sealed class MultiRequestReader
             : throw new BadHttpInput($"{name} is '{text}'; it must be a positive number, or a level such as one, quorum or all.");
     }
 
-    private static JsonElement Checked(JsonElement entry, string[] known)
-    {
-        if (entry.ValueKind != JsonValueKind.Object) throw new BadHttpInput("it must be an object.");
-        foreach (var property in entry.EnumerateObject())
-        {
-            if (!known.Contains(property.Name))
-                throw new BadHttpInput($"unknown property '{property.Name}'. Valid properties: {string.Join(", ", known)}.");
-        }
-
-        return entry;
-    }
-
-    /// <summary>Reads a string property, or its base64 variant, whose name ends in <c>64</c>.</summary>
-    private static byte[] BytesOf(JsonElement entry, string name)
-    {
-        var (text, base64) = (TextOf(entry, name), TextOf(entry, name + "64"));
-        if ((text is null) == (base64 is null)) throw new BadHttpInput($"exactly one of {name} and {name}64 is required.");
-        if (text is not null) return Encoding.UTF8.GetBytes(text);
-        try
-        {
-            return Convert.FromBase64String(base64!);
-        }
-        catch (FormatException)
-        {
-            throw new BadHttpInput($"{name}64 is not base64.");
-        }
-    }
-
     private static bool HasEmptyContext(JsonElement entry) => TextOf(entry, "context") is { } text && string.IsNullOrWhiteSpace(text);
 
     private static ReadOnlyMemory<byte> ContextOf(JsonElement entry)
@@ -210,25 +149,6 @@ internal sealed class MultiRequestReader
         catch (FormatException)
         {
             throw new BadHttpInput("context was not issued by this cluster: it is not valid base64url.");
-        }
-    }
-
-    private static string? TextOf(JsonElement entry, string name)
-    {
-        if (!entry.TryGetProperty(name, out var property)) return null;
-        return property.ValueKind == JsonValueKind.String ? Text(property, name) : throw new BadHttpInput($"{name} must be a string.");
-    }
-
-    private static string? Text(JsonElement text, string name)
-    {
-        try
-        {
-            return text.GetString();
-        }
-        catch (InvalidOperationException)
-        {
-            // The string contains an escaped lone surrogate, which UTF-8 cannot encode.
-            throw new BadHttpInput($"{name} is not valid Unicode; send binary data as base64 in key64 or value64.");
         }
     }
 }

@@ -26,7 +26,7 @@ internal static class MessageRules
     {
         MessageKind.Put or MessageKind.Delete or MessageKind.Get or MessageKind.Scan or MessageKind.ListKeys or MessageKind.MultiGet
             or MessageKind.MultiPut or MessageKind.Add or MessageKind.AddWithExpiry or MessageKind.Acquire or MessageKind.Release
-            or MessageKind.ClientRingQuery or MessageKind.WatchKeys => MessageRule.ClientRequest,
+            or MessageKind.ClientRingQuery or MessageKind.WatchKeys or MessageKind.Transact => MessageRule.ClientRequest,
 
         MessageKind.ContinueWatch or MessageKind.CancelWatch => MessageRule.WatchControl,
 

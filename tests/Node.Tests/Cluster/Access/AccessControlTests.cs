@@ -26,8 +26,9 @@ public sealed class AccessControlTests
         {
             var message = type == typeof(MultiGet) ? new MultiGet([])
                 : type == typeof(MultiPut) ? new MultiPut([])
+                : type == typeof(Transact) ? new Transact([], [])
                 : (IProtocolMessage)RuntimeHelpers.GetUninitializedObject(type);
-            var isForClients = message is IClientRequest or ClientRingQuery or WatchKeys;
+            var isForClients = message is (IClientRequest and not ReadKey) or ClientRingQuery or WatchKeys;
             Assert.Equal((isForClients, isForClients), (AccessRules.Covers(type), _access.Check(Caller.AdminToken, message, null) is null));
             Assert.IsType<Unauthorized>(_access.Check(Caller.Anonymous, message, null));
         });

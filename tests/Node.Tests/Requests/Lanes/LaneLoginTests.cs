@@ -36,6 +36,10 @@ public sealed class LaneLoginTests
         Assert.IsType<NotFound>(await ann.AskAsync(new Get("shared/key")));
         Assert.IsType<Forbidden>(await ann.AskAsync(new Put("shared/key", "value")));
         Assert.IsType<Forbidden>(await ann.AskAsync(new MultiGet([new Get("app/key"), new Get("other/key")])));
+        Assert.IsType<Forbidden>(await ann.AskAsync(new Transact([TransactionCondition.Exists("other/key")], [new Delete("app/key")])));
+        var read = new Transact([], [new Get("shared/key")]);
+        Assert.IsNotType<Forbidden>(await ann.AskAsync(read));
+        Assert.IsType<Forbidden>(await ann.AskAsync(read with { Reservation = Guid.NewGuid(), ReservesFor = TimeSpan.FromSeconds(1) }));
         await Eventually.HoldsAsync(() => cluster[0].Running.Parts.Traffic.Admission.Count == 0, "no denied request is still counted");
     }
 
@@ -191,6 +195,7 @@ public sealed class LaneLoginTests
             new MultiGet([new Get(key)]), new MultiPut([new Put(key, "1"u8.ToArray())]),
             new Add(key, 1), new Add(key, 1) { TimeToLive = TimeSpan.FromMinutes(1) },
             new Acquire(key, Guid.NewGuid(), TimeSpan.FromSeconds(10)), new Release(key, Guid.NewGuid()), new WatchKeys(key),
+            new Transact([], [new Delete(key)]),
         ];
     }
 }

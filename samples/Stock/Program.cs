@@ -1,0 +1,14 @@
+using AkkaKv;
+
+// On a cluster other than `akkakv dev`, first run: akkakv cluster rule counter/ strong && akkakv cluster commit
+await using var kv = AkkaKvCluster.Connect(args is [var address] ? address : "http://127.0.0.1:8081");
+await kv.PutAsync("counter/stock/tea", 3);
+var orders = await Task.WhenAll(Enumerable.Range(1, 5).Select(order => kv.TransactAsync(async tx =>
+{
+    var stock = await tx.GetAsync<int>("counter/stock/tea");
+    if (stock == 0) return false;
+    tx.Put("counter/stock/tea", stock - 1);
+    tx.Put($"counter/reserved/{order}/tea", 1);
+    return true;
+})));
+Console.WriteLine($"Reserved stock for {orders.Count(isReserved => isReserved)} of 5 orders");

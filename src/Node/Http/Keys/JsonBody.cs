@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Strict parsing of the JSON bodies of key routes. Every method throws <see cref="BadHttpInput"/> for invalid input.</summary>
+internal static class JsonBody
+{
+    /// <summary>Fits the largest allowed request with base64 values, property names and escapes.</summary>
+    private const int BodyLimit = 2 * MultiRequest.MaximumBytes;
+
+    public static async Task<JsonDocument> ParseAsync(HttpRequest http)
+    {
+        var body = await RequestBody.ReadAsync(http, BodyLimit, (bytes, limit) => new RequestTooLarge(bytes, limit)).ConfigureAwait(false);
+        try
+        {
+            return JsonDocument.Parse(body, new JsonDocumentOptions { AllowDuplicateProperties = false });
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            throw new BadHttpInput($"The body is not JSON: {e.Message}");
+        }
+    }
+
+    public static ImmutableArray<T> ReadList<T>(JsonElement entries, string list, Func<JsonElement, T> read)
+    {
+        if (entries.ValueKind != JsonValueKind.Array) throw new BadHttpInput($"'{list}' must be a list.");
+        // Checked before the entries are read, because there may be millions of them.
+        if (entries.GetArrayLength() > MultiRequest.MaximumEntries)
+            throw new BadHttpInput(new TooManyEntries(entries.GetArrayLength(), MultiRequest.MaximumEntries));
+        var all = ImmutableArray.CreateBuilder<T>(entries.GetArrayLength());
+        foreach (var entry in entries.EnumerateArray())
+        {
+            try
+            {
+                all.Add(read(entry));
+            }
+            catch (Exception e) when (e is BadHttpInput or InvalidOperationException)
+            {
+                // JsonElement throws InvalidOperationException for property names that are not valid Unicode.
+                throw new BadHttpInput($"Entry {all.Count} of '{list}': {e.Message}");
+            }
+        }
+
+        return all.MoveToImmutable();
+    }
+
+    public static JsonElement Checked(JsonElement entry, string[] known)
+    {
+        if (entry.ValueKind != JsonValueKind.Object) throw new BadHttpInput("it must be an object.");
+        foreach (var property in entry.EnumerateObject())
+        {
+            if (!known.Contains(property.Name))
+                throw new BadHttpInput($"unknown property '{property.Name}'. Valid properties: {string.Join(", ", known)}.");
+        }
+
+        return entry;
+    }
+
+    /// <summary>Reads a string property, or its base64 variant, whose name ends in <c>64</c>.</summary>
+    public static byte[] BytesOf(JsonElement entry, string name)
+    {
+        var (text, base64) = (TextOf(entry, name), TextOf(entry, name + "64"));
+        if ((text is null) == (base64 is null)) throw new BadHttpInput($"exactly one of {name} and {name}64 is required.");
+        if (text is not null) return Encoding.UTF8.GetBytes(text);
+        try
+        {
+            return Convert.FromBase64String(base64!);
+        }
+        catch (FormatException)
+        {
+            throw new BadHttpInput($"{name}64 is not base64.");
+        }
+    }
+
+    public static string? TextOf(JsonElement entry, string name)
+    {
+        if (!entry.TryGetProperty(name, out var property)) return null;
+        return property.ValueKind == JsonValueKind.String ? Text(property, name) : throw new BadHttpInput($"{name} must be a string.");
+    }
+
+    public static string? Text(JsonElement text, string name)
+    {
+        try
+        {
+            return text.GetString();
+        }
+        catch (InvalidOperationException)
+        {
+            // The string contains an escaped lone surrogate, which UTF-8 cannot encode.
+            throw new BadHttpInput($"{name} is not valid Unicode; send binary data as base64 in key64 or value64.");
+        }
+    }
+}

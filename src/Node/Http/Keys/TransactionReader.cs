@@ -1,0 +1,60 @@
+using System.Globalization;
+using System.Text.Json;
+using AkkaKv.Protocol;
+using static AkkaKv.Node.JsonBody;
+
+namespace AkkaKv.Node;
+
+/// <summary>Parses a <see cref="TransactionBody"/>. It ignores no property, because that could drop a condition.</summary>
+internal static class TransactionReader
+{
+    private static readonly string[] ConditionNames = ["key", "key64", "exists", "version", "token"];
+    private static readonly string[] KeyNames = ["op", "key", "key64"];
+    private static readonly string[] PutNames = [.. KeyNames, "value", "value64", "contentType", "ttl"];
+    private static readonly string[] AddNames = [.. KeyNames, "by", "ttl"];
+
+    public static Transact Read(JsonElement root)
+    {
+        if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty("then", out var operations))
+            throw new BadHttpInput("The body must be a JSON object with a list 'then', and optionally a list 'if'.");
+        var hasConditions = root.TryGetProperty("if", out var conditions);
+        if (root.GetPropertyCount() > (hasConditions ? 2 : 1)) throw new BadHttpInput("The body must contain only 'if' and 'then'.");
+        return new Transact(hasConditions ? ReadList(conditions, "if", ConditionOf) : [], ReadList(operations, "then", OperationOf));
+    }
+
+    private static TransactionCondition ConditionOf(JsonElement entry)
+    {
+        var key = BytesOf(Checked(entry, ConditionNames), "key");
+        if (entry.GetPropertyCount() != 2) throw new BadHttpInput("exactly one of exists, version and token is required.");
+        if (TextOf(entry, "version") is { } version) return new(key, TransactionConditionKind.VersionIs) { Version = version };
+        if (IntegerOf(entry, "token") is { } token) return new(key, TransactionConditionKind.HoldsLock) { FencingToken = token };
+        return entry.GetProperty("exists").ValueKind switch
+        {
+            JsonValueKind.True => new(key, TransactionConditionKind.Exists),
+            JsonValueKind.False => new(key, TransactionConditionKind.DoesNotExist),
+            _ => throw new BadHttpInput("exists must be true or false."),
+        };
+    }
+
+    private static ClientRequest OperationOf(JsonElement entry) =>
+        (entry.ValueKind == JsonValueKind.Object ? TextOf(entry, "op") : null) switch
+        {
+            "get" => new Get(BytesOf(Checked(entry, KeyNames), "key")),
+            "delete" => new Delete(BytesOf(Checked(entry, KeyNames), "key")),
+            "add" => new Add(BytesOf(Checked(entry, AddNames), "key"), IntegerOf(entry, "by") ?? 1) { TimeToLive = TtlOf(entry) },
+            "put" => new Put(BytesOf(Checked(entry, PutNames), "key"), BytesOf(entry, "value"))
+            {
+                ContentType = TextOf(entry, "contentType") ?? "",
+                TimeToLive = TtlOf(entry),
+            },
+            _ => throw new BadHttpInput("it must be an object whose op is get, put, delete or add."),
+        };
+
+    private static TimeSpan? TtlOf(JsonElement entry) =>
+        entry.TryGetProperty("ttl", out var ttl) ? TtlParameter.Parse(ttl.ToString()) : null;
+
+    /// <summary>Also accepts a string, because many JSON libraries round 64-bit numbers.</summary>
+    private static long? IntegerOf(JsonElement entry, string name) => !entry.TryGetProperty(name, out var value) ? null
+        : long.TryParse(value.ToString(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number
+        : throw new BadHttpInput($"{name} must be a 64-bit integer.");
+}

@@ -1,0 +1,44 @@
+using System.Net;
+using System.Text.Json;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node.Tests;
+
+public sealed class HttpTransactionTests
+{
+    [Fact]
+    public async Task Retry_at_any_node_should_return_the_original_result_and_invalid_input_should_change_nothing()
+    {
+        const string Then = """ "then":[{"op":"add","key":"s/n","by":2},{"op":"put","key64":"cy//","value64":"/g=="},{"op":"get","key64":"cy//"}]""";
+        const string If = """ "if":[{"key":"s/other","exists":false},{"key":"s/n","exists":false}]""";
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, """akkakv.cluster { replicas = 3, expect = 3, consistency.strong = ["s/"] }""");
+        using var http = new HttpClient();
+        string[] invalid =
+        [
+            """ "If":[]""", """ "if":null""", """ "if":[],"if":[]""", """ "if":[{"key":"s/n"}]""", """ "if":[{"key":"s/n","exist":true}]""",
+            """ "if":[{"key":"s/n","exists":false,"version":"1"}]""", """ "if":[{"key":"s/n","token":null}]""",
+        ];
+        foreach (var conditions in invalid) await PostAsync(0, conditions, HttpStatusCode.BadRequest);
+        await PostAsync(0, If, HttpStatusCode.BadRequest, ("If-Match", "*"));
+
+        var id = new WriteIdSource().NextStamp();
+        for (var node = 0; node < 3; node++)
+        {
+            var results = (await PostAsync(node, If, HttpStatusCode.OK, ("X-AkkaKv-Write-Id", $"{id with { IsRetry = node > 0 }}"))).GetProperty("results");
+            Assert.Equal(("2", "/g=="), (results[0].GetProperty("value").GetString(), results[2].GetProperty("value64").GetString()));
+        }
+
+        Assert.Equal(1, (await PostAsync(1, If, HttpStatusCode.PreconditionFailed)).GetProperty("condition").GetInt32());
+
+        async Task<JsonElement> PostAsync(int node, string conditions, HttpStatusCode expected, params (string Name, string Value)[] headers)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(cluster[node].Http.Address, "/kv:txn?timeout=30000"));
+            request.Content = new StringContent($"{{{conditions},{Then}}}");
+            foreach (var (name, value) in headers) request.Headers.Add(name, value);
+            using var response = await http.SendAsync(request);
+            var text = await response.Content.ReadAsStringAsync();
+            Assert.True(response.StatusCode == expected, $"{conditions}: {text}");
+            return JsonElement.Parse(text);
+        }
+    }
+}
