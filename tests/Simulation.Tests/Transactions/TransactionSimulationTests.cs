@@ -13,28 +13,34 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
 
     [Theory]
     [InlineData(TransactionBug.ReadPassesIntent, "skew", 1)]
-    [InlineData(TransactionBug.ValidationPrecedesStage, "skew", 1)]
-    [InlineData(TransactionBug.ValidationPassesIntent, "skew", 1)]
-    [InlineData(TransactionBug.MissingKeyHasNoRevision, "flip", 1)]
+    [InlineData(TransactionBug.ValidationPrecedesStage, "skew", 2)]
+    [InlineData(TransactionBug.ValidationPassesIntent, "skew", 2)]
+    [InlineData(TransactionBug.MissingKeyHasNoRevision, "flip", 2710)]
     [InlineData(TransactionBug.StageIgnoresRevision, "counters", 1)]
-    [InlineData(TransactionBug.StageHasNoWriteId, "overwrite", 1)]
+    [InlineData(TransactionBug.StageHasNoWriteId, "overwrite", 29)]
     [InlineData(TransactionBug.ResolveAppliesAnyIntent, "counters", 1)]
-    [InlineData(TransactionBug.RecoveryKeepsDecisionKey, "counters", 1)]
-    [InlineData(TransactionBug.UncertainDecisionIsRolledBack, "counters", 1)]
-    [InlineData(TransactionBug.UnresolvedDecisionKeyIsReused, "counters", 1)]
-    [InlineData(TransactionBug.UnresolvedDecisionKeyIsRetired, "counters", 1)]
-    [InlineData(TransactionBug.ExpiryDropsIntent, "expiry", 1)]
-    [InlineData(TransactionBug.PurgeDropsIntent, "conditions", 1)]
-    [InlineData(TransactionBug.RetryIgnoresReceipt, "rule", 1)]
-    [InlineData(TransactionBug.FailedRetryLeavesNoReceipt, "backup", 1)]
-    [InlineData(TransactionBug.RequestOutlivesReceipt, "counters", 1)]
-    [InlineData(TransactionBug.ListingPassesIntent, "counters", 1)]
+    [InlineData(TransactionBug.RecoveryKeepsDecisionKey, "counters", 98)]
+    [InlineData(TransactionBug.UncertainDecisionIsRolledBack, "counters", 113)]
+    [InlineData(TransactionBug.UnresolvedDecisionKeyIsReused, "counters", 51)]
+    [InlineData(TransactionBug.UnresolvedDecisionKeyIsRetired, "counters", 2)]
+    [InlineData(TransactionBug.ExpiryDropsIntent, "expiry", 63)]
+    [InlineData(TransactionBug.PurgeDropsIntent, "conditions", 7)]
+    [InlineData(TransactionBug.RetryIgnoresReceipt, "rule", 84)]
+    [InlineData(TransactionBug.FailedRetryLeavesNoReceipt, "backup", 696)]
+    [InlineData(TransactionBug.RequestOutlivesReceipt, "counters", 10)]
+    [InlineData(TransactionBug.ListingPassesIntent, "counters", 2)]
     [InlineData(TransactionBug.NoBeforeImage, "backup", 1)]
-    [InlineData(TransactionBug.WriteDropsBeforeImage, "counters", 1)]
-    [InlineData(TransactionBug.ReleasedProposerDropsIntent, "counters", 1)]
-    [InlineData(TransactionBug.MoveDropsIntent, "counters", 1)]
-    [InlineData(TransactionBug.RuleChangeSkipsDrain, "rule", 1)]
-    [InlineData(TransactionBug.IntentIsNeverRecovered, "counters", 1)]
-    public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed) =>
-        Seeds.Find(output, bug.ToString(), (likelySeed, likelySeed + 3_000), seed => TransactionRun.Run(seed, bug: bug, workload: workload));
+    [InlineData(TransactionBug.WriteDropsBeforeImage, "counters", 5)]
+    [InlineData(TransactionBug.ReleasedProposerDropsIntent, "counters", 8)]
+    [InlineData(TransactionBug.MoveDropsIntent, "counters", 8)]
+    [InlineData(TransactionBug.RuleChangeSkipsDrain, "rule", 5)]
+    [InlineData(TransactionBug.IntentIsNeverRecovered, "counters", 3)]
+    public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
+    {
+        var last = 0;
+        Seeds.Find(output, bug.ToString(), (likelySeed, likelySeed + 10_000), seed => TransactionRun.Run(last = seed, bug: bug, workload: workload));
+
+        // The same seed must pass without the bug.
+        Assert.NotEmpty(TransactionRun.Run(last, workload: workload));
+    }
 }

@@ -24,7 +24,7 @@ internal sealed record Intent(AttemptId Attempt)
     /// <summary>The ID of the running backup's snapshot; 0 for none.</summary>
     public ulong Snapshot { get; init; }
 
-    /// <summary>The stamp at which an attempt that waits for other intents was first submitted; 0 for an attempt that never waits.</summary>
+    /// <summary>The stamp at which an attempt that waits for other intents was first submitted; 0 if it never waits.</summary>
     public ulong StartedAt { get; init; }
 
     /// <summary>The request that stored the intent.</summary>

@@ -49,7 +49,8 @@ internal sealed class RegisterWriters(TimeProvider time)
 
     /// <summary>Returns an error if a client's stamp for a strong key is too far in the future; otherwise null.</summary>
     public RequestFailure? Validate(IProtocolMessage request, Ring ring) =>
-        request is WriteRequest { WriteId: { } id } write && ValidateLead(id, time) is { } failure && ring.Conflicts.IsStrong(write.Key.Span)
+        request is WriteRequest { WriteId: { } id } write && ValidateLead(id, time) is { } failure
+            && ring.Conflicts.IsStrong(write.Key.Span)
             ? failure
             : null;
 

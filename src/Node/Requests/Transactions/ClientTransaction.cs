@@ -69,9 +69,11 @@ internal sealed class ClientTransaction(Transact request, IClusterClient cluster
         return reply is Transacted ? reply : ReplyOf(receipt);
     }
 
-    private static ClientReply ReplyOf(Wire.Receipt receipt) => receipt.Transacted is { } done
-        ? TransactionCodec.FromWire(done)
-        : FailureCodec.FromWire(receipt.Failure) with { IsRecorded = true };
+    private static ClientReply ReplyOf(Wire.Receipt receipt)
+    {
+        if (receipt.Transacted is { } done) return TransactionCodec.FromWire(done);
+        return FailureCodec.FromWire(receipt.Failure) with { IsRecorded = true };
+    }
 
     private static BadRequest Reused() =>
         new("The write ID belongs to a different transaction. Nothing was changed. Use a new write ID for each transaction.");

@@ -78,7 +78,8 @@ internal sealed class DecisionKey(TransactionEnvironment environment, StepSender
     private async Task<RequestFailure?> WriteAsync(Decision decision, long deadline, int tries)
     {
         UsedAt = environment.Now;
-        var reply = await steps.SendAsync(new Put(Key, decision.Encode()) { Condition = _unchanged }, deadline, tries).ConfigureAwait(false);
+        var put = new Put(Key, decision.Encode()) { Condition = _unchanged };
+        var reply = await steps.SendAsync(put, deadline, tries).ConfigureAwait(false);
         if (reply is Written written) _unchanged = new WriteCondition(WriteConditionKind.ETagIs, written.ETag);
         else IsAbandoned = true;
         return reply is Written ? null : (RequestFailure)reply;

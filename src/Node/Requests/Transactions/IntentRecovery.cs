@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Finishes attempts whose executor may have failed. Any node may do so at any time; the delays only spare live executors.</summary>
+/// <summary>Finishes attempts whose executor may have failed. That is safe at any time; the delays only spare live executors.</summary>
 internal sealed class IntentRecovery(TransactionEnvironment environment, StepSender steps)
 {
     /// <summary>An undecided attempt is aborted if its decision key shows no heartbeat for this long.</summary>

@@ -44,6 +44,7 @@ internal sealed class RowSweeper(TransactionEnvironment environment, StepSender 
         _images.Remove(key, out var snapshot);
         _imageBytes -= BytesOf(key);
         var discard = new ResolveIntent(key, default, isCommitted: false) { EndedSnapshot = snapshot };
-        if (await steps.SendAsync(discard, environment.DefaultDeadline).ConfigureAwait(false) is not KeyRead) rows.Note(key, hasState: true);
+        if (await steps.SendAsync(discard, environment.DefaultDeadline).ConfigureAwait(false) is not KeyRead)
+            rows.Note(key, hasState: true);
     }
 }

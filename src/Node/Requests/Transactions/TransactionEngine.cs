@@ -4,8 +4,8 @@ namespace AkkaKv.Node;
 
 /// <summary>Runs a node's transactions. It has no threads or sockets, and must be used on one event loop.</summary>
 /// <remarks>
-/// Transactions on different keys commit in parallel, each with its own <see cref="TransactionExecutor"/>. One that uses a key which another
-/// is going to write joins that executor's queue, so that a hot key gets batches instead of conflicts. Safety does not depend on this.
+/// Transactions on different keys commit in parallel, each with its own <see cref="TransactionExecutor"/>. One that uses a key which
+/// another is going to write joins that executor's queue, so a hot key gets batches instead of conflicts. Safety does not depend on this.
 /// </remarks>
 internal sealed class TransactionEngine
 {
@@ -105,7 +105,7 @@ internal sealed class TransactionEngine
     private void OnFinished(SubmittedTransaction member)
     {
         Count--;
-        var outcome = member.Task.Result switch { null => "committed", RequestTimeout => "unknown", _ => "aborted" };
+        var outcome = member.Task.Result switch { null => "completed", RequestTimeout => "unknown", _ => "aborted" };
         Environment.Meters.Transactions.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
         foreach (var key in member.Transaction.Writes)
         {

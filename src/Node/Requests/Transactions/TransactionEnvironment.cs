@@ -6,7 +6,8 @@ namespace AkkaKv.Node;
 /// <param name="Cluster">Sends the steps that never wait for an intent.</param>
 /// <param name="WaitingCluster">Sends the other steps. It has its own window, so that they cannot hold up the first kind.</param>
 /// <param name="EnableAsync">Makes the ring require <see cref="NodeFeature.Transactions"/>. Returns the failure, if any.</param>
-internal sealed record TransactionEnvironment(IClusterClient Cluster, IClusterClient WaitingCluster, Func<Task<RequestFailure?>> EnableAsync)
+internal sealed record TransactionEnvironment(
+    IClusterClient Cluster, IClusterClient WaitingCluster, Func<Task<RequestFailure?>> EnableAsync)
 {
     public Func<Guid> NewId { get; init; } = Guid.NewGuid;
 

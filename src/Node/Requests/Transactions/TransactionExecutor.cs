@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>Commits a queue of transactions that share keys, one batch at a time, and retries each batch until its deadline.</summary>
 internal sealed class TransactionExecutor(CommitServices services)
 {
-    /// <summary>A commit adds a revision for each transaction, and must stay below <see cref="RegisterInheritance.RevisionsPerRound"/>.</summary>
+    /// <summary>Each transaction adds a revision, so this must stay below <see cref="RegisterInheritance.RevisionsPerRound"/>.</summary>
     private const int BatchLimit = 128;
 
     /// <summary>A batch that only reads is cheap to repeat, so it locks its keys only after this many conflicts.</summary>
@@ -37,7 +37,8 @@ internal sealed class TransactionExecutor(CommitServices services)
     private List<SubmittedTransaction> TakeBatch()
     {
         var (count, keys) = (1, KeysOf(_queue[0].Transaction));
-        while (count < Math.Min(_queue.Count, BatchLimit) && (keys += KeysOf(_queue[count].Transaction)) <= Transaction.MaximumKeys) count++;
+        while (count < Math.Min(_queue.Count, BatchLimit) && (keys += KeysOf(_queue[count].Transaction)) <= Transaction.MaximumKeys)
+            count++;
         var batch = _queue[..count];
         _queue.RemoveRange(0, count);
         return batch;

@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Keeps keys locked between a client's read and its commit, so that a client that has lost several conflicts does not starve. Both requests
-/// run inside one locking transaction, whose body waits for the second.
+/// Keeps keys locked between a client's read and its commit, so that a client that has lost several conflicts does not starve. Both
+/// requests run inside one locking transaction, whose body waits for the second.
 /// </summary>
 internal sealed class TransactionReservations(TransactionEngine engine)
 {

@@ -67,7 +67,9 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
     private bool TryUse(ReadOnlyMemory<byte> key)
     {
         if (Failure is not null || !_keys.Add(key)) return Failure is null;
-        Failure = _keys.Count > Transaction.MaximumKeys ? new TooManyEntries(_keys.Count, Transaction.MaximumKeys) : Validate(key, batch.Ring);
+        Failure = _keys.Count > Transaction.MaximumKeys
+            ? new TooManyEntries(_keys.Count, Transaction.MaximumKeys)
+            : Validate(key, batch.Ring);
         return Failure is null;
     }
 }
