@@ -23,8 +23,9 @@ internal static class TransactionEvaluator
     /// <summary>Returns <see cref="Transacted"/>, or a failure, after which the caller must discard the writes.</summary>
     public static ClientReply Run(Transact request, ITransactionKeys keys)
     {
-        foreach (var (index, condition) in request.Conditions.Index())
+        for (var index = 0; index < request.Conditions.Length; index++)
         {
+            var condition = request.Conditions[index];
             var read = keys.Read(condition.Key);
             if (Violation(condition, read) is { } found)
                 return new ConditionFailed(index, $"{Describe(condition.Key)} {found}", VersionOf(read));

@@ -34,8 +34,9 @@ internal sealed class MultiKeyTransaction(TransactionPlan plan)
     public async ValueTask<RespValue> RunAsync()
     {
         // The simulation has no event loops.
-        var failure = await (EventLoop.Current is null ? CommitAsync() : Services.Cluster.Loop.CallAsync(self => self.CommitAsync(), this))
-            .ConfigureAwait(false);
+        var failure = EventLoop.Current is null
+            ? await CommitAsync().ConfigureAwait(false)
+            : await Services.Cluster.Loop.CallAsync(self => self.CommitAsync(), this).ConfigureAwait(false);
         if (failure is TooManyEntries or RequestTooLarge or BadRequest && Fallback is not null)
             return await Fallback().ConfigureAwait(false);
         if (failure is not null) return RedisFailures.ToError(failure, plan.MayWrite);

@@ -72,7 +72,8 @@ internal sealed class ClientTransaction(Transact request, IClusterClient cluster
     private static ClientReply ReplyOf(Wire.Receipt receipt)
     {
         if (receipt.Transacted is { } done) return TransactionCodec.FromWire(done);
-        return FailureCodec.FromWire(receipt.Failure) with { IsRecorded = true };
+        var failure = FailureCodec.FromWire(receipt.Failure) with { IsRecorded = true };
+        return failure;
     }
 
     private static BadRequest Reused() =>
