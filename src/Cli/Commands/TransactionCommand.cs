@@ -12,7 +12,7 @@ internal static class TransactionCommand
     public static Command Create(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "JSON file with the lists 'if' and 'then', or - for standard input" };
-        var command = new Command("txn", "Run a transaction on strong keys, and print its results as JSON.") { file };
+        var command = new Command("txn", "Run a transaction on strong keys. Prints its results as JSON.") { file };
         var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "Timeout, including retries");
         command.SetAction(async (parsed, cancellationToken) =>
         {
