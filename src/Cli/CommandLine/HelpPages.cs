@@ -41,7 +41,7 @@ internal static class HelpPages
         var path = UsageError.PathOf(group);
         var commands = group.Subcommands.Where(command => !command.Hidden).ToList();
         var width = commands.Max(command => Synopsis(command).Length);
-        terminal.WriteLine($"{group.Description}\nUsage: {path} <command> [options]\n");
+        terminal.WriteLine($"{group.Description}\nUsage: {path} <command> [options]");
         foreach (var command in commands) terminal.WriteLine($"  {Synopsis(command).PadRight(width)}  {Summary(command)}");
         terminal.WriteLine($"\nRun `{path} <command> --help` for details and options.");
         if (group is RootCommand) terminal.WriteLine($"See also `akkakv help {ExitCodesTopic}` and `akkakv --version`.");
