@@ -41,6 +41,16 @@ public sealed class BatchEndpointTests(SharedCluster shared)
     }
 
     [Fact]
+    public async Task Steps_of_transactions_should_be_rejected()
+    {
+        var (key, attempt) = ("batch/step"u8.ToArray(), new AttemptId(Guid.NewGuid(), 1));
+        IProtocolMessage[] steps =
+            [new ReadKey(key), new StageIntent(key, new Intent(attempt)), new ResolveIntent(key, attempt, true), new Reserve(key, TimeSpan.Zero)];
+        var replies = BatchFormat.Decode((await PostAsync(Encode(steps))).Item2).Select(item => ProtocolCodec.Decode(item.Kind, item.Body));
+        Assert.Equal(steps.Length, replies.Count(reply => reply is BadRequest bad && bad.Message.Contains("Only nodes", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Empty_message_of_any_kind_should_never_get_a_peer_response()
     {
         foreach (var kinds in Enum.GetValues<MessageKind>().Chunk(BatchFormat.MaximumItems))

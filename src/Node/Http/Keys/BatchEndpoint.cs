@@ -103,7 +103,8 @@ internal static class BatchEndpoint
         var timeout = TimeSpan.FromMilliseconds(Math.Clamp(remaining.TotalMilliseconds, 1, RequestLimits.MaximumTimeout.TotalMilliseconds));
         return message switch
         {
-            ITransactionStep or Reserve => new BadRequest($"Only nodes may send a message of kind {item.Kind}."),
+            ClientRequest when MessageRules.Of(item.Kind) != MessageRule.ClientRequest =>
+                new BadRequest($"Only nodes may send a message of kind {item.Kind}."),
             ClientRequest request => await node.Traffic.Router.AskAsync(request with { Timeout = timeout }, timeout).ConfigureAwait(false),
             ListKeys list => await node.Traffic.Router.AskAsync(list with { Timeout = timeout }, timeout).ConfigureAwait(false),
             Scan scan => await node.Traffic.Router.AskAsync(scan with { Timeout = timeout }, timeout).ConfigureAwait(false),

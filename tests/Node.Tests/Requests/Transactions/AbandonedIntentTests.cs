@@ -30,7 +30,7 @@ public sealed class AbandonedIntentTests
         await node.Http.PostAsync("/cluster/plan:rule?prefix=t/&policy=siblings", "");
         Assert.Equal("t/", (await node.Http.PostAsync("/cluster/commit", "")).Json.GetProperty("pendingRules")[0].GetString());
         await Eventually.HoldsAsync(() => !node.Running.Parts.Context.Ring!.Conflicts.IsStrong("t/"u8), "the keys are ordinary");
-        Assert.Equal("committed", (await node.Http.GetAsync("/kv/t/converted")).Text);
+        Assert.Equal("committed", (await node.Http.GetAsync("/kv/t/converted")).Json.GetProperty("value").GetString());
     }
 
     private static async Task CommitWithoutResolvingAsync(TestNode node, string key)
