@@ -17,6 +17,7 @@ internal sealed class StrongPurges(Simulation simulation, StrongBug bug, Action<
         var number = Simulation.Ring.PartitionOf(token);
         if (!Simulation.Nodes.All(node => node.IsUp && !node.IsPaused && node.Ring == Simulation.Ring)) return;
         if (bug != StrongBug.PurgedBesideStrayCopy && Simulation.Nodes.Any(node => !owners.Contains(node) && node.Disk.RowOf(key) is not null)) return;
+        if (owners.Any(owner => HasUnreachableStamp(owner, key))) return;
         var hashes = owners.Select(owner => TombstoneOf(owner, key)).OfType<ulong>().ToList();
         var needed = bug == StrongBug.PurgedByMajority ? (owners.Count / 2) + 1 : owners.Count;
         if (hashes.Count < needed || hashes.Distinct().Count() > 1) return;
@@ -29,6 +30,9 @@ internal sealed class StrongPurges(Simulation simulation, StrongBug bug, Action<
             owner.Later(Simulation.Chance.Between(0, 50_000), () => Remove(owner, key, hashes[0], purge, ring));
         }
     }
+
+    private static bool HasUnreachableStamp(SimNode owner, string key) =>
+        owner.Disk.RowOf(key) is { } row && RegisterCodec.Decode(row.Value).HasUnreachableStamp(new NodeClock(owner.Simulation.Events).GetUtcNow().ToUnixTimeMilliseconds());
 
     private static ulong? TombstoneOf(SimNode owner, string key) => owner.Disk.RowOf(key) is { } row && row.Record.IsGone(expiredBy: null)
         ? RegisterCodec.PurgeHashOf(row.Value, row.Record, Encoding.UTF8.GetBytes(key))

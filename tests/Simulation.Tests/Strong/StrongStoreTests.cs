@@ -125,6 +125,24 @@ public sealed class StrongStoreTests : IRateLimiter
         Assert.True(await purges.HasCandidatesAsync(TokenRange.All, default));
     }
 
+    [Fact]
+    public async Task Tombstone_that_remembers_a_stamp_far_in_the_future_should_not_be_purged()
+    {
+        var now = Node.Clocks.PhysicalMilliseconds;
+        var nextYear = now + (365 * TimeSpan.MillisecondsPerDay);
+        var (written, _) = new Register().Apply(new Put(Key, "v"u8.ToArray()) { WriteId = IdAt(nextYear) }, isRepeated: false, now);
+        var (deleted, _) = written.Apply(new Delete(Key) { WriteId = IdAt(now) }, isRepeated: false, now);
+        Ask(new RegisterAccept(Key, RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(4, 7), deleted))));
+        var purges = new PurgeServer(new PurgeTable(_ => { }), new StoreRows([Node.Replica.Engine]), null!, this, _ => null) { ExpiredBy = () => now };
+
+        now += TimeSpan.MillisecondsPerDay;
+        Assert.False(await purges.HasCandidatesAsync(TokenRange.All, default));
+        now = nextYear + TimeSpan.MillisecondsPerDay;
+        Assert.True(await purges.HasCandidatesAsync(TokenRange.All, default));
+
+        WriteId IdAt(long time) => new(_cluster.Simulation.Chance.Guid(), HybridTimestamp.Of(time).Value);
+    }
+
     /// <summary>Two deletes from the same round can look identical to repair, although only one of them was chosen.</summary>
     [Fact]
     public void Purge_should_remove_only_the_tombstone_that_all_replicas_have()

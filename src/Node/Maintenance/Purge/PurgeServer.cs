@@ -157,7 +157,8 @@ internal sealed class PurgeServer(
         var record = RecordCodec.Decode(row.Value);
         if (!outline.IsRegister) return record.IsGone(expiredBy);
         var retainedAfter = expiredBy - RecordClassifier.StrongRetentionMilliseconds;
-        return record.IsGone(retainedAfter) && record.LatestTimestamp.UnixMilliseconds <= retainedAfter;
+        return record.IsGone(retainedAfter) && record.LatestTimestamp.UnixMilliseconds <= retainedAfter
+            && !RegisterCodec.Decode(row.Value).HasUnreachableStamp(expiredBy!.Value);
     }
 
     /// <summary>Returns the decoded record if a purge could prune it; otherwise null.</summary>

@@ -33,6 +33,13 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     public RegisterFloor Floor =>
         new(Promised.Round, Math.Max(Register.Remembered.HighestStamp(), Register.ForgottenUpTo), Register.Revision);
 
+    /// <summary>
+    /// True if a writer's clock was so far ahead that no correct writer may exceed its stamp. Purging the record would move that stamp to
+    /// the floor, and every new key of the partition would reject such writers.
+    /// </summary>
+    /// <param name="now">Unix time in milliseconds.</param>
+    public bool HasUnreachableStamp(long now) => RegisterWriters.IsTooFarAhead(Floor.Stamp, now);
+
     /// <summary>A replica's effective state for a key, from its stored row and the bounds that purges have left behind.</summary>
     /// <param name="row">The stored record, if any.</param>
     /// <param name="floor">The bounds that stand in for the partition's purged strong keys.</param>

@@ -56,9 +56,13 @@ internal sealed class RegisterWriters(TimeProvider time)
 
     /// <summary>Returns an error if a stamp is too far in the future; otherwise null.</summary>
     public static RequestFailure? ValidateLead(WriteId id, TimeProvider time) =>
-        id.Number <= HybridTimestamp.Of(time.GetUtcNow().ToUnixTimeMilliseconds()).Value + MaximumLead
-            ? null
-            : new BadRequest("The write ID's timestamp is more than a day in the future. Correct the client's clock.");
+        IsTooFarAhead(id.Number, time.GetUtcNow().ToUnixTimeMilliseconds())
+            ? new BadRequest("The write ID's timestamp is more than a day in the future. Correct the client's clock.")
+            : null;
+
+    /// <param name="stamp">The stamp.</param>
+    /// <param name="now">Unix time in milliseconds.</param>
+    public static bool IsTooFarAhead(ulong stamp, long now) => stamp > HybridTimestamp.Of(now).Value + MaximumLead;
 
     /// <summary>Returns a new write ID.</summary>
     public WriteId Take() => After(_free.TryPop(out var free) ? free : new WriteId(new Guid(RandomNumberGenerator.GetBytes(16)), 0));
