@@ -58,6 +58,21 @@ public sealed class BackupSnapshotTests : IAsyncLifetime
         async Task<RingDocument> DescribeAsync() => RingCodec.Decode((await PostAsync("metadata")).Json.GetProperty("ring").GetBytesFromBase64());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Client_that_continues_under_the_snapshot_of_another_should_fail(bool hasOtherExported)
+    {
+        await CommitAsync(new Put("a", "1"), new Put("b", "1"));
+        await PostAsync("metadata");
+        if (hasOtherExported) await ExportAsync("");
+
+        Assert.Equal(HttpStatusCode.OK, (await PostAsync($"export?first={ulong.MaxValue - 1}&last={ulong.MaxValue}")).Status);
+
+        Assert.Equal("SnapshotLost", (await PostAsync($"metadata?cluster={Parts.Context.Ring!.Document.ClusterId}")).Error);
+        Assert.Equal(HttpStatusCode.OK, (await PostAsync("metadata")).Status);
+    }
+
     private Task<KvResponse> PostAsync(string step) => _cluster.Http.PostAsync($"/cluster/backup:{step}", "");
 
     private async Task<string> BeginAsync() => $"snapshot={(await PostAsync("begin")).Json.GetProperty("snapshot").GetString()}";

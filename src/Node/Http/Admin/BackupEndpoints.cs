@@ -157,6 +157,8 @@ internal static class BackupEndpoints
             await node.Backups.Export!.RunAsync(range, snapshot, known, async body =>
             {
                 await CheckAsync(http, node, snapshot).ConfigureAwait(false);
+                if (snapshot != 0 && SnapshotOf(http) is null && ExportedRange.Read(body.Span).Last is var last)
+                    await StepAsync(http, node, all => all.RecordExportAsync(snapshot, range.First.Value, last)).ConfigureAwait(false);
                 CacheHeaders.Add(http);
                 http.Response.ContentType = "application/octet-stream";
                 await ResponseBody.SendAsync(http, body).ConfigureAwait(false);

@@ -56,11 +56,34 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         return marker.Id;
     }
 
+    /// <summary>Records that an implicit snapshot has exported a range, for <see cref="ConfirmAsync"/>.</summary>
+    /// <exception cref="SnapshotException">The snapshot is lost, or the marker is unavailable.</exception>
+    public async Task<ulong> RecordExportAsync(ulong snapshot, ulong first, ulong last)
+    {
+        for (var deadline = environment.DefaultDeadline; environment.Now < deadline;)
+        {
+            var read = await ReadAsync().ConfigureAwait(false);
+            if (Marker.Of(read) is not { } marker || marker.Id != snapshot)
+                throw SnapshotException.Lost("the backup was idle for too long");
+            var next = marker with { Exported = unchecked(marker.Exported + ChecksumOf(first, last)) };
+            if (await TryReplaceAsync(read, next).ConfigureAwait(false)) return snapshot;
+        }
+
+        throw SnapshotException.Unavailable(new RequestTimeout(0, 0));
+    }
+
     /// <summary>The last check of a backup. Unlike <see cref="RenewAsync"/>, it does not rely on this node's ring being current.</summary>
     /// <inheritdoc cref="RenewAsync"/>
     public async Task<ulong> ConfirmAsync(ulong? snapshot)
     {
         var id = await RenewAsync(snapshot).ConfigureAwait(false);
+        if (snapshot is null && id != 0 && Marker.Of(await ReadAsync().ConfigureAwait(false))?.Exported != ChecksumOf(0, ulong.MaxValue))
+        {
+            // A client that has lost its implicit snapshot continues under the next one, because nothing in its requests identifies it.
+            await TryEndAsync(id).ConfigureAwait(false);
+            throw SnapshotException.Lost("another backup overlapped with this one, or a response was lost");
+        }
+
         if (id != 0 || environment.Cluster.Ring!.Conflicts is { HasStrong: false, HasBecoming: false }) return id;
         // Members of earlier releases can serve a Get, but not a ReadKey.
         var reply = await steps.SendAsync(new Get(TransactionKeys.Enabled), environment.DefaultDeadline).ConfigureAwait(false);
@@ -83,6 +106,16 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         }
 
         return false;
+    }
+
+    /// <summary>The checksums of adjacent ranges add up to that of their union, so a sum reveals both gaps and overlaps.</summary>
+    private static ulong ChecksumOf(ulong first, ulong last) => unchecked((last == ulong.MaxValue ? 0 : HashOf(last + 1)) - HashOf(first));
+
+    private static ulong HashOf(ulong token)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, token);
+        return Token.Of(bytes).Value;
     }
 
     private static SnapshotException FirstTransaction() => SnapshotException.Lost("the cluster has run its first transaction");
@@ -111,10 +144,14 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
     /// <summary>The value of <see cref="TransactionKeys.Snapshot"/>.</summary>
     private sealed record Marker(ulong Id, long RingEpoch, bool IsImplicit)
     {
-        private const int Bytes = 17;
+        private const int Bytes = 25;
+
+        /// <summary>For an implicit snapshot, the sum of the checksums of the exported ranges.</summary>
+        public ulong Exported { get; init; }
 
         public static Marker? Of(KeyRead read) => read.Value is { Bytes.Span: { Length: >= Bytes } bytes }
             ? new(TransactionKeys.SnapshotOf(read.Value), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]), bytes[16] != 0)
+            { Exported = BinaryPrimitives.ReadUInt64LittleEndian(bytes[17..]) }
             : null;
 
         public byte[] Encode()
@@ -123,6 +160,7 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
             BinaryPrimitives.WriteUInt64LittleEndian(bytes, Id);
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), RingEpoch);
             bytes[16] = IsImplicit ? (byte)1 : (byte)0;
+            BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(17), Exported);
             return bytes;
         }
     }
