@@ -6,11 +6,11 @@ namespace AkkaKv.Benchmarks;
 internal sealed record RespOptions
 {
     public const string Usage = """
-        redis [--rounds N] [--seconds N] [--warm-up N] [--only throughput|memory] [--release PATH] [--json FILE] [--directory DIR]
+        redis [--rounds N] [--seconds N] [--warm-up N] [--only throughput|pipelines|memory] [--release PATH] [--json FILE] [--directory DIR]
           --rounds     Number of rounds; each system runs each command once per round (default 3)
           --seconds    Measurement time (default 10)
           --warm-up    Seconds of load on AkkaKv before the first round (default 20)
-          --only       Run one part: the comparison with Valkey, or the memory with 5,000 connections
+          --only       Run one part: the comparison with Valkey, ordered against unordered pipelines, or the memory with 5,000 connections
           --release    Also measure the throughput of another build (akkakv.dll or akkakv)
           --json       Also write the results to a JSON file
           --directory  Data directory (default: the temporary directory)
@@ -22,9 +22,8 @@ internal sealed record RespOptions
 
     public int WarmUpSeconds { get; init; } = 20;
 
-    public bool MeasuresThroughput { get; init; } = true;
-
-    public bool MeasuresMemory { get; init; } = true;
+    /// <summary>The part to run; null for all.</summary>
+    public string? Only { get; init; }
 
     public string? ReleaseProgram { get; init; }
 
@@ -42,8 +41,7 @@ internal sealed record RespOptions
                 ("--rounds", { } text) => options with { Rounds = Number(text) },
                 ("--seconds", { } text) => options with { Seconds = Number(text) },
                 ("--warm-up", { } text) => options with { WarmUpSeconds = Number(text) },
-                ("--only", "throughput") => options with { MeasuresMemory = false },
-                ("--only", "memory") => options with { MeasuresThroughput = false },
+                ("--only", ("throughput" or "pipelines" or "memory") and var part) => options with { Only = part },
                 ("--release", { } path) => options with { ReleaseProgram = ExistingFile(path) },
                 ("--json", { } file) => options with { JsonFile = file },
                 ("--directory", { } directory) => options with { Directory = directory },

@@ -6,15 +6,15 @@ internal static class RespSuite
     private const int Connections = 64;
     private const int ManyConnections = 5_000;
     private const int BudgetMebibytes = 512;
-    private const string AkkaKv = "AkkaKv", Release = "AkkaKv release", Valkey = "Valkey";
-    private const string Throughput = "64 connections", Memory = "5,000 connections";
+    private const string AkkaKv = "AkkaKv", Release = "AkkaKv release", Unordered = "AkkaKv unordered", Valkey = "Valkey";
+    private const string Throughput = "64 connections", Pipelines = "Connections x commands in a pipeline", Memory = "5,000 connections";
 
     private sealed record Target(string System, ServerGroup Servers, int Port);
 
     public static async Task<int> RunAsync(RespOptions options)
     {
-        string[] systems = options.ReleaseProgram is null ? [AkkaKv, Valkey] : [AkkaKv, Release, Valkey];
-        var report = new Report(new ReportHead([Throughput, Memory], systems, options.Rounds, options));
+        string[] systems = options.ReleaseProgram is null ? [AkkaKv, Unordered, Valkey] : [AkkaKv, Unordered, Release, Valkey];
+        var report = new Report(new ReportHead([Throughput, Pipelines, Memory], systems, options.Rounds, options));
         report.AddNote("Each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
         using var stop = new CancellationTokenSource();
         Console.CancelKeyPress += (_, press) =>
@@ -25,8 +25,9 @@ internal static class RespSuite
         var folder = Directory.CreateDirectory(Path.Combine(options.Directory, $"akkakv-redis-{Guid.NewGuid():N}"));
         try
         {
-            if (options.MeasuresThroughput) await CompareAsync(report, options, Path.Combine(folder.FullName, "throughput"), stop.Token);
-            if (options.MeasuresMemory) await MeasureMemoryAsync(report, options, Path.Combine(folder.FullName, "memory"), stop.Token);
+            if (options.Only is null or "throughput") await CompareAsync(report, options, Path.Combine(folder.FullName, "throughput"), stop.Token);
+            if (options.Only is null or "pipelines") await ComparePipelinesAsync(report, options, Path.Combine(folder.FullName, "pipelines"), stop.Token);
+            if (options.Only is null or "memory") await MeasureMemoryAsync(report, options, Path.Combine(folder.FullName, "memory"), stop.Token);
         }
         finally
         {
@@ -61,9 +62,27 @@ internal static class RespSuite
         await MeasureAsync(report, options, targets, [("SET on new keys", ValkeyBenchmark.SetNew)], stop);
     }
 
-    private static async Task MeasureAsync(
-        Report report, RespOptions options, List<Target> targets, (string Name, string[] Command)[] workloads, CancellationToken stop)
+    private static async Task ComparePipelinesAsync(Report report, RespOptions options, string folder, CancellationToken stop)
     {
+        await using var ordered = await StartNodesAsync(new NodeLaunch(null, ""), folder, stop);
+        await using var unordered = await StartNodesAsync(new NodeLaunch(null, "redis.ordered-pipelines = off"), Path.Combine(folder, "off"), stop);
+        List<Target> targets = [new(AkkaKv, ordered, ordered.Nodes[0].RedisPort!.Value), new(Unordered, unordered, unordered.Nodes[0].RedisPort!.Value)];
+        string[][] commands = [ValkeyBenchmark.Set, ValkeyBenchmark.Get];
+        foreach (var target in targets)
+        {
+            await ValkeyBenchmark.LoadAsync(target.Port, stop);
+            foreach (var command in commands) await ValkeyBenchmark.RunAsync(target.Port, 4, (options.WarmUpSeconds + 1) / 2, command, stop, depth: 16);
+        }
+
+        foreach (var (connections, depth) in new[] { (1, 64), (4, 16), (Connections, 16) })
+            await MeasureAsync(report, options, targets, [.. commands.Select(command => ($"{command[0]}, {connections} x {depth}", command))], stop, connections, depth);
+    }
+
+    private static async Task MeasureAsync(
+        Report report, RespOptions options, List<Target> targets, (string Name, string[] Command)[] workloads, CancellationToken stop,
+        int connections = Connections, int depth = 1)
+    {
+        var table = depth == 1 ? Throughput : Pipelines;
         var runs = targets.SelectMany(target => workloads.Select(workload => (target, workload))).ToList();
         for (var round = 0; round < options.Rounds; round++)
         {
@@ -72,11 +91,11 @@ internal static class RespSuite
                 var (system, servers, port) = target;
                 var commands = system == Valkey && command[0] == "SET" ? ValkeyBenchmark.Durable(command) : command;
                 var cpuBefore = servers.CpuSeconds;
-                var rate = await ValkeyBenchmark.RunAsync(port, Connections, options.Seconds, commands, stop);
+                var rate = await ValkeyBenchmark.RunAsync(port, connections, options.Seconds, commands, stop, depth);
                 var cpu = 1e6 * (servers.CpuSeconds - cpuBefore) / (rate * options.Seconds);
                 await Console.Error.WriteLineAsync($"Round {round + 1}: {system}, {name}: {Report.Text(rate)} ops/s");
-                report.Add(Throughput, system, new Figure(name, rate, "ops/s", MoreIsBetter: true));
-                report.Add(Throughput, system, new Figure($"{name} server CPU", cpu, "µs/op", MoreIsBetter: false));
+                report.Add(table, system, new Figure(name, rate, "ops/s", MoreIsBetter: true));
+                report.Add(table, system, new Figure($"{name} server CPU", cpu, "µs/op", MoreIsBetter: false));
             }
         }
     }

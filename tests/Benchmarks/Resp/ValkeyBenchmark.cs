@@ -25,8 +25,8 @@ internal static class ValkeyBenchmark
         RunAsync(port, ["-c", "16", "-P", "16", "-n", Text(Keys), "--sequential"], Set, stop);
 
     /// <summary>Sends a command, or a sequence that counts as one operation, with random keys. Returns operations per second.</summary>
-    public static Task<double> RunAsync(int port, int connections, int seconds, string[] commands, CancellationToken stop) =>
-        RunAsync(port, ["-c", Text(connections), "--duration", Text(seconds)], commands, stop);
+    public static Task<double> RunAsync(int port, int connections, int seconds, string[] commands, CancellationToken stop, int depth = 1) =>
+        RunAsync(port, ["-c", Text(connections), "-P", Text(depth), "--duration", Text(seconds)], commands, stop);
 
     private static async Task<double> RunAsync(int port, string[] options, string[] commands, CancellationToken stop)
     {

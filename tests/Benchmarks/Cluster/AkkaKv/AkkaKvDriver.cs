@@ -44,7 +44,7 @@ internal sealed class AkkaKvDriver : IClusterDriver
             await client.DisposeAsync();
     }
 
-    private AkkaKvClient ClientOf(int lane) => _clients[lane % _clients.Length];
+    public AkkaKvClient ClientOf(int lane) => _clients[lane % _clients.Length];
 
     private static List<string> Rotated(IReadOnlyList<string> contacts, int by) =>
         [.. Enumerable.Range(0, contacts.Count).Select(at => contacts[(at + by) % contacts.Count])];

@@ -54,6 +54,8 @@ internal sealed class EtcdDriver : IClusterDriver
         }
     }
 
+    public Task<TxnResponse> TransactAsync(int lane, TxnRequest request) => ClientOf(lane).TxnAsync(request, deadline: Deadline()).ResponseAsync;
+
     public ValueTask DisposeAsync()
     {
         foreach (var channel in _channels)
