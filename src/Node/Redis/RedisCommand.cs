@@ -19,8 +19,8 @@ internal enum CommandTraits
     ControlsTransaction = 8,
 
     /// <summary>
-    /// Starts without waiting for the connection's earlier concurrent commands. Its handler must queue for all of its keys before it first
-    /// yields, which keeps the order on each key. Any other command runs alone on its connection.
+    /// May run while other commands of its connection do. Its handler must queue for all of its keys before it first yields, which keeps
+    /// the order on each key.
     /// </summary>
     Concurrent = 16,
 
@@ -42,6 +42,8 @@ internal abstract record RedisCommand(string Name, int Arity, CommandTraits Trai
 {
     /// <summary>The default if the command has no keys at fixed positions.</summary>
     public KeyPositions Keys { get; init; }
+
+    public bool MayWrite => (Traits & CommandTraits.Write) != 0;
 
     public bool AcceptsCount(int count) => Arity < 0 ? count >= -Arity : count == Arity;
 }

@@ -17,6 +17,9 @@ internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOn
 
     public bool HasTransactions => Transactions?.IsSupported == true;
 
+    /// <summary>True if a connection's commands on different keys keep their order, which needs transactions.</summary>
+    public bool OrdersPipelines { get => field && HasTransactions; init; } = true;
+
     public ScriptService Scripts { get => field ?? throw new InvalidOperationException("There is no script service."); init; }
 
     public NodeParts Node { get => field ?? throw new InvalidOperationException("There is no node."); init; }
@@ -30,6 +33,10 @@ internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOn
 
     /// <summary>The key prefix of each database.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes => prefixes;
+
+    /// <summary>Runs a function on the engine's event loop, and completes on the caller's. The simulation has no loops.</summary>
+    public ValueTask<T> CallEngineAsync<T>(Func<TransactionEngine, ValueTask<T>> function) =>
+        Protocol.EventLoop.Current is null ? function(Transactions!) : cluster.Loop.CallAsync(function, Transactions!);
 
     public bool TryBeginAsyncFlush(int limit)
     {

@@ -79,6 +79,8 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     public PendingTransaction Transaction { get; } = new();
 
+    public CommandPipeline Pipeline { get; } = new(services);
+
     /// <summary>The prefix of the selected database's stored keys.</summary>
     public ReadOnlyMemory<byte> Prefix => services.Prefixes[Database];
 

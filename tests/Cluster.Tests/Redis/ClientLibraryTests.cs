@@ -26,6 +26,14 @@ public sealed class ClientLibraryTests(RedisNodes nodes)
     public async Task Ioredis_should_work(string protocol) =>
         Assert.Equal(Checks, await Command.RunAsync(ClientScripts.Folder, ClientScripts.NodeJs, "ioredis.cjs", Url, protocol));
 
+    [ProgramFact(ClientScripts.Python)]
+    public async Task Django_cache_should_set_and_delete_many_keys() =>
+        Assert.Equal("ok\n", await Command.RunAsync(ClientScripts.Folder, ClientScripts.Python, "django_cache.py", Url));
+
+    [ProgramFact(ClientScripts.NodeJs)]
+    public async Task Keyv_should_set_and_delete_many_keys() =>
+        Assert.Equal("ok\n", await Command.RunAsync(ClientScripts.Folder, ClientScripts.NodeJs, "keyv.cjs", Url));
+
     [Theory]
     [InlineData(RedisProtocol.Resp2)]
     [InlineData(RedisProtocol.Resp3)]

@@ -9,12 +9,13 @@ internal sealed class SimRedisServer : IClusterClient
     private readonly SimNode _node;
     private readonly int _incarnation;
 
-    public SimRedisServer(SimNode node, bool hasTransactions = false)
+    public SimRedisServer(SimNode node, bool hasTransactions = false, bool ordersPipelines = true, bool hasPrefixes = true)
     {
         (_node, _incarnation) = (node, node.Incarnation);
-        Services = new RedisServices(this, [.. Enumerable.Range(0, 16).Select(number => UnicodeText.ToUtf8($"redis/{number}/"))])
+        Services = new RedisServices(this, [.. Enumerable.Range(0, 16).Select(number => UnicodeText.ToUtf8(hasPrefixes ? $"redis/{number}/" : ""))])
         {
             Transactions = hasTransactions ? node.Transactions.Engine : null,
+            OrdersPipelines = ordersPipelines,
         };
     }
 
@@ -117,7 +118,7 @@ internal sealed class SimRedisClient : IRedisConnection
     /// <summary>Pipelines a command that need not be in the command table.</summary>
     public Task<string> SendAsync(RedisCommand? command, params string[] words)
     {
-        // Otherwise xUnit would wait for the background work of the engine, which stops with the simulation.
+        // Under xUnit's context, continuations would leave the simulation's thread.
         SynchronizationContext.SetSynchronizationContext(null);
         var reply = new TaskCompletionSource<string>();
         _waiting.Enqueue((command, CommandArguments.Of(words), reply));

@@ -7,7 +7,11 @@ namespace AkkaKv.Simulation.Tests;
 /// <param name="Invoked">When it was first sent.</param>
 /// <param name="Returned">When its response arrived; null if it may take effect at any later time, or never.</param>
 /// <param name="Replay">Applies it to the keys' values, where 0 is a missing key. False if the response would have been different.</param>
-internal sealed record ObservedCall(string Text, long Invoked, long? Returned, Func<long[], bool> Replay);
+internal sealed record ObservedCall(string Text, long Invoked, long? Returned, Func<long[], bool> Replay)
+{
+    /// <summary>An answered request that must come first although the two overlap, because it is earlier in the same pipeline.</summary>
+    public ObservedCall? Previous { get; init; }
+}
 
 /// <summary>
 /// Checks strict serializability: some order of the requests must respect real time and explain every response. The search is that of Wing
@@ -23,6 +27,7 @@ internal sealed class SerialHistory(int keys)
     {
         ImmutableArray<ObservedCall> calls = [.. _calls.OrderBy(call => call.Returned ?? long.MaxValue)];
         Assert.InRange(calls.Length, 0, 128);
+        int[] previous = [.. calls.Select(call => call.Previous is null ? -1 : calls.IndexOf(call.Previous, 0, ReferenceEqualityComparer.Instance))];
         var visited = new HashSet<(UInt128, string)>();
         return Search(0, new long[keys]);
 
@@ -33,7 +38,7 @@ internal sealed class SerialHistory(int keys)
             if (!visited.Add((done, string.Join(' ', values)))) return false;
             for (var i = first; i < calls.Length; i++)
             {
-                if (((done >> i) & 1) != 0 || calls[i].Invoked > latest) continue;
+                if (((done >> i) & 1) != 0 || calls[i].Invoked > latest || (previous[i] >= 0 && ((done >> previous[i]) & 1) == 0)) continue;
                 long[] next = [.. values];
                 if (!calls[i].Replay(next) || (calls[i].Returned is null && next.SequenceEqual(values))) continue;
                 if (Search(done | (UInt128.One << i), next)) return true;

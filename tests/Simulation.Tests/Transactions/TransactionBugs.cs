@@ -31,6 +31,7 @@ public enum TransactionBug
     MoveDropsIntent,
     RuleChangeSkipsDrain,
     IntentIsNeverRecovered,
+    PipelineIsReordered,
 }
 
 /// <summary>Plants a bug by changing the requests and responses of the shipped code.</summary>

@@ -73,6 +73,7 @@ internal sealed class TransactionClient(TransactionRun run)
             CallKind.PutExpiring => SendAsync(new Put(one, value) { TimeToLive = TimeSpan.FromMilliseconds(Chance.Between(5, 120)) }),
             CallKind.Delete => SendAsync(new Delete(one)),
             CallKind.Add => SendAsync(new Add(one, bit)),
+            CallKind.Pipeline => run.Pipelines.SendAsync(),
             CallKind.List => ListAsync(),
             CallKind.ReadTwo => SendAsync(new Transact([], [new Get(one), new Get(other)])),
             CallKind.PutTwo => SendAsync(new Transact([], [new Put(one, value), new Put(other, value)])),

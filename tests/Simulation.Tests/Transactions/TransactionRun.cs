@@ -58,6 +58,8 @@ internal sealed class TransactionRun
 
     public TransactionBugs Bugs { get; }
 
+    public PipelineClients Pipelines => field ??= new(this);
+
     public ImmutableArray<string> Keys { get; }
 
     public SerialHistory History { get; }

@@ -9,7 +9,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     public void Every_history_should_be_strictly_serializable_and_leave_no_garbage() => Seeds.Run(
         output, "AKKAKV_TRANSACTION_SEED", 90, (seed, trace) => TransactionRun.Run(seed, trace),
         "Transact: Transacted", "Transact: ConditionFailed", "body: Transacted", "stage: Conflict", "lock: Done", "lock: Conflict", "lock: Blocked",
-        "retried", "listed", "backed up", "drained", "purged", "partition pulled");
+        "retried", "listed", "backed up", "drained", "purged", "partition pulled", "pipelined: answered");
 
     [Theory]
     [InlineData(TransactionBug.ReadPassesIntent, "skew", 11)]
@@ -35,6 +35,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.MoveDropsIntent, "counters", 53)]
     [InlineData(TransactionBug.RuleChangeSkipsDrain, "rule", 5)]
     [InlineData(TransactionBug.IntentIsNeverRecovered, "counters", 3)]
+    [InlineData(TransactionBug.PipelineIsReordered, "pipelines", 1)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

@@ -29,6 +29,9 @@ internal enum CallKind
 
     /// <summary>Swaps the value of an undeclared key, which another key's value selects, as a script can.</summary>
     Follow,
+
+    /// <summary>Sends Redis commands on one connection without waiting for their replies.</summary>
+    Pipeline,
 }
 
 /// <summary>What a run does. Narrow workloads reach rare interleavings much sooner than the mixed one.</summary>
@@ -36,7 +39,7 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 {
     public static IReadOnlyList<TransactionWorkload> All { get; } =
     [
-        new("mixed", [.. Enum.GetValues<CallKind>().Except([CallKind.List, CallKind.Add, CallKind.AddTwo])]),
+        new("mixed", [.. Enum.GetValues<CallKind>().Except([CallKind.List, CallKind.Add, CallKind.AddTwo, CallKind.Pipeline])]),
         new("skew", CallKind.Get, CallKind.ReadAndPut, CallKind.ReadAndPut, CallKind.Follow),
         new("flip", CallKind.Put, CallKind.Delete, CallKind.ReadTwo) { Keys = 2, CallsPerClient = 14 },
         new("overwrite", CallKind.Get, CallKind.Put, CallKind.BlindPutTwo, CallKind.ReadTwo),
@@ -45,6 +48,7 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
         new("counters", CallKind.Add, CallKind.AddTwo, CallKind.AddTwo, CallKind.Get, CallKind.List) { BacksUp = true },
         new("backup", CallKind.PutTwo, CallKind.Move, CallKind.ReadAndPut, CallKind.BlindPutTwo) { BacksUp = true },
         new("rule", CallKind.AddTwo, CallKind.AddTwo, CallKind.ReadTwo) { ChangesRule = true },
+        new("pipelines", CallKind.Pipeline, CallKind.Pipeline, CallKind.ReadTwo) { CallsPerClient = 3 },
     ];
 
     public int Keys { get; init; } = 3;

@@ -47,6 +47,9 @@ public sealed record RedisSettings
     /// <summary>The maximum number of keys that <c>KEYS</c> examines, and that <c>DBSIZE</c> counts exactly.</summary>
     public required int KeysLimit { get; init; }
 
+    /// <summary>True if a connection's commands on different keys take effect in the order in which they were sent.</summary>
+    public bool OrdersPipelines { get; init; } = true;
+
     /// <summary>The limits of Lua scripts.</summary>
     public required ScriptSettings Scripts { get; init; }
 
@@ -69,6 +72,7 @@ public sealed record RedisSettings
             PublishWait = read.Duration("akkakv.redis.publish-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5)),
             ChannelPrefix = read.Text("akkakv.redis.prefix").Replace(DatabaseNumber, "channels", StringComparison.Ordinal),
             KeysLimit = read.Number("akkakv.redis.keys-limit", 1_000, 10_000_000),
+            OrdersPipelines = read.Switch("akkakv.redis.ordered-pipelines"),
             Scripts = ScriptSettings.Read(read),
         };
         return port is null ? null : settings;

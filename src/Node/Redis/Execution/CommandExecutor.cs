@@ -26,16 +26,14 @@ internal sealed record ScriptCommand(
 internal static class CommandExecutor
 {
     /// <summary>
-    /// True if a command may start before the connection's earlier commands have completed. Such a command submits all of its operations
-    /// before <see cref="RunAsync"/> returns, which keeps the order on each key.
+    /// True if a command may be passed to <see cref="RunAsync"/> before the connection's earlier commands have completed. Its
+    /// <see cref="CommandPipeline"/> then keeps their order.
     /// </summary>
     public static bool CanOverlap(RedisSession session, RedisCommand command, CommandArguments arguments) => command switch
     {
         _ when IsQueued(session, command) => true,
-        KeyCommand => true,
-        ScriptCommand => ScriptCommand.DeclaredKeys(arguments) == 1,
-        MultiKeyCommand when arguments.Count > KeyByKey.Concurrency => false,
-        MultiKeyCommand multiple when CommandKeys.MayBeSeveral(multiple, arguments) => false,
+        KeyCommand or ScriptCommand => true,
+        MultiKeyCommand => arguments.Count <= KeyByKey.Concurrency,
         { Name: "exec" } => session.Transaction.CanOverlap,
         _ => (command.Traits & CommandTraits.Concurrent) != 0,
     };
@@ -44,42 +42,14 @@ internal static class CommandExecutor
     public static ValueTask<RespValue> RunAsync(RedisSession session, RedisCommand command, CommandArguments arguments) => command switch
     {
         _ when IsQueued(session, command) => new(session.Transaction.Queue(session, command, arguments)),
-        KeyCommand single => new ClusterScope(session).RunAsync(
-            session.Database, arguments[single.Keys.First], KeyAccessRules.Of(single, arguments), single.Apply, arguments),
-        MultiKeyCommand multiple when CommandKeys.MayBeSeveral(multiple, arguments) && session.Services.HasTransactions =>
-            RunAtomicallyAsync(session, multiple, arguments),
-        MultiKeyCommand multiple => multiple.Run(new ClusterScope(session), arguments),
-        ScriptCommand script => RunScriptAsync(session, script, arguments),
+        KeyCommand single => session.Pipeline.RunAsync(new KeyCall(session, single, arguments)),
+        MultiKeyCommand multiple => session.Pipeline.RunAsync(new MultiKeyCall(session, multiple, arguments)),
+        ScriptCommand script => script.Prepare(session, arguments) is { } error
+            ? new(error)
+            : session.Pipeline.RunAsync(new ScriptCall(session, script, arguments)),
         _ => ((SessionCommand)command).Run(session, arguments),
     };
 
     public static bool IsQueued(RedisSession session, RedisCommand command) =>
         session.Transaction.IsOpen && (command.Traits & CommandTraits.ControlsTransaction) == 0;
-
-    /// <summary>Runs a command as a transaction if its keys allow that, and otherwise key by key.</summary>
-    private static ValueTask<RespValue> RunAtomicallyAsync(RedisSession session, MultiKeyCommand command, CommandArguments arguments)
-    {
-        var (keys, rules) = (CommandKeys.Distinct(CommandKeys.Of(session, command, arguments)), session.Services.Cluster.Ring?.Conflicts);
-        if (keys.Count > Transaction.MaximumKeys || keys.Exists(key => rules?.AllowsTransactions(key.Span) == false)) return EachAsync();
-        var mayWrite = command.Traits.HasFlag(CommandTraits.Write);
-        var plan = new TransactionPlan(session, session.Database, mayWrite, run => command.Run(run, arguments));
-        return new MultiKeyTransaction(plan) { Keys = keys, Fallback = EachAsync }.RunAsync();
-
-        ValueTask<RespValue> EachAsync() => command.Run(new ClusterScope(session), arguments);
-    }
-
-    private static ValueTask<RespValue> RunScriptAsync(RedisSession session, ScriptCommand script, CommandArguments arguments)
-    {
-        if (script.Prepare(session, arguments) is { } error) return new(error);
-        var mayWrite = (script.Traits & CommandTraits.Write) != 0;
-        var plan = new TransactionPlan(session, session.Database, mayWrite, transaction => transaction.RunScriptAsync(script, arguments));
-        // Loading the first declared key in advance saves a run. It counts only if the script touches it.
-        var expected = ScriptCommand.DeclaredKeys(arguments) > 0
-            ? new TransactionKey(session.Database, session.StoredKey(arguments[3].Span))
-            : null;
-        var multiKey = !CanOverlap(session, script, arguments) && session.Services.HasTransactions
-            ? new MultiKeyTransaction(plan) { Keys = CommandKeys.Distinct(CommandKeys.Of(session, script, arguments)), ReadsKeys = true }
-            : null;
-        return TransactionOperation.RunAsync(plan, expected, multiKey);
-    }
 }

@@ -1,24 +1,31 @@
-using AkkaKv.Protocol;
-
 namespace AkkaKv.Node;
+
+/// <summary>A stored key, and how a command is expected to use it.</summary>
+internal readonly record struct KeyUse(ReadOnlyMemory<byte> Key, KeyAccess Access);
 
 /// <summary>Finds the keys that a command names, before it runs.</summary>
 internal static class CommandKeys
 {
-    /// <summary>False if the command certainly uses at most one key.</summary>
-    public static bool MayBeSeveral(MultiKeyCommand command, CommandArguments arguments) =>
-        command.Name == "move" || (PositionsOf(command, arguments) is var (first, last, step) && first + step <= last);
-
-    /// <summary>The stored forms of the keys in the selected database.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> Of(RedisSession session, RedisCommand command, CommandArguments arguments)
+    /// <summary>The name of a command's key in the selected database; null unless it certainly uses exactly that one.</summary>
+    public static ReadOnlyMemory<byte>? OnlyKeyOf(RedisCommand command, CommandArguments arguments)
     {
         var (first, last, step) = PositionsOf(command, arguments);
-        for (var i = first; i <= last; i += step) yield return session.StoredKey(arguments[i].Span);
+        var isSingle = command is not (ScriptCommand or { Name: "move" }) && first <= last && last < first + step;
+        return isSingle && first < arguments.Count ? arguments[first] : default(ReadOnlyMemory<byte>?);
     }
 
-    /// <summary>The distinct keys, up to one more than a transaction can have.</summary>
-    public static List<ReadOnlyMemory<byte>> Distinct(IEnumerable<ReadOnlyMemory<byte>> keys) =>
-        [.. keys.Distinct(KeyComparer.Instance).Take(Transaction.MaximumKeys + 1)];
+    /// <summary>The command's keys in the selected database.</summary>
+    public static IEnumerable<KeyUse> Of(RedisSession session, RedisCommand command, CommandArguments arguments)
+    {
+        var (first, last, step) = PositionsOf(command, arguments);
+        var access = command switch
+        {
+            KeyCommand single => KeyAccessRules.Of(single, arguments),
+            { Name: "mset" or "msetex" } => KeyAccess.Overwrite,
+            _ => command.MayWrite ? KeyAccess.Update : KeyAccess.Read,
+        };
+        for (var i = first; i <= last && i < arguments.Count; i += step) yield return new(session.StoredKey(arguments[i].Span), access);
+    }
 
     private static KeyPositions PositionsOf(RedisCommand command, CommandArguments arguments) => command switch
     {

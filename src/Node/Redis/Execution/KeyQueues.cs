@@ -20,7 +20,7 @@ internal sealed class KeyQueues(IClusterClient cluster)
     private readonly Dictionary<byte[], KeyQueue> _queues = new(KeyComparer.Instance);
 
     /// <summary>The keys whose last write may still take effect.</summary>
-    private readonly HashSet<byte[]> _uncertain = new(KeyComparer.Instance);
+    private readonly HashSet<ReadOnlyMemory<byte>> _uncertain = new(KeyComparer.Instance);
     private readonly NodeWriter _writer = new(cluster.Time, Guid.NewGuid);
 
     public IClusterClient Cluster => cluster;
@@ -68,14 +68,15 @@ internal sealed class KeyQueues(IClusterClient cluster)
     /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
     public void Advance(StaleWrite stale) => _writer.Next(stale.Stamp);
 
-    /// <summary>Takes a reply's share of <see cref="UncommittedReplies"/>. Returns false if there is no room.</summary>
+    /// <summary>Adds a reply to a share of <see cref="UncommittedReplies"/>. Returns false if there is no room.</summary>
     public bool TryHoldReply(RespValue reply, ref long shareBytes)
     {
         var size = default(ReplyBudget);
         size.TryAdd(reply);
         if (size.Bytes <= SmallReplyBytes) return true;
         if (!UncommittedReplies.HasRoomFor(size.Bytes)) return false;
-        UncommittedReplies.Take(shareBytes = size.Bytes);
+        UncommittedReplies.Take(size.Bytes);
+        shareBytes += size.Bytes;
         return true;
     }
 
@@ -85,7 +86,7 @@ internal sealed class KeyQueues(IClusterClient cluster)
         shareBytes = 0;
     }
 
-    public bool IsUncertain(byte[] key) => _uncertain.Count > 0 && _uncertain.Contains(key);
+    public bool IsUncertain(ReadOnlyMemory<byte> key) => _uncertain.Count > 0 && _uncertain.Contains(key);
 
     public void MarkUncertain(byte[] key)
     {

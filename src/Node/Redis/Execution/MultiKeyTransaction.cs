@@ -2,80 +2,159 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Runs a transaction, script or command on several keys in the <see cref="TransactionEngine"/>.</summary>
-/// <remarks>It bypasses the key queues, so it must run alone on its connection.</remarks>
-internal sealed class MultiKeyTransaction(TransactionPlan plan)
+/// <summary>Commits one call on several keys, or a batch of a connection's calls, in the <see cref="TransactionEngine"/>.</summary>
+/// <remarks>It bypasses the key queues, so no other call of its connection may be running.</remarks>
+internal sealed class MultiKeyTransaction(RedisServices services)
 {
-    /// <summary>The last run; null if a watched key has changed.</summary>
-    private KeyTransaction? _run;
-    private RespValue _reply;
+    /// <summary>A batch leaves out its remaining calls once its replies have this size.</summary>
+    private const int BatchReplyBytes = 1024 * 1024;
+
+    /// <summary>A batch leaves out its remaining calls once a run has taken this long.</summary>
+    private static readonly TimeSpan BatchTimeLimit = TimeSpan.FromMilliseconds(100);
+
+    private readonly List<TransactionPlan> _plans = [];
+    private readonly List<KeyUse> _uses = [];
+
+    /// <summary>The results of the last run. A call has no run of its own if a watched key has changed.</summary>
+    private readonly List<(KeyTransaction? Run, RespValue Reply)> _results = [];
 
     /// <summary>The last run's keys that an uncertain write could still change. If there are any, the run wrote nothing.</summary>
     private List<byte[]> _unsettled = [];
 
-    /// <summary>The reply's share of <see cref="KeyQueues.UncommittedReplies"/>.</summary>
+    /// <summary>The replies' share of <see cref="KeyQueues.UncommittedReplies"/>.</summary>
     private long _replyBytes;
 
-    /// <summary>The keys that the body is expected to use. It may use others.</summary>
-    public IReadOnlyList<ReadOnlyMemory<byte>> Keys { get; init; } = [];
+    /// <summary>True if the last run used a key that is not strong.</summary>
+    private bool _hasOrdinaryKey;
 
-    /// <summary>True to read <see cref="Keys"/> before the first run.</summary>
-    public bool ReadsKeys { get; init; }
+    /// <summary>The number of calls that have been added.</summary>
+    public int Count => _plans.Count;
 
-    /// <summary>The <see cref="KeyRead.Tag"/> that each watched key must still have.</summary>
-    public IReadOnlyDictionary<ReadOnlyMemory<byte>, ulong>? Watched { get; init; }
+    /// <summary>The number of keys that the calls name, including repetitions.</summary>
+    public int KeyCount => _uses.Count;
 
-    /// <summary>Runs instead if the transaction exceeds a limit or uses an ordinary key; null to return an error.</summary>
-    public Func<ValueTask<RespValue>>? Fallback { get; init; }
+    /// <summary>The number of calls, from the first, that have a reply. The others have not run.</summary>
+    public int AnsweredCount => _results.Count;
 
-    private RedisServices Services => plan.Session.Services;
-
-    /// <summary>Commits the transaction, and then runs its deferred commands.</summary>
-    public async ValueTask<RespValue> RunAsync()
+    /// <summary>Runs a call that must be atomic.</summary>
+    public static ValueTask<RespValue> RunAsync(DataCall call, RedisServices services)
     {
-        // The simulation has no event loops.
-        var failure = EventLoop.Current is null
-            ? await CommitAsync().ConfigureAwait(false)
-            : await Services.Cluster.Loop.CallAsync(self => self.CommitAsync(), this).ConfigureAwait(false);
-        if (failure is TooManyEntries or RequestTooLarge or BadRequest && Fallback is not null)
-            return await Fallback().ConfigureAwait(false);
-        if (failure is not null) return RedisFailures.ToError(failure, plan.MayWrite);
-        return _run is null ? _reply : _run.Error ?? await _run.RunDeferredAsync(_reply).ConfigureAwait(false);
+        var transaction = new MultiKeyTransaction(services);
+        // The run decides, because a call may name keys that it does not use.
+        if (!transaction.TryAdd(call)) transaction._plans.Add(call.ToPlan());
+        return transaction.RunAsync(fallback: null);
     }
 
-    private async ValueTask<RequestFailure?> CommitAsync()
+    /// <summary>Adds a call, unless it names an ordinary key, or more keys than fit.</summary>
+    public bool TryAdd(DataCall call)
     {
-        if (Services.Cluster.Ring is not { } ring) return new NotReady("it has no ring yet");
-        var keys = Keys.Where(key => TransactionView.Validate(key, ring) is null).Take(Transaction.MaximumKeys).ToList();
-        var transaction = new Transaction(RunBodyAsync) { Reads = ReadsKeys ? keys : [], Writes = plan.MayWrite ? keys : [] };
+        var (before, rules) = (_uses.Count, services.Cluster.Ring?.Conflicts);
+        // The first call gets the whole limit, however often it repeats a key.
+        foreach (var use in before == 0 ? call.Keys.DistinctBy(use => use.Key, KeyComparer.Instance) : call.Keys)
+        {
+            if (_uses.Count == Transaction.MaximumKeys || rules?.AllowsTransactions(use.Key.Span) == false)
+            {
+                _uses.RemoveRange(before, _uses.Count - before);
+                return false;
+            }
+
+            // The call reports a key that is too long.
+            if (use.Key.Length <= KeyLimits.MaximumBytes) _uses.Add(use);
+        }
+
+        _plans.Add(call.ToPlan());
+        return true;
+    }
+
+    /// <summary>Commits the only call, and returns its reply.</summary>
+    /// <param name="fallback">Runs instead if the call exceeds a limit or uses an ordinary key; null to return an error.</param>
+    public async ValueTask<RespValue> RunAsync(Func<ValueTask<RespValue>>? fallback)
+    {
+        Invariant.Assert(Count == 1);
+        var fits = await CommitAsync().ConfigureAwait(false);
+        return await (fits || fallback is null ? ReplyAsync(0) : fallback()).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns false if the calls exceed a limit or use an ordinary key. They have then changed nothing.</summary>
+    public async ValueTask<bool> CommitAsync()
+    {
+        if (await services.CallEngineAsync(CommitAsync).ConfigureAwait(false) is not { } failure) return true;
+        Fail(plan => RedisFailures.ToError(failure, plan.MayWrite));
+        return failure is RequestTimeout || !(failure is TooManyEntries or RequestTooLarge || _hasOrdinaryKey);
+    }
+
+    /// <summary>Runs a call's deferred commands, and returns its reply. Call it once for each answered call, in order.</summary>
+    public ValueTask<RespValue> ReplyAsync(int index) =>
+        _results[index] is ({ IsAborted: false } run, var reply) ? run.RunDeferredAsync(reply) : new(_results[index].Reply);
+
+    private async ValueTask<RequestFailure?> CommitAsync(TransactionEngine engine)
+    {
+        var transaction = Describe();
         while (true)
         {
-            var failure = await Services.Transactions!.RunAsync(transaction, Services.Cluster.RequestTimeout).ConfigureAwait(false);
-            Services.Keys.ReleaseReply(ref _replyBytes);
+            var failure = await engine.RunAsync(transaction, services.Cluster.RequestTimeout).ConfigureAwait(false);
+            services.Keys.ReleaseReply(ref _replyBytes);
             if (failure is not null || _unsettled.Count == 0) return failure;
 
             // A queue settles its key's uncertain write before any operation.
             foreach (var key in _unsettled)
             {
-                (_run, _reply) = (null, await Services.Keys.RunAsync(key, new VersionOperation(ReadLevel.Value)).ConfigureAwait(false));
-                if (_reply.IsError) return null;
+                var settled = await services.Keys.RunAsync(key, new VersionOperation(ReadLevel.Value)).ConfigureAwait(false);
+                if (!settled.IsError) continue;
+                Fail(_ => settled);
+                return null;
             }
         }
     }
 
+    private Transaction Describe()
+    {
+        List<ReadOnlyMemory<byte>> reads = [], writes = [];
+        var isWritten = new Dictionary<ReadOnlyMemory<byte>, bool>(_uses.Count, KeyComparer.Instance);
+        foreach (var (key, access) in _uses)
+        {
+            if (!isWritten.TryGetValue(key, out var wasWritten) && access != KeyAccess.Overwrite) reads.Add(key);
+            if (!wasWritten && (isWritten[key] = access != KeyAccess.Read)) writes.Add(key);
+        }
+
+        return new Transaction(RunBodyAsync) { Reads = reads, Writes = writes };
+    }
+
     private async ValueTask RunBodyAsync(TransactionView view)
     {
-        Services.Keys.ReleaseReply(ref _replyBytes);
-        (_run, _reply, _unsettled) = (null, RespValue.NullArray, []);
-        // Counting reads all of the keys, so that they are loaded together.
-        var changed = Watched?.Count(watched => view.Read(watched.Key).Tag != watched.Value);
-        if (changed > 0) return;
+        services.Keys.ReleaseReply(ref _replyBytes);
+        _results.Clear();
+        var (keys, pacer, time) = (new ViewKeys(view, services.Cluster), new LoopPacer(services.Cluster), services.Cluster.Time);
+        var startedAt = time.GetTimestamp();
+        foreach (var plan in _plans)
+        {
+            _results.Add(await RunCallAsync(plan, view, keys).ConfigureAwait(false));
+            if (view.Failure is not null || RedisFailures.IsTransient(_results[^1].Reply)) break;
+            await pacer.YieldIfDueAsync().ConfigureAwait(false);
+            if (_replyBytes >= BatchReplyBytes || time.GetElapsedTime(startedAt) >= BatchTimeLimit) break;
+        }
 
-        var keys = new ViewKeys(view, Services.Cluster);
-        _run = new KeyTransaction(plan) { View = keys };
-        _reply = await plan.Body(_run).ConfigureAwait(false);
-        if (!_run.IsAborted && !Services.Keys.TryHoldReply(_reply, ref _replyBytes)) _run.Abort(RedisFailures.TooManyReplies);
-        _unsettled = [.. keys.Used.Where(Services.Keys.IsUncertain)];
-        if (_run.IsAborted || _unsettled.Count > 0) view.DiscardWrites();
+        _hasOrdinaryKey = view.Failure is BadRequest or NotReady;
+        _unsettled = [.. view.Keys.Where(services.Keys.IsUncertain).Select(key => key.ToArray())];
+        if (_unsettled.Count > 0) view.DiscardWrites();
+    }
+
+    private async ValueTask<(KeyTransaction?, RespValue)> RunCallAsync(TransactionPlan plan, TransactionView view, ViewKeys keys)
+    {
+        // Counting reads all of the keys, so that they are loaded together.
+        var changed = plan.Watched?.Tags!.Count(watched => view.Read(watched.Key).Tag != watched.Value);
+        if (changed > 0) return (null, RespValue.NullArray);
+
+        var run = new KeyTransaction(plan) { View = keys };
+        var reply = await plan.Body(run).ConfigureAwait(false);
+        if (!run.IsAborted && !services.Keys.TryHoldReply(reply, ref _replyBytes)) run.Abort(RedisFailures.TooManyReplies);
+        keys.EndCall(isKept: !run.IsAborted);
+        return (run, run.Error ?? reply);
+    }
+
+    private void Fail(Func<TransactionPlan, RespValue> errorOf)
+    {
+        _results.Clear();
+        foreach (var plan in _plans) _results.Add((null, errorOf(plan)));
     }
 }

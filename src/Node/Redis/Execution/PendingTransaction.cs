@@ -4,6 +4,15 @@ namespace AkkaKv.Node;
 
 internal readonly record struct QueuedCommand(RedisCommand Command, CommandArguments Arguments);
 
+/// <summary>The state of the keys when a connection began to watch them.</summary>
+/// <param name="First">The first key.</param>
+/// <param name="Version">The version of the first key, which that key's queue can compare.</param>
+/// <param name="Tags">The <see cref="KeyRead.Tag"/> of every key; null if the cluster had no transactions.</param>
+internal sealed record WatchedKeys(TransactionKey First, KeyVersion Version, Dictionary<ReadOnlyMemory<byte>, ulong>? Tags)
+{
+    public bool Contains(byte[] key) => Tags?.ContainsKey(key) ?? key.AsSpan().SequenceEqual(First.Stored);
+}
+
 /// <summary>A connection's watched keys, and the commands that it has queued since <c>MULTI</c>. Used only on its event loop.</summary>
 internal sealed class PendingTransaction
 {
@@ -13,19 +22,11 @@ internal sealed class PendingTransaction
     private static readonly RespValue _queued = RespValue.Status("QUEUED");
 
     private CommandBudget _budget;
-    private ReadOnlyMemory<byte>? _firstKey;
 
     /// <summary>The queued commands; null outside <c>MULTI</c>.</summary>
     public List<QueuedCommand>? Commands { get; private set; }
 
-    /// <summary>The <see cref="KeyRead.Tag"/> of each watched key; null if none is watched, or the cluster had no transactions.</summary>
-    public Dictionary<ReadOnlyMemory<byte>, ulong>? WatchedTags { get; set; }
-
-    /// <summary>True if the watched keys and the commands other than scripts name several keys.</summary>
-    public bool HasSeveralKeys { get; private set; }
-
-    /// <summary>The first watched key.</summary>
-    public (TransactionKey Key, KeyVersion Version)? Watched { get; set; }
+    public WatchedKeys? Watched { get; set; }
 
     /// <summary>
     /// The first error of <c>WATCH</c>. A pipelining client has sent <c>EXEC</c> before it learns of it, so <c>EXEC</c> must fail too.
@@ -39,14 +40,10 @@ internal sealed class PendingTransaction
 
     public int Count => Commands?.Count ?? 0;
 
-    /// <summary>True if <c>EXEC</c> finds its key at once, and neither needs nor changes the connection's state afterward.</summary>
-    public bool CanOverlap { get => field && !HasSeveralKeys; private set; } = true;
+    /// <summary>True if <c>EXEC</c> is small, and neither needs nor changes the connection's state.</summary>
+    public bool CanOverlap { get; private set; } = true;
 
-    public void Open()
-    {
-        (Commands, HasSeveralKeys) = ([], WatchedTags?.Count > 1);
-        if (Watched is var (key, _)) _firstKey = key.Stored;
-    }
+    public void Open() => Commands = [];
 
     public RespValue Queue(RedisSession session, RedisCommand command, CommandArguments arguments)
     {
@@ -56,11 +53,7 @@ internal sealed class PendingTransaction
         if (!_budget.TryAdd(arguments)) return Reject($"ERR The transaction has more than {CommandBudget.Limits}. Split it up.");
         if (QueueError is not null) return _queued;
         (command as ScriptCommand)?.Prepare(session, arguments);
-        CanOverlap &= command is KeyCommand or MultiKeyCommand && _budget.Bytes <= OverlappingBytesLimit;
-        // These can use one name in two databases.
-        CanOverlap &= command.Name is not ("move" or "copy");
-        HasSeveralKeys = HasSeveralKeys || (command is not ScriptCommand
-            && CommandKeys.Of(session, command, arguments).Any(key => !key.Span.SequenceEqual((_firstKey ??= key).Span)));
+        CanOverlap &= command is not SessionCommand && _budget.Bytes <= OverlappingBytesLimit;
         Commands!.Add(new QueuedCommand(command, arguments));
         return _queued;
     }
@@ -72,12 +65,12 @@ internal sealed class PendingTransaction
         Commands?.Clear();
     }
 
-    public void Unwatch() => (Watched, WatchedTags, WatchError) = (null, null, null);
+    public void Unwatch() => (Watched, WatchError) = (null, null);
 
     /// <summary>Leaves <c>MULTI</c>, and forgets the watched keys.</summary>
     public void Reset()
     {
-        (Commands, QueueError, CanOverlap, HasSeveralKeys, _firstKey, _budget) = (null, null, true, false, null, default);
+        (Commands, QueueError, CanOverlap, _budget) = (null, null, true, default);
         Unwatch();
     }
 

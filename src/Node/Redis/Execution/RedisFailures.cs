@@ -12,10 +12,13 @@ internal static class RedisFailures
 {
     public static RespValue CrossSlot { get; } = RespValue.Error(
         "CROSSSLOT These keys cannot be used atomically. That needs transactions on all nodes, strong keys within a transaction's limits, "
-        + "no command on a whole database, and a script that declares its keys. Hash tags do not help. Nothing was changed.");
+        + "and no command on a whole database. Hash tags do not help. Nothing was changed.");
 
     public static RespValue TooManyReplies { get; } =
         RespValue.Error("TRYAGAIN Too many large replies are waiting on this node. Nothing was changed. Try again.");
+
+    public static RespValue Skipped { get; } =
+        RespValue.Error("TRYAGAIN An earlier command of this connection failed, so this one did not run. Nothing was changed. Try again.");
 
     /// <param name="failure">The failure.</param>
     /// <param name="isWrite">True if the request was a write, which may take effect despite a timeout.</param>
@@ -40,6 +43,10 @@ internal static class RedisFailures
         $"UNCERTAIN The command may have changed only some of its keys. One key failed with: {Encoding.UTF8.GetString(cause.Bytes.Span)}");
 
     public static bool IsUncertain(RespValue reply) => reply.IsError && reply.Bytes.Span.StartsWith("UNCERTAIN "u8);
+
+    /// <summary>True if a valid command failed because of the state of the cluster.</summary>
+    public static bool IsTransient(in RespValue reply) => reply.IsError
+        && (IsUncertain(reply) || reply.Bytes.Span.StartsWith("TRYAGAIN "u8) || reply.Bytes.Span.StartsWith("NOREPLICAS "u8));
 
     /// <summary>The error for a read-modify-write operation on an ordinary key. It names the prefix whose rule must change.</summary>
     public static RespValue NeedsStrongKey(Ring ring, ReadOnlySpan<byte> key, ReadOnlySpan<byte> databasePrefix)

@@ -67,10 +67,14 @@ internal static class TransactionCommands
         for (var i = 1; i < arguments.Count && !reply.IsError; i++)
         {
             var key = new TransactionKey(session.Database, session.StoredKey(arguments[i].Span));
-            if (transaction.Watched is not var (watched, _)) reply = await WatchKeyAsync(session, key).ConfigureAwait(false);
-            else if (transaction.WatchedTags is { } tags)
-                reply = tags.ContainsKey(key.Stored) ? reply : await WatchKeyAsync(session, key).ConfigureAwait(false);
-            else if (!watched.Stored.AsSpan().SequenceEqual(key.Stored)) reply = RedisFailures.CrossSlot;
+            reply = transaction.Watched switch
+            {
+                { } watched when watched.Contains(key.Stored) => reply,
+                { Tags: null } => RedisFailures.CrossSlot,
+                { Tags.Count: >= Transaction.MaximumKeys } =>
+                    RespValue.Error($"ERR A connection can watch at most {Transaction.MaximumKeys} keys. Split the transaction."),
+                _ => await WatchKeyAsync(session, key).ConfigureAwait(false),
+            };
         }
 
         if (reply.IsError) transaction.WatchError ??= reply;
@@ -88,27 +92,16 @@ internal static class TransactionCommands
         // A missing key has no ETag, so only its revision reveals a value that is written and deleted again.
         if (!reply.IsError && read.Version == default && session.Transaction.Watched is null)
             reply = await session.RunInQueueAsync(key.Stored, read = new VersionOperation(ReadLevel.Revision)).ConfigureAwait(false);
-        if (!reply.IsError && (session.Transaction.WatchedTags is not null || session.Services.HasTransactions))
-            reply = await WatchTagAsync(session, key.Stored).ConfigureAwait(false);
-        if (!reply.IsError) session.Transaction.Watched ??= (key, read.Version);
+        if (reply.IsError) return reply;
+
+        var watched = session.Transaction.Watched ??=
+            new WatchedKeys(key, read.Version, session.Services.HasTransactions ? new(KeyComparer.Instance) : null);
+        if (watched.Tags is null) return reply;
+        var tagged = await session.Services
+            .CallEngineAsync(engine => engine.Steps.ReadAsync(key.Stored, engine.Environment.DefaultDeadline)).ConfigureAwait(false);
+        if (tagged is null) return RedisFailures.ToError(new RequestTimeout(0, 0), isWrite: false);
+        watched.Tags[key.Stored] = tagged.Tag;
         return reply;
-    }
-
-    private static async ValueTask<RespValue> WatchTagAsync(RedisSession session, byte[] key)
-    {
-        if (session.Transaction.WatchedTags?.Count >= Transaction.MaximumKeys)
-            return RespValue.Error($"ERR A connection can watch at most {Transaction.MaximumKeys} keys. Split the transaction.");
-        var cluster = session.Services.Cluster;
-        for (var started = cluster.Time.GetTimestamp(); cluster.Time.GetElapsedTime(started) < cluster.RequestTimeout;)
-        {
-            var reply = await cluster.SendWithRetriesAsync(new ReadKey(key)).ConfigureAwait(false);
-            if (reply is not KeyRead read) return RedisFailures.ToError((RequestFailure)reply, isWrite: false);
-            if (read.Status != StepStatus.Done) continue;
-            (session.Transaction.WatchedTags ??= new(KeyComparer.Instance))[key] = read.Tag;
-            return RespValue.Ok;
-        }
-
-        return RedisFailures.ToError(new RequestTimeout(0, 0), isWrite: false);
     }
 
     private static ValueTask<RespValue> ExecAsync(RedisSession session)
@@ -116,50 +109,10 @@ internal static class TransactionCommands
         var transaction = session.Transaction;
         if (transaction.Commands is not { } commands) return new(RespValue.Error("ERR EXEC without MULTI"));
         var (watched, failure) = (transaction.Watched, transaction.WatchError ?? transaction.QueueError);
-        var (tags, runsAlone, hasSeveralKeys) = (transaction.WatchedTags, !transaction.CanOverlap, transaction.HasSeveralKeys);
         transaction.Reset();
         // Many clients show only the reply to EXEC. The first sentence is the same as in Redis.
-        if (failure is { } error)
-            return new(RespValue.Error($"EXECABORT Transaction discarded because of previous errors. The first was: {ReasonOf(error)}"));
-        var mayWrite = commands.Exists(item => item.Command is not SessionCommand && item.Command.Traits.HasFlag(CommandTraits.Write));
-        var plan = new TransactionPlan(session, session.Database, mayWrite, run => RunAsync(run, commands)) { Watched = watched?.Version };
-        if (!runsAlone || (tags is null && (watched is not null || !session.Services.HasTransactions)))
-            return TransactionOperation.RunAsync(plan, watched?.Key, multiKey: null);
-        var keys = CommandKeys.Distinct(commands.SelectMany(item => CommandKeys.Of(session, item.Command, item.Arguments)));
-        var multiKey = new MultiKeyTransaction(plan) { Keys = keys, Watched = tags };
-        return hasSeveralKeys ? multiKey.RunAsync() : TransactionOperation.RunAsync(plan, watched?.Key, multiKey);
+        return failure is { } error
+            ? new(RespValue.Error($"EXECABORT Transaction discarded because of previous errors. The first was: {ReasonOf(error)}"))
+            : session.Pipeline.RunAsync(new ExecCall(session, commands, watched));
     }
-
-    private static async ValueTask<RespValue> RunAsync(KeyTransaction run, List<QueuedCommand> commands)
-    {
-        var (cluster, replies, budget) = (run.Session.Services.Cluster, new RespValue[commands.Count], default(ReplyBudget));
-        var yieldedAt = cluster.Time.GetTimestamp();
-        for (var i = 0; i < replies.Length && !run.IsAborted; i++)
-        {
-            if (run.HasKey && cluster.Time.GetElapsedTime(yieldedAt, TimeSlice.ReadClock(cluster.Time)) >= TimeSlice.Length)
-            {
-                await cluster.DelayAsync(0).ConfigureAwait(false);
-                yieldedAt = cluster.Time.GetTimestamp();
-            }
-
-            var (command, arguments) = commands[i];
-            if (command.Name == "select") run.Select(arguments);
-            replies[i] = command switch
-            {
-                ScriptCommand script => await run.RunScriptAsync(script, arguments).ConfigureAwait(false),
-                // A later command of this transaction may need the script.
-                SessionCommand { Name: "script" } load when arguments.Is(1, "LOAD"u8) =>
-                    await load.Run(run.Session, arguments).ConfigureAwait(false),
-                SessionCommand keyless => run.Defer(keyless, arguments, place: i),
-                _ => run.Run(command, arguments),
-            };
-            if (!budget.TryAdd(replies[i])) run.Abort(ReplyBudget.Exceeded);
-        }
-
-        if (run.HasKey && commands.Exists(queued => UsesAllKeys(queued.Command))) run.Abort(RedisFailures.CrossSlot);
-        return RespValue.Array(replies);
-    }
-
-    private static bool UsesAllKeys(RedisCommand command) =>
-        command.Name is "scan" or "keys" or "dbsize" or "randomkey" or "flushdb" or "flushall";
 }

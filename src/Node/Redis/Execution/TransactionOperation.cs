@@ -7,8 +7,10 @@ namespace AkkaKv.Node;
 /// <param name="Body">Runs the commands. It may be called several times, and only the last call counts.</param>
 internal sealed record TransactionPlan(RedisSession Session, int Database, bool MayWrite, Func<KeyTransaction, ValueTask<RespValue>> Body)
 {
-    /// <summary>The version that the transaction's key must still have; null without <c>WATCH</c>.</summary>
-    public KeyVersion? Watched { get; init; }
+    /// <summary>The keys that must not have changed; null without <c>WATCH</c>.</summary>
+    public WatchedKeys? Watched { get; init; }
+
+    public bool CanUseSeveralKeys => Watched is null ? Session.Services.HasTransactions : Watched.Tags is not null;
 }
 
 /// <summary>The key of a transaction, in its stored form.</summary>
@@ -28,7 +30,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     private KeyTransaction? _run;
 
     public override ReadLevel ReadLevel =>
-        plan.Watched is { } watched ? watched.Revision is null ? ReadLevel.ETag : ReadLevel.Revision : base.ReadLevel;
+        plan.Watched is { } watched ? watched.Version.Revision is null ? ReadLevel.ETag : ReadLevel.Revision : base.ReadLevel;
 
     public override bool UsesVersion => plan.Watched is not null;
 
@@ -37,11 +39,11 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     private KeyQueues Queues => plan.Session.Services.Keys;
 
     /// <summary>Runs a transaction in the queue of the first key that it touches, and then its deferred commands.</summary>
-    /// <param name="plan">The transaction.</param>
+    /// <param name="call">The transaction. It moves to the transaction engine if it touches a second key.</param>
     /// <param name="key">The key that it is expected to touch, or that it watches. If null, a first run finds the key.</param>
-    /// <param name="multiKey">Runs instead if the transaction touches a second key; null to return an error.</param>
-    public static async ValueTask<RespValue> RunAsync(TransactionPlan plan, TransactionKey? key, MultiKeyTransaction? multiKey)
+    public static async ValueTask<RespValue> RunAsync(DataCall call, TransactionKey? key)
     {
+        var plan = call.ToPlan();
         var session = plan.Session;
         for (var choices = 0; choices < KeyChoiceLimit; choices++)
         {
@@ -49,7 +51,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
             if (key is not null && KeyAccessRules.Check(session, key.Database, key.Stored, access) is { } denied)
             {
                 // The transaction may only read this key, and write others.
-                if (multiKey is not null) return await multiKey.RunAsync().ConfigureAwait(false);
+                if (CanMove()) return await MultiKeyTransaction.RunAsync(call, session.Services).ConfigureAwait(false);
                 if (choices > 0 || plan.Watched is not null) return denied;
                 key = null;
             }
@@ -69,12 +71,14 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
             }
 
             if (run is null) return reply;
-            if (run.NeedsSeveralKeys && multiKey is not null) return await multiKey.RunAsync().ConfigureAwait(false);
+            if (run.NeedsSeveralKeys && CanMove()) return await MultiKeyTransaction.RunAsync(call, session.Services).ConfigureAwait(false);
             if (run.WantedKey is null) return run.Error ?? await run.RunDeferredAsync(reply).ConfigureAwait(false);
             key = run.WantedKey;
         }
 
-        return RedisFailures.CrossSlot;
+        return CanMove() ? await MultiKeyTransaction.RunAsync(call, session.Services).ConfigureAwait(false) : RedisFailures.CrossSlot;
+
+        bool CanMove() => call.OnlyKey is null && plan.CanUseSeveralKeys;
     }
 
     public override void Complete()
@@ -99,7 +103,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     protected override async ValueTask<(RespValue Reply, bool IsKept)> EvaluateAsync(KeyState state, KeyVersion version)
     {
         DiscardResult();
-        if (plan.Watched?.DiffersFrom(version) == true) return (RespValue.NullArray, false);
+        if (plan.Watched?.Version.DiffersFrom(version) == true) return (RespValue.NullArray, false);
         var run = _run = new KeyTransaction(plan, key, state, writeError);
         var reply = await plan.Body(run).ConfigureAwait(false);
         if (!run.IsAborted && !Queues.TryHoldReply(reply, ref _replyBytes)) run.Abort(RedisFailures.TooManyReplies);

@@ -33,6 +33,7 @@ internal sealed class RedisServer
         {
             Node = node,
             Transactions = node.Transactions.Engine,
+            OrdersPipelines = settings.OrdersPipelines,
             Server = this,
             PubSub = new PubSub(routerLoop, node.Channels, settings, Meters),
             Scripts = new ScriptService(settings.Scripts),

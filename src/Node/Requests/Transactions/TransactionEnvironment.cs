@@ -23,7 +23,9 @@ internal sealed record TransactionEnvironment(
     public long DefaultDeadline => Now + (long)Cluster.RequestTimeout.TotalMilliseconds;
 
     /// <summary>Lets a task run without waiting for it.</summary>
-    public async void Detach(Task task)
+    public void Detach(Task task) => _ = ObserveAsync(task);
+
+    private async Task ObserveAsync(Task task)
     {
         try
         {

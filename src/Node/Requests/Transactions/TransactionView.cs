@@ -9,6 +9,10 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
 
     private readonly HashSet<ReadOnlyMemory<byte>> _keys = new(KeyComparer.Instance);
     private readonly Dictionary<ReadOnlyMemory<byte>, StoredValue?> _writes = new(KeyComparer.Instance);
+
+    /// <summary>The writes before the savepoint, which <see cref="_writes"/> overrides.</summary>
+    private Dictionary<ReadOnlyMemory<byte>, StoredValue?>? _saved;
+    private long _savedBytes;
     private long _writeBytes;
 
     public long Now => batch.Now;
@@ -19,7 +23,8 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
     /// <summary>True if the run has used a key that was not loaded, and may therefore be repeated.</summary>
     public bool HasGuessed => batch.Guessed.Count > 0;
 
-    public bool HasWrites => _writes.Count > 0;
+    /// <summary>The keys that the run has used.</summary>
+    public IReadOnlyCollection<ReadOnlyMemory<byte>> Keys => _keys;
 
     /// <summary>Why transactions cannot use a key; null if they can.</summary>
     public static RequestFailure? Validate(ReadOnlyMemory<byte> key, Ring ring) =>
@@ -34,18 +39,19 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
 
     /// <summary>A key's value. Unlike <see cref="Read"/>, it does not depend on the stored state of a key that has been written.</summary>
     public StoredValue? Get(ReadOnlyMemory<byte> key) =>
-        !TryUse(key) ? null : _writes.TryGetValue(key, out var written) ? written : batch.Get(key);
+        !TryUse(key) ? null : TryGetWritten(key, out var written) ? written : batch.Get(key);
 
     public KeyRead Read(ReadOnlyMemory<byte> key)
     {
         var read = (TryUse(key) ? batch.Read(key) : null) ?? _missing;
-        return _writes.TryGetValue(key, out var written) ? new KeyRead(read.Revision + 1) { Value = written } : read;
+        return TryGetWritten(key, out var written) ? new KeyRead(read.Revision + 1) { Value = written } : read;
     }
 
     public void Set(ReadOnlyMemory<byte> key, StoredValue? value)
     {
         if (!TryUse(key)) return;
-        _writeBytes += (value?.Bytes.Length ?? 0) - (_writes.GetValueOrDefault(key)?.Bytes.Length ?? 0);
+        TryGetWritten(key, out var previous);
+        _writeBytes += (value?.Bytes.Length ?? 0) - (previous?.Bytes.Length ?? 0);
         _writes[key] = value;
         if (_writeBytes > Transaction.MaximumWriteBytes) Failure = new RequestTooLarge(_writeBytes, Transaction.MaximumWriteBytes);
     }
@@ -53,16 +59,34 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
     /// <summary>Undoes the writes so far. The reads are still validated, so an error that the body returns is a real one.</summary>
     public void DiscardWrites()
     {
+        (_saved, _savedBytes) = (null, 0);
+        RollBackToSavepoint();
+    }
+
+    public void SetSavepoint()
+    {
+        foreach (var (key, value) in _writes) (_saved ??= new(KeyComparer.Instance))[key] = value;
         _writes.Clear();
-        _writeBytes = 0;
+        _savedBytes = _writeBytes;
+    }
+
+    /// <summary>Undoes the writes since the last savepoint, or since the start.</summary>
+    public void RollBackToSavepoint()
+    {
+        _writes.Clear();
+        _writeBytes = _savedBytes;
     }
 
     /// <summary>Makes the writes visible to the following transactions of the batch.</summary>
     internal void End()
     {
         if (Failure is not null) return;
-        foreach (var (key, value) in _writes) batch.Set(key, value);
+        if (_saved is not null) SetSavepoint();
+        foreach (var (key, value) in _saved ?? _writes) batch.Set(key, value);
     }
+
+    private bool TryGetWritten(ReadOnlyMemory<byte> key, out StoredValue? value) =>
+        _writes.TryGetValue(key, out value) || _saved?.TryGetValue(key, out value) == true;
 
     private bool TryUse(ReadOnlyMemory<byte> key)
     {

@@ -51,6 +51,7 @@ def pipeline(key):
 
 def transaction(key):
     expect(client.pipeline().incr(key).expire(key, 1000).execute(), [1, True])
+    expect(client.pipeline().set(key + ":a", 1).set(key + ":b", 2).mget(key + ":a", key + ":b").execute(), [True, True, [b"1", b"2"]])
     with client.pipeline() as watched:
         watched.watch(key)
         client.set(key, "changed")

@@ -40,7 +40,8 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
     private static readonly string[] MultiKeyTemplates =
     [
         "del {key} / {key}", "unlink {key} / {key}", "exists {key} / {key}", "touch {key} / {key}", "mget {key} / {key}",
-        "mset {key} {value} / {key} {value}", "msetnx {key} {value}", "lcs {key} {key} / len, idx, withmatchlen, minmatchlen {index}",
+        "mset {key} {value} / {key} {value}", "msetnx {key} {value} / {key} {value}", "rename {key} {key}", "renamenx {key} {key}",
+        "lcs {key} {key} / len, idx, withmatchlen, minmatchlen {index}",
         "copy {key} {key} / replace", "bitop {operation} {key} {key} / {key}",
         "msetex 1 {key} {value} / nx, xx, keepttl, ex {time}, pxat {time}",
     ];
@@ -74,6 +75,7 @@ internal sealed class CommandGenerator(Random random, string keyPrefix)
         {
             0 or 1 => [Generate(Pick(MultiKeyTemplates), key: null)],
             2 => [["multi"], .. Enumerable.Range(0, random.Next(5)).Select(_ => Generate(Pick(SingleKeyTemplates), key)), ["exec"]],
+            3 => [["multi"], .. Enumerable.Range(0, random.Next(5)).Select(_ => Generate(Pick([.. SingleKeyTemplates, .. MultiKeyTemplates]), key: null)), ["exec"]],
             _ => [SingleKeyCommand()],
         };
     }

@@ -42,6 +42,32 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
         await CompareAsync(protocol, Math.Max(1, Seeds / 50), generator => generator.Commands(), command => CallAsync(client, command));
     }
 
+    /// <summary>Together with the previous test, this compares batches with Valkey.</summary>
+    [Fact]
+    public async Task Pipeline_should_reply_like_separate_commands()
+    {
+        using var separate = await cluster.ConnectAsync();
+        using var pipelined = await cluster.ConnectAsync(1);
+        await pipelined.CallAsync("SELECT", 1);
+        foreach (var seed in Variable("AKKAKV_REDIS_SEED") is { } only ? [only] : Enumerable.Range(1, Math.Max(1, Seeds / 50)))
+        {
+            await Seeded.RunOnceAsync(seed, async random =>
+            {
+                var generator = new CommandGenerator(random, $"pipeline:{seed}:");
+                List<string[]> commands = [.. Enumerable.Range(0, StepsPerSeed).SelectMany(_ => generator.Commands()), .. generator.FinalReads()];
+                foreach (var command in commands) await pipelined.SendAsync([.. command.Select(Encoding.Latin1.GetBytes)]);
+                var queued = new List<string[]>();
+                foreach (var (command, reply) in commands.Zip(await pipelined.ReadAsync(commands.Count)))
+                {
+                    var expected = await CallAsync(separate, command);
+                    if (command is ["multi"]) queued.Clear();
+                    else if (ReplyText.Of(expected) == "QUEUED") queued.Add(command);
+                    if (ReplyText.Of(reply) != ReplyText.Of(expected)) Compare(command, reply, expected, queued);
+                }
+            });
+        }
+    }
+
     private static int? Variable(string name) =>
         Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 

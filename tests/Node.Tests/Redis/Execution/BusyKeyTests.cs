@@ -41,14 +41,14 @@ public sealed class BusyKeyTests(RedisCluster redis)
         await client.SendRawAsync(
         [
             .. RespClient.Encode("HSET", "reused", "b", 2),
-            .. RespClient.Encode("EVAL", "redis.call('hset', KEYS[1], 'aborted', 1) redis.call('get', 'other')", 1, "reused"),
+            .. RespClient.Encode("EVAL", "redis.call('hset', KEYS[1], 'aborted', 1) redis.call('get', string.rep('k', 2000))", 1, "reused"),
             .. RespClient.Encode("HLEN", "reused"),
             .. RespClient.Encode("HSET", "reused", "too large", new byte[1 << 20]),
             .. "HKEYS reused\r\nDEL reused\r\nHLEN reused\r\nHSET reused c 3\r\nSET reused text\r\nHLEN reused\r\n"u8,
         ]);
 
         Assert.Equal(
-            ["Integer 1", "CROSSSLOT", "Integer 2", "ERR", "Array [Bulk a, Bulk b]", "Integer 1", "Integer 0", "Integer 1", "Status OK", "WRONGTYPE"],
+            ["Integer 1", "ERR", "Integer 2", "ERR", "Array [Bulk a, Bulk b]", "Integer 1", "Integer 0", "Integer 1", "Status OK", "WRONGTYPE"],
             (await client.ReadAsync(10)).Select(reply => reply.IsError ? reply.ToString().Split(' ')[1] : reply.ToString()));
     }
 

@@ -117,8 +117,9 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
 
     [Theory]
     [InlineData("error('late')", "Error ERR user_script:1: late", "Bulk new")]
-    [InlineData("pcall(redis.call, 'get', 'second') return 1", "Error CROSSSLOT", "Bulk old")]
-    [InlineData("redis.pcall('get', 'second') while true do end", "Error CROSSSLOT", "Bulk old")]
+    [InlineData("redis.call('get', 'second') error('late')", "Error ERR user_script:1: late", "Bulk new")]
+    [InlineData("pcall(redis.call, 'get', string.rep('k', 2000)) return 1", "Error ERR The key is 2000 bytes", "Bulk old")]
+    [InlineData("redis.pcall('get', string.rep('k', 2000)) while true do end", "Error ERR The key is 2000 bytes", "Bulk old")]
     [InlineData("pcall(string.rep, 'a', 1e9) return 1", "Error ERR Script exceeded the memory limit", "Bulk old")]
     [InlineData("redis.call('zadd', 'z', 1, 'm')", "Error ERR The command 'zadd' is not supported", "Bulk old")]
     [InlineData("redis.pcall('lpush', KEYS[1], 1) return 1", "Error ERR The command 'lpush' is not supported", "Bulk old")]

@@ -1,0 +1,146 @@
+using System.Runtime.CompilerServices;
+
+namespace AkkaKv.Node;
+
+/// <summary>Makes a connection's calls take effect in the order in which they were sent. Used only on its event loop.</summary>
+/// <remarks>
+/// A call starts at once if none is running, or if all running calls are in the queue of its only key. Otherwise it waits. When the running
+/// calls have finished, those that wait commit together as one transaction. The connection bounds their number.
+/// </remarks>
+internal sealed class CommandPipeline(RedisServices services)
+{
+    /// <summary>A transaction takes about as long as three calls in a row, so a shorter sequence runs one by one.</summary>
+    private const int SmallestBatch = 3;
+
+    private const int LargestBatch = 256;
+
+    private readonly Queue<WaitingCall> _waiting = new();
+    private int _running;
+
+    /// <summary>The running call that started last; null during a batch.</summary>
+    private DataCall? _last;
+
+    /// <summary>True while calls on different keys may be running.</summary>
+    private bool _isUnordered;
+    private bool _isAdvancing;
+
+    /// <summary>Shrinks after a batch that did not fit, and grows again with each call that finishes.</summary>
+    private int _batchLimit = LargestBatch;
+
+    public ValueTask<RespValue> RunAsync(DataCall call)
+    {
+        if (_waiting.Count == 0 && TryAdmit(call)) return RunAloneAsync(call);
+        var waiting = new WaitingCall(call);
+        _waiting.Enqueue(waiting);
+        return new(waiting.Task);
+    }
+
+    private static bool HaveSameKey(DataCall call, DataCall? other) =>
+        call.OnlyKey is { } key && other?.OnlyKey is { } otherKey && key.Span.SequenceEqual(otherKey.Span);
+
+    private bool MayReorder(DataCall? call) => !services.OrdersPipelines && call?.IsQueuedAtOnce == true;
+
+    /// <summary>Counts a call as running, if it may start now.</summary>
+    private bool TryAdmit(DataCall call)
+    {
+        var isInOrder = _running == 0 || (!_isUnordered && HaveSameKey(call, _last));
+        if (!isInOrder && !(MayReorder(call) && MayReorder(_last))) return false;
+        (_running, _last, _isUnordered) = (_running + 1, call, !isInOrder);
+        return true;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RespValue> RunAloneAsync(DataCall call)
+    {
+        var hasFailed = true;
+        try
+        {
+            var reply = await call.RunAsync().ConfigureAwait(false);
+            hasFailed = RedisFailures.IsTransient(reply);
+            if (_batchLimit < LargestBatch) _batchLimit++;
+            return reply;
+        }
+        finally
+        {
+            OnFinished(hasFailed);
+        }
+    }
+
+    private void OnFinished(bool hasFailed)
+    {
+        // The calls that wait may depend on the failed one, as the release of a lock does on the write before it.
+        for (var count = hasFailed && services.OrdersPipelines ? _waiting.Count : 0; count > 0; count--)
+            _waiting.Dequeue().SetResult(RedisFailures.Skipped);
+        if (--_running == 0) _last = null;
+        if (_isAdvancing) return;
+        for (_isAdvancing = true; _waiting.TryPeek(out var next);)
+        {
+            if (_running == 0 && CollectBatch() is { } batch) _ = RunBatchAsync(batch);
+            else if (TryAdmit(next.Call)) _ = _waiting.Dequeue().CompleteAsync(RunAloneAsync(next.Call));
+            else break;
+        }
+
+        _isAdvancing = false;
+    }
+
+    /// <summary>Returns the longest batch at the front of the queue; null if the first call should run alone.</summary>
+    private MultiKeyTransaction? CollectBatch()
+    {
+        if (_waiting.Count < SmallestBatch || !services.HasTransactions || MayReorder(_waiting.Peek().Call)) return null;
+        var (batch, steps, previous) = (new MultiKeyTransaction(services), 0, default(DataCall));
+        foreach (var waiting in _waiting)
+        {
+            var isFull = batch.Count >= _batchLimit || batch.KeyCount >= LargestBatch;
+            if (isFull || !waiting.Call.CanJoinBatch || !batch.TryAdd(waiting.Call)) break;
+            // Consecutive calls on one key would share a commit in its queue.
+            if (!HaveSameKey(waiting.Call, previous)) steps++;
+            previous = waiting.Call;
+        }
+
+        return steps >= SmallestBatch ? batch : null;
+    }
+
+    /// <summary>The calls stay in the queue until they have a reply.</summary>
+    private async Task RunBatchAsync(MultiKeyTransaction batch)
+    {
+        var (hasFailed, replied) = (false, 0);
+        _running++;
+        try
+        {
+            var answered = await batch.CommitAsync().ConfigureAwait(false) ? batch.AnsweredCount : 0;
+            _batchLimit = answered == 0 ? batch.Count / 4
+                : answered < batch.Count ? answered
+                : Math.Min(_batchLimit + answered, LargestBatch);
+            while (replied < answered)
+            {
+                var reply = await batch.ReplyAsync(replied).ConfigureAwait(false);
+                (hasFailed, replied) = (hasFailed || RedisFailures.IsTransient(reply), replied + 1);
+                _waiting.Dequeue().SetResult(reply);
+            }
+        }
+        catch (Exception e)
+        {
+            // Nothing awaits this method, so the connection reports the bug.
+            for (hasFailed = true; replied < batch.Count; replied++) _waiting.Dequeue().SetException(e);
+        }
+
+        OnFinished(hasFailed);
+    }
+
+    private sealed class WaitingCall(DataCall call) : TaskCompletionSource<RespValue>
+    {
+        public DataCall Call => call;
+
+        public async Task CompleteAsync(ValueTask<RespValue> running)
+        {
+            try
+            {
+                SetResult(await running.ConfigureAwait(false));
+            }
+            catch (Exception e)
+            {
+                SetException(e);
+            }
+        }
+    }
+}

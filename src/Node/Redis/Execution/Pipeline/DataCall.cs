@@ -1,0 +1,74 @@
+namespace AkkaKv.Node;
+
+/// <summary>A command, script or <c>EXEC</c> that uses keys. It can run alone, or as a part of a batch.</summary>
+internal abstract class DataCall
+{
+    /// <summary>The name of the call's key in the selected database; null if it may use any other key.</summary>
+    public abstract ReadOnlyMemory<byte>? OnlyKey { get; }
+
+    /// <summary>True if the call has joined the queues of its declared keys when <see cref="RunAsync"/> returns.</summary>
+    public virtual bool IsQueuedAtOnce => OnlyKey is not null;
+
+    public virtual bool CanJoinBatch => true;
+
+    /// <summary>The stored keys that the call names. A script may use others.</summary>
+    public abstract IEnumerable<KeyUse> Keys { get; }
+
+    /// <summary>Describes the call as the body of a transaction.</summary>
+    public abstract TransactionPlan ToPlan();
+
+    /// <summary>Runs the call alone.</summary>
+    public abstract ValueTask<RespValue> RunAsync();
+}
+
+internal sealed class KeyCall(RedisSession session, KeyCommand command, CommandArguments arguments) : DataCall
+{
+    public override ReadOnlyMemory<byte>? OnlyKey => arguments[command.Keys.First];
+
+    public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, command, arguments);
+
+    public override TransactionPlan ToPlan() => new(session, session.Database, command.MayWrite, run => new(run.Run(command, arguments)));
+
+    public override ValueTask<RespValue> RunAsync() => new ClusterScope(session).RunAsync(
+        session.Database, arguments[command.Keys.First], KeyAccessRules.Of(command, arguments), command.Apply, arguments);
+}
+
+/// <summary>Runs as a transaction if its keys allow that, and otherwise key by key.</summary>
+internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command, CommandArguments arguments) : DataCall
+{
+    public override ReadOnlyMemory<byte>? OnlyKey => CommandKeys.OnlyKeyOf(command, arguments);
+
+    public override bool IsQueuedAtOnce =>
+        !IsAtomic && command.Traits.HasFlag(CommandTraits.Concurrent) && arguments.Count <= KeyByKey.Concurrency;
+
+    public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, command, arguments);
+
+    private bool IsAtomic => OnlyKey is null && session.Services.HasTransactions;
+
+    public override TransactionPlan ToPlan() => new(session, session.Database, command.MayWrite, run => command.Run(run, arguments));
+
+    public override ValueTask<RespValue> RunAsync()
+    {
+        if (!IsAtomic) return RunKeyByKeyAsync();
+        var transaction = new MultiKeyTransaction(session.Services);
+        return transaction.TryAdd(this) ? transaction.RunAsync(fallback: RunKeyByKeyAsync) : RunKeyByKeyAsync();
+    }
+
+    private ValueTask<RespValue> RunKeyByKeyAsync() => command.Run(new ClusterScope(session), arguments);
+}
+
+internal sealed class ScriptCall(RedisSession session, ScriptCommand script, CommandArguments arguments) : DataCall
+{
+    public override ReadOnlyMemory<byte>? OnlyKey => null;
+
+    public override bool IsQueuedAtOnce => ScriptCommand.DeclaredKeys(arguments) == 1;
+
+    public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, script, arguments);
+
+    public override TransactionPlan ToPlan() =>
+        new(session, session.Database, script.MayWrite, run => run.RunScriptAsync(script, arguments));
+
+    /// <summary>Loading the first declared key in advance saves a run. It counts only if the script touches it.</summary>
+    public override ValueTask<RespValue> RunAsync() => TransactionOperation.RunAsync(
+        this, ScriptCommand.DeclaredKeys(arguments) > 0 ? new(session.Database, session.StoredKey(arguments[3].Span)) : null);
+}

@@ -1,0 +1,70 @@
+namespace AkkaKv.Node;
+
+/// <summary>The commands between <c>MULTI</c> and <c>EXEC</c>.</summary>
+/// <param name="session">The connection.</param>
+/// <param name="commands">The commands.</param>
+/// <param name="watched">The keys that must not have changed; null for none.</param>
+internal sealed class ExecCall(RedisSession session, List<QueuedCommand> commands, WatchedKeys? watched) : DataCall
+{
+    public override ReadOnlyMemory<byte>? OnlyKey { get; } = watched is null ? OnlyKeyOf(commands) : null;
+
+    public override bool CanJoinBatch => watched is null;
+
+    public override IEnumerable<KeyUse> Keys => commands.SelectMany(KeysOf);
+
+    public override TransactionPlan ToPlan()
+    {
+        var mayWrite = commands.Exists(item => item.Command is not SessionCommand and { MayWrite: true });
+        return new TransactionPlan(session, session.Database, mayWrite, RunCommandsAsync) { Watched = watched };
+    }
+
+    /// <summary>A key's queue can compare only its own key, so several watched keys start in the transaction engine.</summary>
+    public override ValueTask<RespValue> RunAsync() =>
+        watched?.Tags?.Count > 1 || (OnlyKey is null && NamesSeveralKeys() && ToPlan().CanUseSeveralKeys)
+            ? MultiKeyTransaction.RunAsync(this, session.Services)
+            : TransactionOperation.RunAsync(this, watched?.First);
+
+    private static ReadOnlyMemory<byte>? OnlyKeyOf(List<QueuedCommand> commands)
+    {
+        ReadOnlyMemory<byte>? first = null;
+        foreach (var (command, arguments) in commands)
+        {
+            if (CommandKeys.OnlyKeyOf(command, arguments) is not { } key || !key.Span.SequenceEqual((first ??= key).Span)) return null;
+        }
+
+        return first;
+    }
+
+    private IEnumerable<KeyUse> KeysOf(QueuedCommand item) => CommandKeys.Of(session, item.Command, item.Arguments);
+
+    /// <summary>Scripts do not count, because they may declare keys that they do not use.</summary>
+    private bool NamesSeveralKeys() => commands.Where(item => item.Command is not ScriptCommand).SelectMany(KeysOf)
+        .DistinctBy(use => use.Key, Protocol.KeyComparer.Instance).Skip(1).Any();
+
+    private async ValueTask<RespValue> RunCommandsAsync(KeyTransaction run)
+    {
+        var (pacer, replies, budget) = (new LoopPacer(session.Services.Cluster), new RespValue[commands.Count], default(ReplyBudget));
+        for (var i = 0; i < replies.Length && !run.IsAborted; i++)
+        {
+            if (run.HasKey) await pacer.YieldIfDueAsync().ConfigureAwait(false);
+            var (command, arguments) = commands[i];
+            if (command.Name == "select") run.Select(arguments);
+            replies[i] = command switch
+            {
+                ScriptCommand script => await run.RunScriptAsync(script, arguments).ConfigureAwait(false),
+                // A later command of this transaction may need the script.
+                SessionCommand { Name: "script" } load when arguments.Is(1, "LOAD"u8) =>
+                    await load.Run(session, arguments).ConfigureAwait(false),
+                SessionCommand keyless => run.Defer(keyless, arguments, place: i),
+                _ => run.Run(command, arguments),
+            };
+            if (!budget.TryAdd(replies[i])) run.Abort(ReplyBudget.Exceeded);
+        }
+
+        if (run.HasKey && commands.Exists(queued => UsesAllKeys(queued.Command))) run.Abort(RedisFailures.CrossSlot);
+        return RespValue.Array(replies);
+    }
+
+    private static bool UsesAllKeys(RedisCommand command) =>
+        command.Name is "scan" or "keys" or "dbsize" or "randomkey" or "flushdb" or "flushall";
+}

@@ -1,0 +1,83 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>The server records only the requests of its key queues, so a batch does not appear in them.</summary>
+public sealed class CommandPipelineTests() : RedisScenario(hasTransactions: true)
+{
+    [Theory]
+    [InlineData("SET a 1; SET b 1; SET c 1", "Put Put Put")]
+    [InlineData("SET a 1; SET b 1; SET c 1; SET d 1; GET e", "Put")]
+    [InlineData("SET a 1; SET b 1; SET b 2; SET b 3; SET b 4", "Put Put Put")]
+    public void Only_a_sequence_on_several_keys_should_become_a_batch(string commands, string requests)
+    {
+        Assert.DoesNotContain("Error", Client.Run(commands), StringComparison.Ordinal);
+        Assert.Equal(requests, Server.Sent);
+    }
+
+    [Theory]
+    [InlineData(true, "Put")]
+    [InlineData(false, "Put Put Get")]
+    public void Commands_on_different_keys_should_overlap_only_if_ordering_is_off(bool isOrdered, string requests)
+    {
+        var server = new SimRedisServer(Cluster.Simulation.Nodes[0], hasTransactions: true, isOrdered);
+        var client = server.Connect();
+        var replies = Task.WhenAll(client.SendAsync("SET a 1"), client.SendAsync("SET b 2"), client.SendAsync("GET c"), client.SendAsync("MGET a b"));
+
+        Assert.Equal(requests, server.Sent);
+        Assert.Equal("Array [Bulk 1, Bulk 2]", client.Wait(replies)[^1]);
+    }
+
+    [Fact]
+    public void Write_of_an_undeclared_key_should_not_be_overtaken()
+    {
+        _ = Client.SendAsync(Script(transaction => CallAsync(transaction, "MSET a old b old")), "eval", "", "1", "a");
+        Assert.Equal("Status OK; Array [Bulk old, Bulk new]", Client.Run("SET b new; MGET a b"));
+    }
+
+    [Fact]
+    public void Aborted_call_should_change_nothing_and_leave_the_rest_of_its_batch_alone()
+    {
+        Client.Rights = key => key == "redis/0/denied" ? AccessRight.Read : AccessRight.Write;
+
+        var replies = Client.Run("GET first; HSET h f 1; MULTI; HSET h f 2; SET a 1; SET denied 1; EXEC; HINCRBY h f 10; GET a");
+
+        Assert.EndsWith("Error NOPERM denied; Integer 11; Null", replies, StringComparison.Ordinal);
+        Assert.Equal(("Get", "Bulk 11; Null"), (Server.Sent, Other.Run("HGET h f; GET a")));
+    }
+
+    [Fact]
+    public void Commands_behind_an_uncertain_write_should_not_run()
+    {
+        Client.Run("SET lock held");
+        Server.Refuse = request => request is Put ? new RequestTimeout(0, 0) : null;
+
+        Assert.Matches("^Error UNCERTAIN .*; Error TRYAGAIN An earlier command", Client.Run("SET data 1; DEL lock"));
+        Assert.Equal("Bulk held", Client.Run("GET lock"));
+    }
+
+    [Fact]
+    public void Pipeline_beyond_the_size_of_a_transaction_should_apply_each_command_once()
+    {
+        var keys = Enumerable.Range(0, 12).Select(number => $"k{number}").ToList();
+
+        var replies = Client.Run(string.Join("; ", keys.Select(key => $"SETRANGE {key} 999999 x; INCR count")));
+
+        Assert.Equal(string.Join("; ", keys.Select((_, index) => $"Integer 1000000; Integer {index + 1}")), replies);
+    }
+
+    [Fact]
+    public void Ordinary_keys_should_work_one_by_one_but_not_in_a_transaction()
+    {
+        var simulation = Cluster.Simulation;
+        var ring = simulation.Ring.Document;
+        var ordinary = new ConflictRule([.. "redis/0/cache"u8], ConflictPolicy.Siblings);
+        simulation.Ring = new Ring(ring with { Epoch = ring.Epoch + 1, ConflictRules = ring.ConflictRules.Add(ordinary) });
+        foreach (var node in simulation.Nodes) node.TakeRing(simulation.Ring);
+
+        Assert.EndsWith(
+            "Integer 2; Array [Bulk 1, Bulk 2, Bulk 2]",
+            Client.Run("SET a 0; INCR a; SET cache1 1; MSET cache2 2 b 2; INCR a; MGET cache1 cache2 b"), StringComparison.Ordinal);
+        Assert.Matches("Error ERR A transaction needs strong keys.*; Bulk 2$", Client.Run("MULTI; SET a 3; SET cache1 3; EXEC; GET a"));
+    }
+}

@@ -1,0 +1,75 @@
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>Sends Redis pipelines to random nodes, and records each command as a request that follows the one before it.</summary>
+internal sealed class PipelineClients(TransactionRun run)
+{
+    /// <summary>Stands in for a script that declares one key, and replaces the value of another.</summary>
+    private static readonly ScriptCommand _swapUndeclared = new("eval", -3, CommandTraits.Write, (transaction, arguments) =>
+        new(transaction.Call(CommandArguments.Of("GETSET", arguments.Excerpt(4), arguments.Excerpt(5)))));
+
+    private readonly Dictionary<SimNode, SimRedisServer> _servers = [];
+    private long _lastValue;
+
+    /// <param name="Lines">The commands, separated by semicolons. The reply to the last one counts.</param>
+    /// <param name="Apply">Changes the keys' values as Redis would, and returns its reply.</param>
+    private sealed record Command(string Lines, Func<long[], string> Apply);
+
+    private Chance Chance => run.Simulation.Chance;
+
+    public async Task SendAsync()
+    {
+        var node = run.AnyNode();
+        if (!node.IsUp || node.IsPaused) return;
+        if (!_servers.TryGetValue(node, out var server) || !server.IsAlive)
+            _servers[node] = server = new(node, hasTransactions: true, run.Bugs.Bug != TransactionBug.PipelineIsReordered, hasPrefixes: false);
+        var (client, invoked) = (server.Connect(), run.Simulation.Events.Now);
+        var commands = Enumerable.Range(0, Chance.Between(2, 6)).Select(_ => Draw()).ToList();
+        var replies = commands.ConvertAll(command => command.Lines.Split("; ").Select(line => SendLineAsync(client, line)).ToList()[^1]);
+        while (server.IsAlive && !replies.TrueForAll(reply => reply.IsCompleted)) await run.DelayAsync(1);
+
+        ObservedCall? previous = null;
+        foreach (var (command, pending) in commands.Zip(replies))
+        {
+            var reply = pending.IsCompleted ? await pending : "Error UNCERTAIN";
+            var outcome = reply.Split(' ') is ["Error", var code, ..] ? code : "answered";
+            run.Cover($"pipelined: {outcome}");
+            if (outcome is "TRYAGAIN" or "NOREPLICAS") continue;
+            var isKnown = outcome != "UNCERTAIN";
+            var returned = isKnown ? run.Simulation.Events.Now : default(long?);
+            var call = new ObservedCall($"{command.Lines} -> {reply}", invoked, returned, values => command.Apply(values) == reply || !isKnown) { Previous = previous };
+            run.History.Add(call);
+            if (isKnown) previous = call;
+        }
+    }
+
+    private static Task<string> SendLineAsync(SimRedisClient client, string line) =>
+        line.Split(' ') is ["EVAL", ..] words ? client.SendAsync(_swapUndeclared, words) : client.SendAsync(line);
+
+    private static string Bulk(long value) => value == 0 ? "Null" : $"Bulk {value}";
+
+    private static string Set(long[] values, long value, params int[] keys)
+    {
+        foreach (var key in keys) values[key] = value;
+        return "Status OK";
+    }
+
+    private static long Swap(long[] values, int key, long value) => Interlocked.Exchange(ref values[key], value);
+
+    private Command Draw()
+    {
+        var (value, one) = (++_lastValue, Chance.Between(0, run.Keys.Length - 1));
+        var other = (one + 1) % run.Keys.Length;
+        var (a, b) = (run.Keys[one], run.Keys[other]);
+        return Chance.Between(0, 9) switch
+        {
+            0 or 1 => new($"GET {a}", values => Bulk(values[one])),
+            2 or 3 => new($"SET {a} {value}", values => Set(values, value, one)),
+            4 => new($"GETSET {a} {value}", values => Bulk(Swap(values, one, value))),
+            5 => new($"MSET {a} {value} {b} {value}", values => Set(values, value, one, other)),
+            6 => new($"MGET {a} {b}", values => $"Array [{Bulk(values[one])}, {Bulk(values[other])}]"),
+            7 => new($"DEL {a} {b}", values => $"Integer {Math.Sign(Swap(values, one, 0)) + Math.Sign(Swap(values, other, 0))}"),
+            8 => new($"MULTI; GET {a}; SET {b} {value}; EXEC", values => $"Array [{Bulk(values[one])}, {Set(values, value, other)}]"),
+            _ => new($"EVAL script 1 {a} {b} {value}", values => Bulk(Swap(values, other, value))),
+        };
+    }
+}
