@@ -9,7 +9,7 @@ internal sealed record TransactionOptions
         transactions [--rounds N] [--seconds N] [--warm-up N] [--churn MINUTES] [--rate N] [--json FILE] [--directory DIR]
           --rounds     Number of rounds; each system runs each workload once per round (default 3)
           --seconds    Measurement time (default 10)
-          --warm-up    Seconds of load on AkkaKv before the first round (default 30)
+          --warm-up    Seconds of load on AkkaKv before the first round (default 45)
           --churn      Instead of comparing with etcd, create and delete keys for this long, and report each minute
           --rate       Transactions per second for --churn (default 500)
           --json       Also write the results to a JSON file
@@ -20,7 +20,7 @@ internal sealed record TransactionOptions
 
     public int Seconds { get; init; } = 10;
 
-    public int WarmUpSeconds { get; init; } = 30;
+    public int WarmUpSeconds { get; init; } = 45;
 
     public int ChurnMinutes { get; init; }
 

@@ -44,6 +44,29 @@ public sealed class TransactionScenarios
     }
 
     [Fact]
+    public void Busy_node_should_share_a_decision_but_not_the_wait_for_a_blocked_key()
+    {
+        CrashDuring(hasDecided: false, new Put("blocked", "1"));
+        var decided = new List<int>();
+        Cluster.InterceptStep = (_, request, send) =>
+        {
+            if (request is Put put && TransactionKeys.DecisionOf(put.Key.Span) is not null) decided.Add(Decision.Decode(put.Value).Keys.Count);
+            return send(request);
+        };
+        B.Transactions.Engine.BusyCount = 0;
+
+        Wait(Task.WhenAll(Write("a"), Write("b"), Write("c")));
+        Assert.Equal(3, decided.Max());
+
+        var (blocked, free) = (Write("blocked"), Write("free"));
+        Assert.IsType<Transacted>(Wait(free));
+        Assert.False(blocked.IsCompleted);
+        Assert.IsType<Transacted>(Wait(blocked));
+
+        Task<ClientReply> Write(string key) => Begin(B, new Transact([], [new Put(key, "2")]));
+    }
+
+    [Fact]
     public void Slow_executor_should_not_be_aborted_by_a_waiting_reader()
     {
         var stages = 0;

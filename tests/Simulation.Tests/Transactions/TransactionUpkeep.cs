@@ -15,6 +15,7 @@ internal sealed class TransactionUpkeep(TransactionRun run)
         foreach (var node in Simulation.Members.Where(node => node.IsUp && _sweeping.Add(node.Transactions)))
         {
             var engine = node.Transactions.Engine;
+            if (run.Workload.IsBusy) engine.BusyCount = 0;
             var decisions = new DecisionSweeper(engine, ProposeAsync) { IntervalMilliseconds = 500 };
             engine.Environment.Detach(RepeatAsync(node, new RowSweeper(engine.Environment, engine.Steps, node.Replica.TransactionRows).RunAsync));
             engine.Environment.Detach(RepeatAsync(node, () => decisions.RunAsync(isLeader: node == Simulation.Members[0])));

@@ -39,7 +39,7 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 {
     public static IReadOnlyList<TransactionWorkload> All { get; } =
     [
-        new("mixed", [.. Enum.GetValues<CallKind>().Except([CallKind.List, CallKind.Add, CallKind.AddTwo, CallKind.Pipeline])]),
+        new("mixed", [.. Enum.GetValues<CallKind>().Except([CallKind.List, CallKind.Add, CallKind.AddTwo, CallKind.Pipeline])]) { IsBusy = true },
         new("skew", CallKind.Get, CallKind.ReadAndPut, CallKind.ReadAndPut, CallKind.Follow),
         new("flip", CallKind.Put, CallKind.Delete, CallKind.ReadTwo) { Keys = 2, CallsPerClient = 14 },
         new("overwrite", CallKind.Get, CallKind.Put, CallKind.BlindPutTwo, CallKind.ReadTwo),
@@ -48,12 +48,15 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
         new("counters", CallKind.Add, CallKind.AddTwo, CallKind.AddTwo, CallKind.Get, CallKind.List) { BacksUp = true },
         new("backup", CallKind.PutTwo, CallKind.Move, CallKind.ReadAndPut, CallKind.BlindPutTwo) { BacksUp = true },
         new("rule", CallKind.AddTwo, CallKind.AddTwo, CallKind.ReadTwo) { ChangesRule = true },
-        new("pipelines", CallKind.Pipeline, CallKind.Pipeline, CallKind.ReadTwo) { CallsPerClient = 3 },
+        new("pipelines", CallKind.Pipeline, CallKind.Pipeline, CallKind.ReadTwo) { CallsPerClient = 3, IsBusy = true },
     ];
 
     public int Keys { get; init; } = 3;
 
     public int CallsPerClient { get; init; } = 5;
+
+    /// <summary>True if nodes gather unrelated transactions into batches, as they do under load.</summary>
+    public bool IsBusy { get; init; }
 
     public bool BacksUp { get; init; }
 

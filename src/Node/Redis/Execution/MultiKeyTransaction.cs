@@ -117,7 +117,7 @@ internal sealed class MultiKeyTransaction(RedisServices services)
             if (!wasWritten && (isWritten[key] = access != KeyAccess.Read)) writes.Add(key);
         }
 
-        return new Transaction(RunBodyAsync) { Reads = reads, Writes = writes };
+        return new Transaction(RunBodyAsync) { Reads = reads, Writes = writes, IsBrief = !_plans.Exists(plan => plan.HasScript) };
     }
 
     private async ValueTask RunBodyAsync(TransactionView view)

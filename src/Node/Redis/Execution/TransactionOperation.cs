@@ -10,6 +10,8 @@ internal sealed record TransactionPlan(RedisSession Session, int Database, bool 
     /// <summary>The keys that must not have changed; null without <c>WATCH</c>.</summary>
     public WatchedKeys? Watched { get; init; }
 
+    public bool HasScript { get; init; }
+
     public bool CanUseSeveralKeys => Watched is null ? Session.Services.HasTransactions : Watched.Tags is not null;
 }
 

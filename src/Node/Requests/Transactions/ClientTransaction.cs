@@ -27,6 +27,7 @@ internal sealed class ClientTransaction(Transact request, IClusterClient cluster
         {
             Reads = [.. request.Keys.Distinct(KeyComparer.Instance), .. receipt],
             Writes = [.. request.Operations.OfType<WriteRequest>().Select(write => write.Key), .. receipt],
+            IsBrief = true,
         };
     }
 

@@ -33,6 +33,11 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private static TransactionAborted TimedOut { get; } = new("the replicas of its keys did not respond before its timeout");
 
+    private static TransactionAborted Blocked { get; } = new("a key was locked by a transaction that had not finished");
+
+    /// <summary>False to fail once a step has waited for an intent for <see cref="BlockedCalls.RecheckMilliseconds"/>.</summary>
+    public bool WaitsWhenBlocked { get; init; } = true;
+
     /// <summary>Why the attempt has aborted; null if its transactions have their responses.</summary>
     public RequestFailure? Failure { get; private set; }
 
@@ -173,6 +178,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
             if (reply is not KeyRead read) Fail(TransactionView.Validate(step.Key, Environment.Cluster.Ring!) ?? (RequestFailure)reply);
             else if (read.Status == StepStatus.Done) return read;
             else if (read.Status != StepStatus.Blocked || Environment.Now >= _deadline) Fail(Contended, step.Key);
+            else if (!WaitsWhenBlocked) Fail(Blocked);
         }
 
         return null;

@@ -21,6 +21,9 @@ internal sealed record Transaction(Func<TransactionView, ValueTask> Body)
 
     /// <summary>True to lock the keys before the body reads them, even if there has been no conflict.</summary>
     public bool LocksKeys { get; init; }
+
+    /// <summary>True if the body takes little time, so that it may share a batch with unrelated transactions.</summary>
+    public bool IsBrief { get; init; }
 }
 
 /// <summary>A transaction that waits or runs.</summary>

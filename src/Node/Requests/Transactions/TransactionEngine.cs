@@ -5,7 +5,8 @@ namespace AkkaKv.Node;
 /// <summary>Runs a node's transactions. It has no threads or sockets, and must be used on one event loop.</summary>
 /// <remarks>
 /// Transactions on different keys commit in parallel, each with its own <see cref="TransactionExecutor"/>. One that uses a key which
-/// another is going to write joins that executor's queue, so a hot key gets batches instead of conflicts. Safety does not depend on this.
+/// another is going to write joins that executor's queue, so a hot key gets batches instead of conflicts. A busy node also gathers
+/// unrelated writes into batches, which share a decision. Safety depends on neither.
 /// </remarks>
 internal sealed class TransactionEngine
 {
@@ -13,6 +14,9 @@ internal sealed class TransactionEngine
 
     /// <summary>Further transactions join the shortest queue.</summary>
     private const int ExecutorLimit = 256;
+
+    /// <summary>A gathered batch starts after this time, or as soon as at most one other is running.</summary>
+    private const int GatherMilliseconds = 10;
 
     private const int TickMilliseconds = 100;
 
@@ -23,6 +27,9 @@ internal sealed class TransactionEngine
         new(KeyComparer.Instance);
 
     private readonly CommitServices _services;
+
+    /// <summary>The executor that is gathering unrelated transactions, and has not started.</summary>
+    private TransactionExecutor? _gathering;
     private ushort _tieBreaker;
     private bool _isTicking;
 
@@ -46,6 +53,9 @@ internal sealed class TransactionEngine
     /// <summary>The transactions that wait or run.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The <see cref="Count"/> from which the node gathers unrelated transactions.</summary>
+    public int BusyCount { get; set; } = 8;
+
     /// <summary>False during a rolling upgrade from a release without transactions. Any thread may read it.</summary>
     public bool IsSupported => Environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) == true
         || Environment.Cluster.AllNodesSupport(NodeFeature.Transactions);
@@ -60,6 +70,7 @@ internal sealed class TransactionEngine
         if (Validate(transaction) is { } failure) return Task.FromResult<RequestFailure?>(failure);
         var member = new SubmittedTransaction(transaction, NextStart(), Environment.Now + (long)timeout.TotalMilliseconds);
         var running = FindExecutor(transaction);
+        if (transaction is { IsBrief: true, Writes.Count: > 0 } && Count >= BusyCount) running ??= Gather();
         var executor = running ?? new TransactionExecutor(_services);
         executor.Enqueue(member);
         Count++;
@@ -100,6 +111,25 @@ internal sealed class TransactionEngine
         _executors.Add(executor);
         await executor.RunAsync(OnFinished).ConfigureAwait(false);
         _executors.Remove(executor);
+        if (_executors.Count <= 1) StartGathered();
+    }
+
+    private TransactionExecutor Gather()
+    {
+        if (_gathering is null) Environment.Detach(StartLaterAsync(_gathering = new TransactionExecutor(_services) { IsShared = true }));
+        return _gathering;
+
+        async Task StartLaterAsync(TransactionExecutor executor)
+        {
+            await Environment.Cluster.DelayAsync(_executors.Count <= 1 ? 0 : GatherMilliseconds).ConfigureAwait(false);
+            if (_gathering == executor) StartGathered();
+        }
+    }
+
+    private void StartGathered()
+    {
+        (var executor, _gathering) = (_gathering, null);
+        if (executor is not null) Environment.Detach(ExecuteAsync(executor));
     }
 
     private void OnFinished(SubmittedTransaction member)

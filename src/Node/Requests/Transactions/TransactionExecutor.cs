@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Commits a queue of transactions that share keys, one batch at a time, and retries each batch until its deadline.</summary>
+/// <summary>Commits a queue of transactions, one batch at a time, and retries each batch until its deadline.</summary>
 internal sealed class TransactionExecutor(CommitServices services)
 {
     /// <summary>Each transaction adds a revision, so this must stay below <see cref="RegisterInheritance.RevisionsPerRound"/>.</summary>
@@ -16,6 +16,9 @@ internal sealed class TransactionExecutor(CommitServices services)
     private readonly List<SubmittedTransaction> _queue = [];
 
     public int QueueLength => _queue.Count;
+
+    /// <summary>True if the transactions may be unrelated, so that a blocked key splits their batch.</summary>
+    public bool IsShared { get; init; }
 
     public void Enqueue(SubmittedTransaction transaction) => _queue.Add(transaction);
 
@@ -67,7 +70,7 @@ internal sealed class TransactionExecutor(CommitServices services)
         var reads = batch.SelectMany(member => member.Transaction.Reads).Distinct(KeyComparer.Instance).ToList();
         for (RequestFailure cause = CommitAttempt.Contended; Expire(batch, cause) > 0;)
         {
-            var attempt = new CommitAttempt(services, batch, isLocking);
+            var attempt = new CommitAttempt(services, batch, isLocking) { WaitsWhenBlocked = !IsShared || batch.Count == 1 };
             await attempt.RunAsync(reads).ConfigureAwait(false);
             if (attempt.Failure is null) return;
             cause = attempt.Failure;

@@ -66,7 +66,7 @@ internal sealed class ScriptCall(RedisSession session, ScriptCommand script, Com
     public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, script, arguments);
 
     public override TransactionPlan ToPlan() =>
-        new(session, session.Database, script.MayWrite, run => run.RunScriptAsync(script, arguments));
+        new(session, session.Database, script.MayWrite, run => run.RunScriptAsync(script, arguments)) { HasScript = true };
 
     /// <summary>Loading the first declared key in advance saves a run. It counts only if the script touches it.</summary>
     public override ValueTask<RespValue> RunAsync() => TransactionOperation.RunAsync(

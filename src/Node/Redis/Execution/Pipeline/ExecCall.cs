@@ -15,7 +15,11 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
     public override TransactionPlan ToPlan()
     {
         var mayWrite = commands.Exists(item => item.Command is not SessionCommand and { MayWrite: true });
-        return new TransactionPlan(session, session.Database, mayWrite, RunCommandsAsync) { Watched = watched };
+        return new TransactionPlan(session, session.Database, mayWrite, RunCommandsAsync)
+        {
+            Watched = watched,
+            HasScript = commands.Exists(item => item.Command is ScriptCommand),
+        };
     }
 
     /// <summary>A key's queue can compare only its own key, so several watched keys start in the transaction engine.</summary>
