@@ -46,6 +46,7 @@ public sealed class TransactionScenarios
     [Fact]
     public void Busy_node_should_share_a_decision_but_not_the_wait_for_a_blocked_key()
     {
+        Run(A, new Put("blocked", "0"));
         CrashDuring(hasDecided: false, new Put("blocked", "1"));
         var decided = new List<int>();
         Cluster.InterceptStep = (_, request, send) =>
