@@ -43,6 +43,9 @@ internal sealed class CliException : Exception
     /// <summary>The machine-readable error code. If a server responded, this is its code, such as <c>NotEnoughReplicas</c>.</summary>
     public string Error { get; }
 
+    /// <summary>True if an attempt of a write was not confirmed, and may have taken effect.</summary>
+    public bool IsOutcomeUnknown { get; init; }
+
     /// <summary>The causal context of a read that found no value; otherwise null.</summary>
     public string? Context { get; init; }
 }

@@ -52,7 +52,8 @@ internal static class ExportCommand
                     : ListingOrder.Token,
                 SkipsLeases = true,
             };
-            var rows = exporter.ReadAllAsync(cancellationToken);
+            var rows = new CollectionExporter(connection, client.TimeoutOf(parsed), recordFormat.Kind is FormatKind.Json or FormatKind.Csv)
+                .ExpandAsync(exporter.ReadAllAsync(cancellationToken), cancellationToken);
 
             // CSV and TSV can reject a row, so buffer them to avoid partial output.
             await using var target = ExportTarget.Open(path, terminal.Output, isBuffered: recordFormat.Kind != FormatKind.Json);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using System.Text.Json;
 using AkkaKv.Protocol;
 
@@ -18,7 +19,7 @@ internal static class TransactionCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var request = KvRequest.Transaction(await ReadAsync(parsed.GetRequiredValue(file), terminal, cancellationToken));
-            var response = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
+            var response = await SendAsync(connection, request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess)
                 throw response.ToException();
             terminal.WriteLine(ResultsOf(response));
@@ -34,8 +35,30 @@ internal static class TransactionCommand
         var buffer = new byte[LimitBytes + 1];
         var length = await (file ?? terminal.Input).ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken);
         return length <= LimitBytes
-            ? buffer.AsMemory(0, length)
+            ? ToUtf8(buffer.AsMemory(0, length))
             : throw CliException.Usage($"The transaction is larger than {LimitBytes:N0} bytes.", "Split it into smaller ones.");
+    }
+
+    /// <summary>Windows PowerShell writes files as UTF-16.</summary>
+    private static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> text) => text.Span is [0xff, 0xfe, ..]
+        ? Encoding.UTF8.GetBytes(Encoding.Unicode.GetString(text.Span[2..]))
+        : text;
+
+    private static async Task<KvResponse> SendAsync(KvClient client, KvRequest request, TimeSpan timeout, CancellationToken cancellation)
+    {
+        const string Advice = "The transaction may have been applied. Read its keys before you run it again.";
+        try
+        {
+            return await client.SendAsync(request, timeout, cancellation);
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            throw new CliException(ExitCode.Interrupted, "Interrupted.", Advice, "Interrupted");
+        }
+        catch (CliException e) when (e.IsOutcomeUnknown)
+        {
+            throw new CliException(e.ExitCode, e.Message, Advice, "Timeout");
+        }
     }
 
     private static string ResultsOf(KvResponse response)

@@ -115,7 +115,7 @@ internal sealed class Exporter
         ? SplitLines(response.Body).Select(line => Parse(line, response, Query.OmitsValues))
         : throw response.ToException();
 
-    private static IEnumerable<ReadOnlyMemory<byte>> SplitLines(ReadOnlyMemory<byte> body)
+    public static IEnumerable<ReadOnlyMemory<byte>> SplitLines(ReadOnlyMemory<byte> body)
     {
         while (!body.IsEmpty)
         {

@@ -260,6 +260,7 @@ internal sealed class KvClient : IDisposable
             Server = server,
             Status = response.StatusCode,
             Body = body,
+            ContentType = response.Content.Headers.ContentType?.MediaType,
             ETag = Header(HeaderNames.ETag),
             Context = Header(HeaderNames.Context),
             Version = Header(HeaderNames.Version),
@@ -284,10 +285,13 @@ internal sealed class KvClient : IDisposable
         {
             var (error, message) = lastError.Error;
             const string NextStep = "Retries failed until the timeout. Run `akkakv status` to see which nodes are down or read-only.";
-            return new CliException(ExitCode.Unavailable, message, NextStep, error);
+            return new CliException(ExitCode.Unavailable, message, NextStep, error) { IsOutcomeUnknown = isUncertain };
         }
 
-        return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", NextStepAfter(tried.ToString()), "NoServer");
+        return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", NextStepAfter(tried.ToString()), "NoServer")
+        {
+            IsOutcomeUnknown = isUncertain,
+        };
     }
 
     /// <summary>The next step after the .NET client, which some commands use, could not reach the cluster.</summary>

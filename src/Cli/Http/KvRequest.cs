@@ -76,6 +76,19 @@ internal sealed record KvRequest
         TakesTimeout = true,
     };
 
+    public static KvRequest ReadElements(ReadOnlySpan<byte> key, string? cursor) =>
+        new() { Method = HttpMethod.Get, Target = TargetOf("/kv:elements", key, ("cursor", cursor)), TakesTimeout = true };
+
+    /// <summary>Stores a part of a Redis collection. Repeating it changes nothing, so it needs no write ID.</summary>
+    public static KvRequest WriteElements(ReadOnlySpan<byte> key, KvVersion part, TimeSpan? timeToLive) => new()
+    {
+        Method = HttpMethod.Put,
+        Target = TargetOf("/kv:elements", key, ("ttl", SecondsOf(timeToLive))),
+        Body = part.Value,
+        ContentType = part.ContentType,
+        TakesTimeout = true,
+    };
+
     public static KvRequest Transaction(ReadOnlyMemory<byte> json) => new()
     {
         Method = HttpMethod.Post,

@@ -21,6 +21,8 @@ internal sealed class KvResponse
 
     public string? Version { get; init; }
 
+    public string? ContentType { get; init; }
+
     public string? Cursor { get; init; }
 
     /// <summary>True if a fallback node responded in place of one of the key's owners.</summary>

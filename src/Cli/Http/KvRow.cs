@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
@@ -10,6 +11,9 @@ internal sealed record KvVersion(byte[]? Value, string? Version, string? Content
 
     /// <summary>True if <see cref="ExpiresAt"/> was computed from a TTL, so that it is valid only on this machine's clock.</summary>
     public bool IsExpiryRelative { get; init; }
+
+    /// <summary>True if the value is a <see cref="CollectionPart"/>, of which a key can have several.</summary>
+    public bool IsPart => CollectionTypes.Of(ContentType, CollectionForm.Part) is not null;
 }
 
 /// <summary>A key with one version or several siblings.</summary>

@@ -131,7 +131,7 @@ internal sealed class Importer : IDisposable
                 Remarks.Add(item.Line, remark);
             if (!ReservedKeys.IsInternal(row.Key) && row.Versions is not [{ ContentType: Acquire.ListedContentType }])
             {
-                Duplicates.Observe(item.Line, row.Key);
+                if (row.Versions is not [{ IsPart: true }]) Duplicates.Observe(item.Line, row.Key);
                 await QueueOf(row.Key).WriteAsync(new Entry(number, item.Line, item.End, row, item.OnFailure), cancellationToken);
                 return;
             }

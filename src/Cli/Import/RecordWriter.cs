@@ -55,8 +55,8 @@ internal sealed class RecordWriter
         byte[] key, KvVersion version, string? context, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var conditions = new WriteConditions(Context: context);
-        var request = version.Value is null
-            ? KvRequest.Delete(key, quorum: null, conditions)
+        var request = version.Value is null ? KvRequest.Delete(key, quorum: null, conditions)
+            : version.IsPart ? KvRequest.WriteElements(key, version, version.ExpiresAt - now)
             : KvRequest.Put(key, version.Value, version.ContentType, conditions: conditions, timeToLive: version.ExpiresAt - now);
         if (version is { Value: not null, ExpiresAt: { } end, IsExpiryRelative: false })
             request = request.ExpiringAt(end);

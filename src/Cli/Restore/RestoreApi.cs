@@ -90,6 +90,7 @@ internal sealed class RestoreApi(
         Prefix64 = Convert.ToBase64String(options.Prefix),
         Overwrite = options.Overwrite,
         SkipExisting = options.SkipExisting,
+        SendsPagesFirst = true,
     });
 
     /// <summary>A cluster that is unavailable from the start is retried only briefly.</summary>

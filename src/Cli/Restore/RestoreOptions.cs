@@ -16,5 +16,7 @@ internal sealed record RestoreOptions(byte[] Prefix, int ChunkEntries)
     /// <summary>True if the operator has not said what to do with a key that has another value than in the backup.</summary>
     public bool RejectsConflicts => !Overwrite && !SkipExisting;
 
-    public bool Selects(BackupEntry entry) => Prefix.Length == 0 || entry.Rows.Any(row => row.Key.Span.StartsWith(Prefix));
+    /// <summary>Leaves the hidden keys of collections to the <see cref="CollectionSelector"/>.</summary>
+    public bool Selects(BackupEntry entry) =>
+        entry.Rows.Any(row => row.Key.Span.StartsWith(Prefix) && !CollectionKeys.Contains(row.Key.Span));
 }

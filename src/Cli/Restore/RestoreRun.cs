@@ -13,6 +13,8 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
 {
     private const string HowToRepeat = "The restore is incomplete. Run the same command again, or end it with --abort.";
 
+    private bool MayHaveCollections => chain.Manifest.DecodeRing().Features.Contains(Protocol.NodeFeature.Transactions);
+
     /// <exception cref="CliException">The restore has failed, or in a dry run, would fail.</exception>
     public async Task<RestoreReport> RunAsync(CancellationToken cancellation)
     {
@@ -31,6 +33,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         var check = await api.CheckAsync(cancellation);
         var started = terminal.Time.GetTimestamp();
         await VerifyAsync(cancellation);
+        if (MayHaveCollections && !check.RestoresCollections) await RejectCollectionsAsync(cancellation);
         var report = new RestoreReport(chain.Manifest.Id, options)
         {
             IsRepeat = check.IsRepeat == true,
@@ -91,6 +94,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
             chain, options, (entries, token) => api.WriteAsync(id, entries, token), (next, token) => api.CheckpointAsync(id, next, token));
         try
         {
+            if (MayHaveCollections) await LoadPagesAsync(id, cancellation);
             await FollowAsync(upload, "restored", cancellation);
             var finished = await api.FinishAsync(id, cancellation);
             return report with { Totals = upload.Totals, Finished = finished, Warnings = finished.Warnings };
@@ -107,6 +111,27 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         {
             throw new CliException(e.ExitCode, e.Message, $"{e.NextStep} {HowToRepeat}".TrimStart(), e.Error);
         }
+    }
+
+    /// <summary>In this order, an interrupted restore leaves neither an incomplete collection nor a page that no sweep finds.</summary>
+    private async Task LoadPagesAsync(long id, CancellationToken cancellation)
+    {
+        var selector = new CollectionSelector(options.Prefix);
+        await SendAsync(selector.SelectsAnchor);
+        if (selector.HasAnchors) await SendAsync(selector.SelectsPage);
+
+        Task SendAsync(Func<BackupEntry, bool> selects) => FollowAsync(
+            new(chain, options, (entries, token) => api.WriteAsync(id, entries, token), (_, _) => Task.CompletedTask) { Selects = selects },
+            "of collections restored", cancellation);
+    }
+
+    private async Task RejectCollectionsAsync(CancellationToken cancellation)
+    {
+        var entries = chain.ReadAsync(0, ulong.MaxValue, cancellation).Where(options.Selects);
+        if (!await entries.AnyAsync(CollectionSelector.HasHead, cancellation)) return;
+        throw new CliException(
+            ExitCode.Failed, "The backup has Redis collections, which not every node can store, so nothing was restored.",
+            "Upgrade all nodes, with akkakv.transactions on.", "RestoreRefused");
     }
 
     private Task FollowAsync(RestoreUpload upload, string verb, CancellationToken cancellation) => BackupDisplay.FollowAsync(

@@ -25,6 +25,8 @@ internal sealed class RestoreUpload(
     private ulong _lastAdded;
     private ulong _lastAcknowledged;
 
+    public Func<BackupEntry, bool> Selects { get; init; } = options.Selects;
+
     /// <summary>The share of the backup that the cluster has acknowledged, from 0 to 1.</summary>
     public double Progress => (double)Volatile.Read(ref _lastAcknowledged) / ulong.MaxValue;
 
@@ -40,7 +42,7 @@ internal sealed class RestoreUpload(
             var (chunk, entries) = (NewChunk(), 0);
             await foreach (var entry in chain.ReadAsync(0, ulong.MaxValue, stop.Token))
             {
-                if (!options.Selects(entry)) continue;
+                if (!Selects(entry)) continue;
                 if (entries == options.ChunkEntries || (entries > 0 && chunk.WrittenCount + entry.Encoded.Length > ChunkBytes))
                 {
                     var free = _inFlight.Count == ChunksInFlight ? await CompleteOldestAsync(stop.Token) : NewChunk();

@@ -67,7 +67,8 @@ internal static class ClientCodec
     public static Reserve FromWire(Wire.Reserve wire) =>
         WithHeads(wire.Head, wire.Write, key => new Reserve(key, Time(wire.DurationMilliseconds)));
 
-    public static Wire.Get ToWire(Get get) => new() { Head = Head(get), R = get.R.Code, IsStrict = get.IsStrict };
+    public static Wire.Get ToWire(Get get) =>
+        new() { Head = Head(get), R = get.R.Code, IsStrict = get.IsStrict, ReturnsHead = get.ReturnsHead };
 
     public static Get FromWire(Wire.Get wire)
     {
@@ -80,6 +81,7 @@ internal static class ClientCodec
             Context = head.Context.Memory,
             R = new Consistency(wire.R),
             IsStrict = wire.IsStrict,
+            ReturnsHead = wire.ReturnsHead,
         };
     }
 

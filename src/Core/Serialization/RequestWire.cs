@@ -111,13 +111,14 @@ internal static class RequestWire
         WriteHead(ref writer, Wire.Get.HeadFieldNumber, get);
         writer.SignedNumber(Wire.Get.RFieldNumber, get.R.Code);
         writer.Flag(Wire.Get.IsStrictFieldNumber, get.IsStrict);
+        writer.Flag(Wire.Get.ReturnsHeadFieldNumber, get.ReturnsHead);
     }
 
     public static Get ReadGet(WireReader reader)
     {
         var head = default(RequestParts);
         var r = 0;
-        var isStrict = false;
+        var (isStrict, returnsHead) = (false, false);
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -130,6 +131,9 @@ internal static class RequestWire
                     break;
                 case (Wire.Get.IsStrictFieldNumber, WireType.Varint):
                     isStrict = reader.Flag();
+                    break;
+                case (Wire.Get.ReturnsHeadFieldNumber, WireType.Varint):
+                    returnsHead = reader.Flag();
                     break;
                 default:
                     reader.Skip();
@@ -146,6 +150,7 @@ internal static class RequestWire
             Context = head.Context,
             R = new Consistency(r),
             IsStrict = isStrict,
+            ReturnsHead = returnsHead,
         };
     }
 

@@ -21,7 +21,10 @@ internal interface ITransactionKeys
 internal static class TransactionEvaluator
 {
     /// <summary>Returns <see cref="Transacted"/>, or a failure, after which the caller must discard the writes.</summary>
-    public static ClientReply Run(Transact request, ITransactionKeys keys)
+    /// <param name="request">The request.</param>
+    /// <param name="keys">The keys.</param>
+    /// <param name="present">Converts a stored value to the one that a get returns.</param>
+    public static ClientReply Run(Transact request, ITransactionKeys keys, Func<StoredValue, StoredValue>? present = null)
     {
         for (var index = 0; index < request.Conditions.Length; index++)
         {
@@ -36,7 +39,9 @@ internal static class TransactionEvaluator
         foreach (var operation in request.Operations)
         {
             if (Apply(operation, keys) is { } failure) return failure;
-            var result = ResultOf(operation, keys.Read(operation.Key));
+            var read = keys.Read(operation.Key);
+            if (operation is Get && read.Value is { } stored && present is not null) read = read with { Value = present(stored) };
+            var result = ResultOf(operation, read);
             results.Add(result);
             if ((bytes += result.Value.Length) <= limit) continue;
             return new BadRequest($"The transaction returns more than {limit >> 20} MiB of values. Nothing was changed. Read fewer keys.");

@@ -8,14 +8,35 @@ using System.Text.Unicode;
 namespace AkkaKv.Protocol;
 
 /// <summary>A field of a hash. The name and the value are arbitrary bytes.</summary>
-internal readonly record struct HashField(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte> Value);
+internal readonly record struct HashField(ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte> Value)
+{
+    /// <summary>True if the value was read from a JSON number or boolean, and is written back as one.</summary>
+    public bool IsLiteral { get; init; }
+}
+
+/// <summary>The fields of a hash, however it is stored.</summary>
+internal interface IHash
+{
+    int Count { get; }
+
+    /// <summary>The fields in insertion order.</summary>
+    IEnumerable<HashField> Fields { get; }
+
+    bool TryGet(ReadOnlyMemory<byte> name, out ReadOnlyMemory<byte> value);
+
+    /// <summary>Adds a field at the end, or replaces its value in place. Returns true if the field is new.</summary>
+    bool Set(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value);
+
+    /// <summary>Returns true if the field existed.</summary>
+    bool Remove(ReadOnlyMemory<byte> name);
+}
 
 /// <summary>
 /// A hash: fields in insertion order, stored as one JSON object (see "Hashes" in src/Node/FORMAT.md). It refers to the bytes that it is
 /// given instead of copying them. Fields that were not changed are written back as they were read, so a JSON number stays a number.
 /// Not thread-safe.
 /// </summary>
-internal sealed class HashValue
+internal sealed class HashValue : IHash
 {
     public const string ContentType = "application/vnd.akkakv.hash+json";
 
@@ -35,7 +56,6 @@ internal sealed class HashValue
 
     public int Count { get; private set; }
 
-    /// <summary>The fields in insertion order.</summary>
     public IEnumerable<HashField> Fields => _entries.Where(entry => entry.HasValue).Select(entry => entry!.Value.Field);
 
     private static ReadOnlySpan<byte> BinaryNamePrefix => "$base64:"u8;
@@ -72,10 +92,10 @@ internal sealed class HashValue
         return position >= 0;
     }
 
-    /// <summary>Adds a field at the end, or replaces its value in place. Returns true if the field is new.</summary>
-    public bool Set(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value) => Set(new Entry(new HashField(name, value), default));
+    public bool Set(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value) => Set(new HashField(name, value));
 
-    /// <summary>Returns true if the field existed.</summary>
+    public bool Set(HashField field) => Set(new Entry(field, default));
+
     public bool Remove(ReadOnlyMemory<byte> name)
     {
         var position = PositionOf(name);
@@ -134,7 +154,7 @@ internal sealed class HashValue
         return status == OperationStatus.Done;
     }
 
-    private static void WriteField(ref Writer writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
+    private static void WriteField(ref Writer writer, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, bool isLiteral)
     {
         writer.Write("\""u8);
         if (Utf8.IsValid(name) && !name.StartsWith(BinaryNamePrefix))
@@ -147,7 +167,12 @@ internal sealed class HashValue
             writer.WriteBase64(name);
         }
 
-        if (!value.ContainsAny(BinaryBytes) && Utf8.IsValid(value))
+        if (isLiteral)
+        {
+            writer.Write("\":"u8);
+            writer.Write(value);
+        }
+        else if (!value.ContainsAny(BinaryBytes) && Utf8.IsValid(value))
         {
             writer.Write("\":\""u8);
             writer.WriteEscaped(value);
@@ -173,7 +198,8 @@ internal sealed class HashValue
                 return $"the name of field {Count + 1} starts with $base64: but is not Base64";
             if (!reader.Read() || !TryReadValue(ref reader, json, out var value))
                 return $"field {Count + 1} is not a string, a number, a boolean or {{\"base64\":\"...\"}}";
-            if (!Set(new Entry(new HashField(name, value), json[start..(int)reader.BytesConsumed])))
+            var isLiteral = reader.TokenType is JsonTokenType.Number or JsonTokenType.True or JsonTokenType.False;
+            if (!Set(new Entry(new HashField(name, value) { IsLiteral = isLiteral }, json[start..(int)reader.BytesConsumed])))
                 return $"field {Count + 1} repeats the name of an earlier field";
         }
 
@@ -187,7 +213,7 @@ internal sealed class HashValue
         {
             if (slot is not { } entry) continue;
             if (writer.Length > 1) writer.Write(","u8);
-            if (entry.Json.IsEmpty) WriteField(ref writer, entry.Field.Name.Span, entry.Field.Value.Span);
+            if (entry.Json.IsEmpty) WriteField(ref writer, entry.Field.Name.Span, entry.Field.Value.Span, entry.Field.IsLiteral);
             else writer.Write(entry.Json.Span);
         }
 

@@ -10,6 +10,9 @@ internal readonly struct CommandArguments(ReadOnlyMemory<byte>[] items)
 
     public ReadOnlyMemory<byte> this[int index] => items[index];
 
+    /// <summary>A random number that stays the same when the command is run again.</summary>
+    public int Seed => HashCode.Combine(items);
+
     public static CommandArguments Of(params string[] words) =>
         new([.. words.Select(word => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(word))]);
 

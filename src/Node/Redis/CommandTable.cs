@@ -13,6 +13,7 @@ internal static class CommandTable
     [
         .. ConnectionCommands.All,
         .. KeyCommands.All,
+        .. CollectionCommands.All,
         .. KeyspaceCommands.All,
         .. MultiKeyCommands.All,
         .. PublishCommands.All,

@@ -7,6 +7,8 @@ namespace AkkaKv.Node;
 /// <param name="valueBytesLimit">The maximum size of a value.</param>
 internal sealed class KeyState(long now, int valueBytesLimit)
 {
+    private KeyPages? _pages;
+
     /// <summary>Creates the state of a key that has a value.</summary>
     public KeyState(long now, int valueBytesLimit, ReadOnlyMemory<byte> value, string contentType, long? expiresAt)
         : this(now, valueBytesLimit) => (Exists, Value, ContentType, ExpiresAt) = (true, value, contentType, expiresAt);
@@ -23,8 +25,26 @@ internal sealed class KeyState(long now, int valueBytesLimit)
 
     public string ContentType { get; private set; } = "";
 
-    /// <summary>True if the key holds a hash. Any other value is a string.</summary>
-    public bool IsHash => HashValue.IsHash(ContentType);
+    /// <summary>True if the value is a hash in JSON.</summary>
+    public bool IsJsonHash => HashValue.IsHash(ContentType);
+
+    /// <summary>The type of the collection whose <see cref="CollectionHead"/> the value is; null for any other value.</summary>
+    public CollectionType? HeadType => CollectionTypes.Of(ContentType, CollectionForm.Head);
+
+    /// <summary>False for a string and for a missing key.</summary>
+    public bool IsCollection => IsJsonHash || HeadType is not null;
+
+    public bool HasPages => CollectionHead.IdOf(Value, ContentType) != Guid.Empty;
+
+    public ReadOnlyMemory<byte> StoredKey { get; set; }
+
+    /// <summary>The stored pages; null on a node without transactions.</summary>
+    public IPageSource? PageSource { get; set; }
+
+    public KeyPages Pages => _pages ??= new KeyPages(PageSource);
+
+    /// <summary>The pages and anchors that must be committed with the value; null for none.</summary>
+    public Dictionary<ReadOnlyMemory<byte>, StoredValue?>? PageWrites => _pages?.Writes is { Count: > 0 } writes ? writes : null;
 
     /// <summary>The decoded form of <see cref="Value"/>, if an earlier command has left it for the next one.</summary>
     public HashValue? DecodedHash { get; set; }
@@ -41,6 +61,18 @@ internal sealed class KeyState(long now, int valueBytesLimit)
         DecodedHash = null;
         if (expiresAt <= now) Delete();
         else (Exists, Value, ContentType, ExpiresAt, IsChanged) = (true, value, contentType, expiresAt, true);
+    }
+
+    /// <summary>A state whose changes do not affect this one.</summary>
+    public KeyState Copy() =>
+        new(now, valueBytesLimit, Value, ContentType, ExpiresAt) { Exists = Exists, StoredKey = StoredKey, PageSource = Pages };
+
+    /// <summary>Applies the changes of a <see cref="Copy"/>.</summary>
+    public void CopyTo(KeyState original)
+    {
+        foreach (var (key, value) in Pages.Writes) original.Pages.Write(key, value);
+        if (Exists) original.Set(Value, ContentType, ExpiresAt);
+        else original.Delete();
     }
 
     public void Delete()

@@ -29,10 +29,40 @@ internal enum CommandTraits
 
     /// <summary>Allowed before the node has a ring.</summary>
     WhileLoading = 64,
+
+    /// <summary>May use keys besides those that its <see cref="KeyPositions"/> name in the selected database.</summary>
+    UsesOtherKeys = 128,
 }
 
 /// <summary>The indexes of a command's keys. A negative last index counts from the end.</summary>
-internal readonly record struct KeyPositions(int First, int Last, int Step = 1);
+internal readonly record struct KeyPositions(int First, int Last, int Step = 1)
+{
+    /// <summary>The index of a number after which that many further keys follow; 0 for none.</summary>
+    public int CountAt { get; init; }
+
+    /// <summary>Finds keys whose positions depend on other arguments.</summary>
+    public Func<CommandArguments, KeyPositions>? Find { get; init; }
+
+    public bool AreMovable => CountAt > 0 || Find is not null;
+
+    public static KeyPositions Counted(int countAt, int step = 0) => new(0, 0, step) { CountAt = countAt };
+
+    /// <summary>The number at <see cref="CountAt"/>; null if it is invalid.</summary>
+    public int? CountIn(CommandArguments arguments) =>
+        arguments.TryGetInteger(CountAt, out var count) && count >= 0 && count <= (arguments.Count - CountAt - 1) / Math.Max(1, Step)
+            ? (int)count
+            : null;
+
+    /// <summary>The indexes of the keys in a command that has a valid arity.</summary>
+    public IEnumerable<int> IndexesIn(CommandArguments arguments)
+    {
+        var (first, last, step) = Find?.Invoke(arguments) ?? this;
+        last = last < 0 ? arguments.Count + last : Math.Min(last, arguments.Count - 1);
+        for (var index = first; index > 0 && index <= last; index += step) yield return index;
+        var count = CountAt == 0 ? 0 : CountIn(arguments);
+        for (var i = 0; i < count; i++) yield return CountAt + 1 + (i * Math.Max(1, Step));
+    }
+}
 
 /// <summary>A command that the server supports.</summary>
 /// <param name="Name">The name in lowercase.</param>
@@ -40,8 +70,8 @@ internal readonly record struct KeyPositions(int First, int Last, int Step = 1);
 /// <param name="Traits">When the command may run.</param>
 internal abstract record RedisCommand(string Name, int Arity, CommandTraits Traits)
 {
-    /// <summary>The default if the command has no keys at fixed positions.</summary>
-    public KeyPositions Keys { get; init; }
+    /// <summary>The default if the command has no keys.</summary>
+    public virtual KeyPositions Keys { get; init; }
 
     public bool MayWrite => (Traits & CommandTraits.Write) != 0;
 

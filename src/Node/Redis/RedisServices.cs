@@ -13,7 +13,10 @@ internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOn
     public KeyQueues Keys { get; } = new(cluster);
 
     /// <summary>Commits operations on several keys. Used only on the router's loop.</summary>
-    public TransactionEngine? Transactions { get; init; }
+    public TransactionEngine? Transactions { get => Keys.Transactions; init => Keys.Transactions = value; }
+
+    /// <summary>The blocked commands. Used only on the router's loop.</summary>
+    public KeyWaiters Waiters { get => field ?? throw new InvalidOperationException("There are no watches."); init; }
 
     public bool HasTransactions => Transactions?.IsSupported == true;
 
@@ -21,6 +24,8 @@ internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOn
     public bool OrdersPipelines { get => field && HasTransactions; init; } = true;
 
     public ScriptService Scripts { get => field ?? throw new InvalidOperationException("There is no script service."); init; }
+
+    public DatabaseSizes DatabaseSizes { get; } = new(prefixes.Count);
 
     public NodeParts Node { get => field ?? throw new InvalidOperationException("There is no node."); init; }
 

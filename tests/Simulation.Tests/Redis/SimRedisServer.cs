@@ -160,7 +160,7 @@ internal sealed class SimRedisClient : IRedisConnection
         var run = CommandExecutor.RunAsync(_session, command, arguments).AsTask();
         var isImmediate = run.IsCompleted;
         await ((Task)run).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _running--;
+        if (--_running == 0 && _waiting.Count == 0) _session.Pipeline.HasFailed = false;
         if (run.Exception is { } fault) reply.SetException(fault.InnerExceptions);
         else reply.SetResult(run.Result.ToString());
         if (!isImmediate) StartCommands();

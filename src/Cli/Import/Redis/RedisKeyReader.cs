@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using AkkaKv.Node;
 using AkkaKv.Protocol;
 using StackExchange.Redis;
 
@@ -11,6 +12,9 @@ internal abstract record RedisKeyState
     public sealed record Measured(bool IsHash, long Bytes) : RedisKeyState;
 
     public sealed record Fetched(KvVersion Version) : RedisKeyState;
+
+    /// <summary>The key must be read in parts.</summary>
+    public sealed record Collection(CollectionType Type) : RedisKeyState;
 
     public sealed record Skipped(string Reason) : RedisKeyState;
 
@@ -30,6 +34,8 @@ internal abstract record RedisKeyState
 /// <param name="time">Converts a time to live to an expiry time. The source's clock is never used.</param>
 internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, TimeProvider time)
 {
+    public const string FieldExpiry = "the hash has fields with their own expiry, which is not supported";
+
     private const int Attempts = 10;
 
     /// <summary>How much a string may grow between the two steps before it is measured again.</summary>
@@ -46,6 +52,8 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
 
     private const long NoExpiry = -1;
     private const long NotFound = -2;
+
+    private static readonly RedisKeyState LargeHash = new RedisKeyState.Collection(CollectionType.Hash);
 
     /// <summary>Cleared when the server turns out to be older than Redis 7.4 or Valkey 9.</summary>
     private volatile bool _hasFieldExpiry = true;
@@ -65,6 +73,10 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
             "none" => new RedisKeyState.Missing(),
             "string" => await MeasureStringAsync(key),
             "hash" => await MeasureHashAsync(key),
+            "list" => new RedisKeyState.Collection(CollectionType.List),
+            "set" => new RedisKeyState.Collection(CollectionType.Set),
+            "zset" => new RedisKeyState.Collection(CollectionType.SortedSet),
+            "stream" => new RedisKeyState.Collection(CollectionType.Stream),
             var type => new RedisKeyState.Skipped($"the type {ReadableText.Of(type ?? "")} is not supported"),
         });
 
@@ -91,6 +103,37 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
         return new RedisKeyState.Skipped($"it changed during each of {Attempts} attempts to read it");
     }
 
+    /// <summary>Fetches the parts of a collection. The last state is a failure if the collection could not be read to its end.</summary>
+    public async IAsyncEnumerable<RedisKeyState> ReadPartsAsync(byte[] key, CollectionType type)
+    {
+        var (readAt, timeToLive, offset) = (time.GetUtcNow(), (long)await database.ExecuteAsync("PTTL", (RedisKey)key), 0L);
+        var reader = new RedisCollectionReader(database, key, fields => FieldTimesToLiveAsync(key, fields));
+        await using var steps = reader.ReadAsync(type).GetAsyncEnumerator();
+        string? problem = null;
+        while (timeToLive != NotFound && await TryMoveAsync())
+        {
+            foreach (var part in CollectionPart.Split(offset, steps.Current))
+                yield return Fetched(part.Encode(), type.ContentType(CollectionForm.Part), timeToLive, readAt);
+            offset += steps.Current.Count;
+        }
+
+        if (problem is not null) yield return new RedisKeyState.Skipped(offset == 0 ? problem : $"{problem}, so its copy is incomplete");
+        else if (offset == 0) yield return new RedisKeyState.Missing();
+
+        async Task<bool> TryMoveAsync()
+        {
+            try
+            {
+                return await steps.MoveNextAsync();
+            }
+            catch (Exception e) when (e is FormatException or RedisServerException)
+            {
+                problem = ReadableText.Of(e.Message);
+                return false;
+            }
+        }
+    }
+
     private async Task<RedisKeyState> MeasureStringAsync(byte[] key)
     {
         var bytes = await database.StringLengthAsync(key);
@@ -104,14 +147,14 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
         // Check the count first, because MEMORY USAGE visits every field.
         var fields = await database.HashLengthAsync(key);
         if (fields * StoredFieldBytes > valueBytesLimit)
-            return TooLarge($"the hash has {fields:N0} fields");
+            return LargeHash;
         if (await MemoryUsageAsync(key) is not { } memory)
             return fields <= FieldsPerBatch ? await MeasureFieldsAsync(key) : await MeasureManyFieldsAsync(key);
 
         // The allocator and spare capacity inflate the figure, so it only rules out a hash that cannot fit. The fetch decides the rest.
         var overhead = GrowthBytes + (fields * FieldOverheadBytes);
         return memory > (4L * valueBytesLimit) + overhead
-            ? TooLarge($"the hash uses {memory:N0} bytes in Redis")
+            ? LargeHash
             : new RedisKeyState.Measured(IsHash: true, memory + overhead);
     }
 
@@ -156,7 +199,7 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
         {
             bytes += (await Task.WhenAll(batch.Select(name => database.HashStringLengthAsync(key, name)))).Sum();
             if (bytes > valueBytesLimit)
-                return TooLarge($"the hash has at least {bytes:N0} bytes");
+                return LargeHash;
         }
 
         return new RedisKeyState.Measured(IsHash: true, bytes + GrowthBytes + ((long)names.Length * FieldOverheadBytes));
@@ -180,10 +223,10 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
         foreach (var field in fields)
             hash.Set(field.Name, field.Value);
         if (hash.Encode(valueBytesLimit) is not { } value)
-            return TooLarge("the hash is too large as JSON");
+            return LargeHash;
         var fieldTimes = await FieldTimesToLiveAsync(key, fields);
         if (fieldTimes.Any(fieldTime => fieldTime >= 0))
-            return new RedisKeyState.Skipped("the hash has fields with their own expiry, which is not supported");
+            return new RedisKeyState.Skipped(FieldExpiry);
 
         // A field that is gone may have expired, and the copy would keep it forever.
         return fieldTimes.Contains(NotFound) ? new RedisKeyState.Changed() : Fetched(value, HashValue.ContentType, timeToLive, readAt);

@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Streams the strings and hashes of a running Redis server. It is not a snapshot: each key is read atomically at some time during the
-/// scan, and a key that is created meanwhile may be missed.
+/// Streams the keys of a running Redis server. It is not a snapshot: each key is read at some time during the scan, a large collection in
+/// several steps, and a key that is created meanwhile may be missed.
 /// </summary>
 /// <param name="server">The source, which this object owns.</param>
 /// <param name="databases">The databases to copy.</param>
@@ -62,7 +62,18 @@ internal sealed class RedisSource(
         {
             var fetched = await RunAsync(() => Task.WhenAll(batch.Select(each => reader.FetchAsync(each.Key, each.State))));
             foreach (var ((key, _), state) in batch.Zip(fetched))
-                yield return (key, state is RedisKeyState.Changed ? await RunAsync(() => reader.RetryAsync(key)) : state);
+            {
+                var settled = state is RedisKeyState.Changed ? await RunAsync(() => reader.RetryAsync(key)) : state;
+                if (settled is not RedisKeyState.Collection(var type))
+                {
+                    yield return (key, settled);
+                    continue;
+                }
+
+                // This is not disposed of, because a canceled step may still be running.
+                var parts = reader.ReadPartsAsync(key, type).GetAsyncEnumerator(cancellationToken);
+                while (await RunAsync(() => parts.MoveNextAsync().AsTask())) yield return (key, parts.Current);
+            }
         }
 
         Task<T> RunAsync<T>(Func<Task<T>> commands) => server.RunAsync(commands, "read from", cancellationToken);

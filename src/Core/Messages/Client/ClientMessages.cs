@@ -185,6 +185,9 @@ public sealed record Get : ClientRequest
     /// <summary>R: the number of replicas that must respond.</summary>
     public Consistency R { get; init; }
 
+    /// <summary>True to return a Redis collection as it is stored in its key, instead of as JSON.</summary>
+    internal bool ReturnsHead { get; init; }
+
     /// <summary>True to require a strict quorum: only the key's owners count toward R, not fallback nodes.</summary>
     public bool IsStrict { get; init; }
 }

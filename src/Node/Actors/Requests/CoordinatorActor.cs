@@ -84,6 +84,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 AdoptPurge = (token, number) => AdoptPurge(disk, token, number),
                 RecoverIntent = (key, attempt) => path.Transactions.Recover(key, attempt),
                 ReadThroughRouter = (read, then) => path.Transactions.Read(read, reply => _self.Tell(new RoutedRead(reply, then), _self)),
+                PresentCollection = (head, timeout, then) =>
+                    path.Transactions.Present(head, timeout, reply => _self.Tell(new RoutedRead(reply, then), _self)),
                 SpeedChanged = slow => peers.NoteSlow(sender, slow),
             },
             this)

@@ -24,6 +24,9 @@ internal sealed record RestoreBody
 
     [Description("Allows the cluster to have keys with the prefix, and restores only those that it lacks. Excludes overwrite.")]
     public bool SkipExisting { get; set; }
+
+    [Description("Promises to send the anchors of Redis collections first, then their pages, and then all other keys.")]
+    public bool SendsPagesFirst { get; set; }
 }
 
 [Description("The state of a restore.")]
@@ -58,6 +61,9 @@ internal sealed record RestoreResponse
 
     [Description("Whether all nodes can keep existing keys, as skipExisting requires. Earlier releases cannot, and omit it.")]
     public bool ComparesKeys { get; set; }
+
+    [Description("Whether all nodes can store Redis collections. Earlier releases cannot, and omit it.")]
+    public bool RestoresCollections { get; set; }
 
     [Description("For GET: the backups of all unfinished restores, oldest first. Absent if there are none.")]
     public IReadOnlyList<string>? UnfinishedBackupIds { get; set; }

@@ -20,6 +20,10 @@ internal static class TransactionKeys
 
     public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
 
+    /// <summary>Moves the start of a listing past the hidden keys, of which large collections have millions.</summary>
+    public static ReadOnlyMemory<byte> Skip(ReadOnlyMemory<byte> from) =>
+        Contains(from.Span) ? KeyBounds.OfPrefix(from[..Prefix.Length]).Until : from;
+
     public static byte[] Decision(Guid id) => [.. DecisionPrefix.Span, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
 
     public static byte[] Receipt(Guid writer) => [.. Prefix, .. "receipt/"u8, .. Encoding.ASCII.GetBytes(writer.ToString("N"))];

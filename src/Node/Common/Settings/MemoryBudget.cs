@@ -54,6 +54,9 @@ internal sealed record MemoryBudget
     /// <summary>The managed heap, apart from the leaves. Not enforced: the limits on requests and queues bound the heap.</summary>
     public long HeapBytes { get; }
 
+    /// <summary>The part of the heap that caches the pages of Redis collections.</summary>
+    public long PageCacheBytes => HeapBytes / 8;
+
     public long LeafBytes { get; }
 
     /// <summary>The active memtable and those that may wait to be flushed. With only two, each flush slows fast writers.</summary>

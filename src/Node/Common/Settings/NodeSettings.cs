@@ -39,6 +39,7 @@ public sealed record NodeSettings
         ValueBytesLimit = (int)read.Bytes("akkakv.limits.value-bytes", 1, 1024 * 1024);
         SiblingLimits = SiblingLimits.Read(read);
         AllowsTransactions = read.Switch("akkakv.transactions");
+        CollectionPageBytes = (int)read.Bytes("akkakv.trials.collection-page-bytes", 96, 4096);
         MinimumFencingToken = read.LongNumber("akkakv.locks.minimum-token", 1, 1L << 52);
         RequestsInFlight = read.Number("akkakv.limits.requests-in-flight", 1, 1_000_000);
         BytesInFlight = read.Bytes("akkakv.limits.bytes-in-flight", 1024 * 1024, 1L << 40);
@@ -147,6 +148,9 @@ public sealed record NodeSettings
 
     /// <summary>False to prevent the cluster's first transaction, after which earlier releases cannot run.</summary>
     internal bool AllowsTransactions { get; }
+
+    /// <summary>The size above which a page of a collection is split.</summary>
+    internal int CollectionPageBytes { get; }
 
     /// <summary>The lowest fencing token for a new lock holder.</summary>
     internal long MinimumFencingToken { get; }

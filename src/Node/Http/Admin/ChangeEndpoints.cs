@@ -40,7 +40,7 @@ internal static class ChangeEndpoints
             Required("prefix", "The key prefix. The empty prefix sets the default."),
             Required("policy", "strong, siblings (or ordinary), last-write-wins, keep-concurrent, or none to remove the rule."),
         ]),
-        Change("POST /cluster/commit", (http, node, _) => CommitAsync(http, node.RingChanges),
+        Change("POST /cluster/commit", CommitAsync,
             "commit", "Commit the changes staged on this node", () => []),
         Change("POST /cluster/moves:cancel", (http, node, _) => node.RingChanges.ProposeAsync(CancelMoves, http.RequestAborted),
             "cancelMoves", "Cancel all pending partition moves", () => []),
@@ -97,10 +97,16 @@ internal static class ChangeEndpoints
         else throw new RingChangeException($"'{text}' is not staged.");
     }
 
-    private static async Task<RingDocument> CommitAsync(HttpContext http, RingChanges changes)
+    private static async Task<RingDocument> CommitAsync(HttpContext http, NodeParts node, Ring ring)
     {
-        var edits = changes.Staged.All;
+        var (changes, edits) = (node.RingChanges, node.RingChanges.Staged.All);
         if (edits.Count == 0) throw new RingChangeException("Nothing is staged.");
+        if (edits.Any(edit => edit is RuleEdit) && Apply(ring.Document).DeferredRules is { } next)
+        {
+            var search = node.Transactions.CallAsync(engine => PageSweeper.FindObstacleAsync(engine, new(next.Rules)), http.RequestAborted);
+            if (await search.ConfigureAwait(false) is { } collection) throw new RingChangeException(collection);
+        }
+
         var decided = await changes.ProposeAsync(Apply, http.RequestAborted).ConfigureAwait(false);
         changes.Staged.Remove(edits);
         return decided;

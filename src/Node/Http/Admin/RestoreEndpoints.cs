@@ -184,6 +184,7 @@ internal static class RestoreEndpoints
             return new RestoreRequest(body.BackupId, source, body.TakenAt, body.HighestRevision, [.. prefix], body.Overwrite)
             {
                 SkipExisting = body.SkipExisting,
+                SendsPagesFirst = body.SendsPagesFirst,
             };
         }
         catch (Exception e) when (e is FormatException or InvalidDataException or ArgumentException)
@@ -199,6 +200,7 @@ internal static class RestoreEndpoints
         {
             RevisionFloor = ring.Document.RevisionFloor,
             ComparesKeys = node.Backups.Restores!.ComparesKeys,
+            RestoresCollections = node.Transactions.Engine.IsSupported,
         };
         return state is null ? response : response with
         {

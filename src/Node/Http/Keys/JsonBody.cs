@@ -16,7 +16,9 @@ internal static class JsonBody
         var body = await RequestBody.ReadAsync(http, BodyLimit, (bytes, limit) => new RequestTooLarge(bytes, limit)).ConfigureAwait(false);
         try
         {
-            return JsonDocument.Parse(body, new JsonDocumentOptions { AllowDuplicateProperties = false });
+            if (body is [0xff, 0xfe, ..] or [0xfe, 0xff, ..]) throw new BadHttpInput("The body is UTF-16. Send it as UTF-8.");
+            var text = body.AsMemory(body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? Encoding.UTF8.Preamble.Length : 0);
+            return JsonDocument.Parse(text, new JsonDocumentOptions { AllowDuplicateProperties = false });
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {

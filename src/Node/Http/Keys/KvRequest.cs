@@ -42,6 +42,7 @@ internal sealed class KvRequest
         if (!RequestTarget.TryParse(raw, path, out var target, out var error)) throw new BadHttpInput(error);
         _target = target;
         var known = path == WatchEndpoint.Path ? WatchParameters
+            : path == ElementEndpoints.Path ? ["key", HttpMethods.IsPut(http.Method) ? "ttl" : "cursor", "timeout"]
             : HttpMethods.IsPut(http.Method) ? PutParameters
             : HttpMethods.IsPost(http.Method) ? path switch
             {
@@ -114,6 +115,13 @@ internal sealed class KvRequest
             ExpiresAtUnixMilliseconds = Expiry(),
         };
     }
+
+    public (Get Read, string? Cursor) ReadElementQuery() => (new Get(RequiredKey()) { Timeout = Timeout }, _target.TextOf("cursor"));
+
+    /// <summary>Reads the key and the expiry of a collection's part.</summary>
+    public Put ReadElementWrite() => Condition().Kind == WriteConditionKind.None && HeaderOf(ContextHeader) is null
+        ? new(RequiredKey(), Array.Empty<byte>()) { Timeout = Timeout, TimeToLive = TimeToLive(), ExpiresAtUnixMilliseconds = Expiry() }
+        : throw new BadHttpInput("A part of a collection accepts no condition or context header.");
 
     public Delete ReadDelete() => new(RequiredKey())
     {

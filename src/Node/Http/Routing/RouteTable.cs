@@ -9,8 +9,7 @@ internal static class RouteTable
         ("Keys",
         [
             .. KeyEndpoints.Routes, .. MultiEndpoints.Routes, CounterEndpoint.Route, .. LeaseEndpoints.Routes, WatchEndpoint.Route,
-            TransactionEndpoint.Route,
-            BatchEndpoint.Route,
+            TransactionEndpoint.Route, .. ElementEndpoints.Routes, BatchEndpoint.Route,
         ]),
         ("Monitoring", [.. HealthEndpoints.Routes, LanesEndpoint.Route, .. ConsoleEndpoint.Routes, OpenApiEndpoint.Route]),
         ("Diagnostics",

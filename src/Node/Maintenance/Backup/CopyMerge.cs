@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class CopyMerge
 {
-    /// <summary>Merges the rows up to a token, and omits reserved keys.</summary>
+    /// <summary>Merges the rows up to a token, and omits the nodes' own state.</summary>
     /// <returns>
     /// The rows in row key order, including tombstones. A strong key has an empty record if no majority agrees on it.
     /// </returns>
@@ -28,7 +28,7 @@ internal static class CopyMerge
             }
 
             var key = RowKey.KeyOf(lowest.RowKey).Span;
-            if (ReservedKeys.IsInternal(key)) continue;
+            if (ReservedKeys.IsInternal(key) && !CollectionKeys.Contains(key)) continue;
             merged.Add(ring.Conflicts.IsStrong(key) ? Chosen(ring.MajorityOf(partition), heads) : Merged(heads));
         }
 

@@ -34,7 +34,8 @@ internal static class ExportEncoder
                 // A deleted key can still hold a hidden value: the late copy of a retried write.
                 if (outline.Values == 0 || (outline.Siblings > 1 && RecordCodec.Decode(row.Record).IsGone(expiredBy: null))) continue;
                 live.Add(row);
-                header = header with { Keys = header.Keys + 1, KeyBytes = header.KeyBytes + row.Key.Length + row.Record.Length };
+                var keys = CollectionKeys.Contains(row.Key.Span) ? 0 : 1;
+                header = header with { Keys = header.Keys + keys, KeyBytes = header.KeyBytes + row.Key.Length + row.Record.Length };
             }
 
             var knownDigest = 0UL;

@@ -41,7 +41,7 @@ internal static class BitCommands
 
     private static RespValue GetBit(KeyState key, CommandArguments arguments) =>
         !TryParseOffset(arguments[2].Span, 1, out var offset) ? InvalidOffset
-        : key.IsHash ? RedisErrors.WrongType
+        : key.IsCollection ? RedisErrors.WrongType
         : RespValue.Integer(Read(key.Value.Span, offset));
 
     private static RespValue SetBit(KeyState key, CommandArguments arguments)
@@ -49,7 +49,7 @@ internal static class BitCommands
         if (!TryParseOffset(arguments[2].Span, 1, out var offset)) return InvalidOffset;
         if (!arguments.TryGetInteger(3, out var bit) || bit is not (0 or 1))
             return RespValue.Error("ERR bit is not an integer or out of range");
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         var length = (int)(offset >> 3) + 1;
         if (Math.Max(length, key.Value.Length) > key.ValueBytesLimit) return ValueErrors.TooLarge(key);
 
@@ -71,7 +71,7 @@ internal static class BitCommands
         if (arguments.Count >= 4 && (!arguments.TryGetInteger(2, out first) || !arguments.TryGetInteger(3, out last)))
             return RedisErrors.NotAnInteger;
         if (arguments.Count == 5 && !TryParseUnit(arguments, 4, out unitBits)) return RedisErrors.Syntax;
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         var isEmpty = (first < 0 && first > last) || !TryResolveBits(key.Value.Length, unitBits, ref first, ref last);
         return RespValue.Integer(isEmpty ? 0 : CountOnes(key.Value.Span, first, last));
     }
@@ -85,7 +85,7 @@ internal static class BitCommands
         if (arguments.Count >= 4 && !arguments.TryGetInteger(3, out first)) return RedisErrors.NotAnInteger;
         if (arguments.Count == 6 && !TryParseUnit(arguments, 5, out unitBits)) return RedisErrors.Syntax;
         if (hasEnd && !arguments.TryGetInteger(4, out last)) return RedisErrors.NotAnInteger;
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         if (!key.Exists) return RespValue.Integer(bit == 0 ? 0 : -1);
         if (!TryResolveBits(key.Value.Length, unitBits, ref first, ref last)) return RespValue.Integer(-1);
 

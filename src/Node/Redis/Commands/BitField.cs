@@ -23,7 +23,7 @@ internal static class BitField
         if (Parse(arguments, steps) is { } error) return error;
         var writtenBytes = steps.Where(step => step.Verb != Verb.Get).Select(step => step.Field.EndByte).DefaultIfEmpty().Max();
         if (writtenBytes > 0 && !mayWrite) return RespValue.Error("ERR BITFIELD_RO only supports the GET subcommand");
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         if (writtenBytes == 0) return RespValue.Array([.. steps.Select(step => RespValue.Integer(step.Field.Read(key.Value.Span)))]);
         if (Math.Max(writtenBytes, key.Value.Length) > key.ValueBytesLimit) return ValueErrors.TooLarge(key);
 

@@ -40,7 +40,7 @@ internal static class CounterCommands
 
     private static RespValue Add(KeyState key, long amount)
     {
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         var current = 0L;
         if (key.Exists && !CommandArguments.TryParseInteger(key.Value.Span, out current)) return RedisErrors.NotAnInteger;
         return TryAdd(current, amount, out var sum) ? Store(key, Format(sum), RespValue.Integer(sum)) : ValueErrors.Overflow;
@@ -48,7 +48,7 @@ internal static class CounterCommands
 
     private static RespValue IncrementByFloat(KeyState key, CommandArguments arguments)
     {
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         var current = default(LongDouble);
         if ((key.Exists && !LongDouble.TryParse(key.Value.Span, out current)) || !LongDouble.TryParse(arguments[2].Span, out var amount))
             return ValueErrors.NotAFloat;

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Commands on the fields of a hash. A batch decodes the whole hash once, and each write encodes it again.</summary>
+/// <summary>Commands on the fields of a hash.</summary>
 internal static class HashCommands
 {
     public static IReadOnlyList<KeyCommand> All { get; } =
@@ -15,20 +15,21 @@ internal static class HashCommands
         Reader("hlen", 2, (hash, _) => RespValue.Integer(hash.Count)),
         Reader("hexists", 3, (hash, arguments) => RespValue.Integer(hash.TryGet(arguments[2], out _) ? 1 : 0)),
         Reader("hstrlen", 3, (hash, arguments) => RespValue.Integer(hash.TryGet(arguments[2], out var value) ? value.Length : 0)),
-        new("hset", -4, CommandTraits.Write, (key, arguments) => Set(key, arguments, "hset")),
-        new("hmset", -4, CommandTraits.Write, SetAndConfirm),
-        new("hsetnx", 4, CommandTraits.Write, SetIfMissing),
-        new("hdel", -3, CommandTraits.Write, Delete),
-        new("hincrby", 4, CommandTraits.Write, IncrementBy),
-        new("hincrbyfloat", 4, CommandTraits.Write, IncrementByFloat),
+        CollectionCommand.Write("hset", -4, (key, arguments) => Set(key, arguments, "hset")),
+        CollectionCommand.Write("hmset", -4, SetAndConfirm),
+        CollectionCommand.Write("hsetnx", 4, SetIfMissing),
+        CollectionCommand.Write("hdel", -3, Delete),
+        CollectionCommand.Write("hincrby", 4, IncrementBy),
+        CollectionCommand.Write("hincrbyfloat", 4, IncrementByFloat),
     ];
 
-    public static RespValue ValueOf(HashValue hash, ReadOnlyMemory<byte> name) =>
+    public static RespValue ValueOf(IHash hash, ReadOnlyMemory<byte> name) =>
         hash.TryGet(name, out var value) ? RespValue.Bulk(value) : RespValue.Null;
 
     /// <summary>The values of the fields that a range of arguments names. They are not copied, so a repeated name is cheap.</summary>
-    public static RespValue ValuesOf(HashValue hash, CommandArguments arguments, int first, int end)
+    public static RespValue ValuesOf(IHash hash, CommandArguments arguments, int first, int end)
     {
+        StoredHash.Prefetch(hash, arguments, first);
         var values = new RespValue[end - first];
         for (var index = 0; index < values.Length; index++) values[index] = ValueOf(hash, arguments[first + index]);
         return WithinReplyLimit(RespValue.Array(values));
@@ -46,14 +47,15 @@ internal static class HashCommands
         return [.. items];
     }
 
-    private static KeyCommand Reader(string name, int arity, Func<HashValue, CommandArguments, RespValue> read) =>
-        new(name, arity, CommandTraits.None, (key, arguments) => StoredHash.Read(key, out var hash) ?? read(hash, arguments));
+    private static KeyCommand Reader(string name, int arity, Func<IHash, CommandArguments, RespValue> read) =>
+        CollectionCommand.Read(name, arity, (key, arguments) => StoredHash.Read(key, out var hash) ?? read(hash, arguments));
 
     private static RespValue Set(KeyState key, CommandArguments arguments, string command)
     {
         if (arguments.Count % 2 != 0) return RedisErrors.WrongArity(command);
         if (StoredHash.Load(key, out var hash) is { } error) return error;
         var before = hash.Count;
+        StoredHash.Prefetch(hash, arguments, 2, step: 2);
         for (var index = 2; index < arguments.Count; index += 2) hash.Set(arguments[index], arguments[index + 1]);
         return StoredHash.Store(key, hash) ?? RespValue.Integer(hash.Count - before);
     }
@@ -73,6 +75,7 @@ internal static class HashCommands
     {
         if (StoredHash.Load(key, out var hash) is { } error) return error;
         var before = hash.Count;
+        StoredHash.Prefetch(hash, arguments, 2);
         for (var index = 2; index < arguments.Count; index++) hash.Remove(arguments[index]);
         return (hash.Count < before ? StoredHash.Store(key, hash) : null) ?? RespValue.Integer(before - hash.Count);
     }

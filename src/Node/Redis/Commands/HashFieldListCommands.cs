@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The hash commands that take a <c>FIELDS</c> list. A hash is one value with one expiry time, so the options that make a single
+/// The hash commands that take a <c>FIELDS</c> list. A hash has one expiry time, so the options that make a single
 /// field expire are rejected.
 /// </summary>
 internal static class HashFieldListCommands
@@ -11,9 +11,9 @@ internal static class HashFieldListCommands
 
     public static IReadOnlyList<KeyCommand> All { get; } =
     [
-        new("hgetdel", -5, CommandTraits.Write, GetAndDelete),
-        new("hgetex", -5, CommandTraits.None, Get),
-        new("hsetex", -6, CommandTraits.Write, Set),
+        CollectionCommand.Write("hgetdel", -5, GetAndDelete),
+        CollectionCommand.Read("hgetex", -5, Get),
+        CollectionCommand.Write("hsetex", -6, Set),
     ];
 
     private static RespValue GetAndDelete(KeyState key, CommandArguments arguments)
@@ -24,6 +24,7 @@ internal static class HashFieldListCommands
             return RespValue.Error("ERR Number of fields must be a positive integer");
         if (count != arguments.Count - 4) return RespValue.Error("ERR The `numfields` parameter must match the number of arguments");
 
+        StoredHash.Prefetch(hash, arguments, 4);
         var (values, isChanged) = (new RespValue[count], false);
         for (var index = 0; index < values.Length; index++)
         {
@@ -43,6 +44,7 @@ internal static class HashFieldListCommands
     {
         if (Parse(arguments, isSet: true, out var list) is { } invalid) return invalid;
         if (StoredHash.Load(key, out var hash) is { } error) return error;
+        StoredHash.Prefetch(hash, arguments, list.First, step: 2);
         for (var index = list.First; list.MustExist is not null && index < list.End; index += 2)
         {
             if (hash.TryGet(arguments[index], out _) != list.MustExist) return RespValue.Integer(0);

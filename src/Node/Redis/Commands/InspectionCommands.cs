@@ -28,10 +28,15 @@ internal static class InspectionCommands
 
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
-        new KeyCommand("type", 2, CommandTraits.None, (key, _) => RespValue.Status(!key.Exists ? "none" : key.IsHash ? "hash" : "string")),
+        new KeyCommand("type", 2, CommandTraits.None, (key, _) => RespValue.Status(key.Exists ? TypeOf(key.ContentType) : "none")),
         Container("object", ObjectSubcommands, Describe),
         Container("memory", MemorySubcommands, MemoryUsage),
     ];
+
+    /// <summary>The Redis type of a stored or listed value.</summary>
+    public static string TypeOf(string contentType) =>
+        (CollectionTypes.Of(contentType, CollectionForm.Head) ?? CollectionTypes.Of(contentType, CollectionForm.Summary))?.Name()
+        ?? (HashValue.IsHash(contentType) ? "hash" : "string");
 
     /// <summary>
     /// A command whose key follows a subcommand. The subcommand's handler only checks the arguments, and returns null if they are valid.
@@ -49,12 +54,22 @@ internal static class InspectionCommands
     /// <summary>The encoding that Redis would choose for a new key with this value. It has no effect on how the value is stored.</summary>
     private static RespValue EncodingOf(KeyState key)
     {
-        if (key.IsHash) return StoredHash.Read(key, out var hash) ?? RespValue.Bulk(IsSmall(hash) ? "listpack" : "hashtable");
+        if (key.HeadType is { } type) return RespValue.Bulk(EncodingOf(type, key.HasPages));
+        if (key.IsJsonHash) return StoredHash.Read(key, out var hash) ?? RespValue.Bulk(IsSmall(hash) ? "listpack" : "hashtable");
         if (CommandArguments.TryParseInteger(key.Value.Span, out _)) return RespValue.Bulk("int");
         return RespValue.Bulk(key.Value.Length <= LongestEmbeddedString ? "embstr" : "raw");
     }
 
-    private static bool IsSmall(HashValue hash) =>
+    private static string EncodingOf(CollectionType type, bool hasPages) => type switch
+    {
+        CollectionType.Stream => "stream",
+        _ when !hasPages => "listpack",
+        CollectionType.List => "quicklist",
+        CollectionType.SortedSet => "skiplist",
+        _ => "hashtable",
+    };
+
+    private static bool IsSmall(IHash hash) =>
         hash.Count <= LargestListpack && hash.Fields.All(field => Math.Max(field.Name.Length, field.Value.Length) <= LongestListpackItem);
 
     private static RespValue CheckSamples(RedisSession _, CommandArguments arguments)
@@ -70,6 +85,7 @@ internal static class InspectionCommands
     }
 
     /// <summary>The size of the key and its stored value, for one replica and before compression.</summary>
-    private static RespValue MemoryUsage(KeyState key, CommandArguments arguments) =>
-        key.Exists ? RespValue.Integer(arguments[2].Length + key.Value.Length) : RespValue.Null;
+    private static RespValue MemoryUsage(KeyState key, CommandArguments arguments) => key.Exists
+        ? RespValue.Integer(arguments[2].Length + (key.HasPages ? CollectionHead.Decode(key.Value).Root.Measure().Bytes : key.Value.Length))
+        : RespValue.Null;
 }

@@ -16,7 +16,7 @@ internal static class StringCommands
         new("delex", -2, CommandTraits.Write, DeleteIf),
         new("delifeq", 3, CommandTraits.Write, DeleteIfEqual),
         new("digest", 2, CommandTraits.None, Digest),
-        new("strlen", 2, CommandTraits.None, (key, _) => key.IsHash ? RedisErrors.WrongType : RespValue.Integer(key.Value.Length)),
+        new("strlen", 2, CommandTraits.None, (key, _) => key.IsCollection ? RedisErrors.WrongType : RespValue.Integer(key.Value.Length)),
         new("getrange", 4, CommandTraits.None, GetRange),
         new("substr", 4, CommandTraits.None, GetRange),
         new("append", 3, CommandTraits.Write, Append),
@@ -24,7 +24,7 @@ internal static class StringCommands
     ];
 
     public static RespValue Get(KeyState key) =>
-        !key.Exists ? RespValue.Null : key.IsHash ? RedisErrors.WrongType : RespValue.Bulk(key.Value);
+        !key.Exists ? RespValue.Null : key.IsCollection ? RedisErrors.WrongType : RespValue.Bulk(key.Value);
 
     /// <summary>Runs <c>SET</c>. Errors name the given command.</summary>
     public static RespValue Set(KeyState key, ReadOnlyMemory<byte> value, in SetOptions options, string command)
@@ -81,7 +81,7 @@ internal static class StringCommands
             ? options.Condition != SetCondition.IfMissing
             : options.Condition is not (SetCondition.IfExists or SetCondition.IfEqual or SetCondition.IfDigestEqual);
         if (!key.Exists || options.Condition is SetCondition.None or SetCondition.IfMissing or SetCondition.IfExists) return null;
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         return ValueComparison.Evaluate(options.Condition, key.Value.Span, options.Operand.Span, out holds);
     }
 
@@ -124,14 +124,14 @@ internal static class StringCommands
     {
         if (arguments.Count is not (2 or 4)) return RedisErrors.WrongArity("delex");
         if (arguments.Count == 2 || !key.Exists) return Delete(key, key.Exists);
-        if (key.IsHash) return RespValue.Error("ERR Key should be of string type if conditions are specified");
+        if (key.IsCollection) return RespValue.Error("ERR Key should be of string type if conditions are specified");
         if (ValueComparison.Parse(arguments, 2) is not { } comparison)
             return RespValue.Error("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
         return ValueComparison.Evaluate(comparison, key.Value.Span, arguments[3].Span, out var holds) ?? Delete(key, holds);
     }
 
     private static RespValue DeleteIfEqual(KeyState key, CommandArguments arguments) =>
-        key.IsHash ? RedisErrors.WrongType : Delete(key, key.Exists && key.Value.Span.SequenceEqual(arguments[2].Span));
+        key.IsCollection ? RedisErrors.WrongType : Delete(key, key.Exists && key.Value.Span.SequenceEqual(arguments[2].Span));
 
     private static RespValue Delete(KeyState key, bool condition)
     {
@@ -140,24 +140,24 @@ internal static class StringCommands
     }
 
     private static RespValue Digest(KeyState key, CommandArguments _) =>
-        !key.Exists ? RespValue.Null : key.IsHash ? RedisErrors.WrongType : RespValue.Bulk(ValueComparison.Digest(key.Value.Span));
+        !key.Exists ? RespValue.Null : key.IsCollection ? RedisErrors.WrongType : RespValue.Bulk(ValueComparison.Digest(key.Value.Span));
 
     private static RespValue GetRange(KeyState key, CommandArguments arguments)
     {
         if (!arguments.TryGetInteger(2, out var first) || !arguments.TryGetInteger(3, out var last)) return RedisErrors.NotAnInteger;
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         var isEmpty = (first < 0 && first > last) || !TryResolveRange(key.Value.Length, ref first, ref last);
         return RespValue.Bulk(isEmpty ? ReadOnlyMemory<byte>.Empty : key.Value[(int)first..((int)last + 1)]);
     }
 
     private static RespValue Append(KeyState key, CommandArguments arguments) =>
-        key.IsHash ? RedisErrors.WrongType : Overwrite(key, key.Value.Length, arguments[2]);
+        key.IsCollection ? RedisErrors.WrongType : Overwrite(key, key.Value.Length, arguments[2]);
 
     private static RespValue SetRange(KeyState key, CommandArguments arguments)
     {
         if (!arguments.TryGetInteger(2, out var offset)) return RedisErrors.NotAnInteger;
         if (offset < 0) return RespValue.Error("ERR offset is out of range");
-        if (key.IsHash) return RedisErrors.WrongType;
+        if (key.IsCollection) return RedisErrors.WrongType;
         return arguments[3].IsEmpty ? RespValue.Integer(key.Value.Length) : Overwrite(key, offset, arguments[3]);
     }
 

@@ -58,32 +58,13 @@ internal static class CommandCommand
         const int Name = 2;
         var count = arguments.Count - Name;
         if (CommandTable.Find(arguments[Name].Span) is not { } command) return RespValue.Error("ERR Invalid command specified");
-        var (first, last, step) = command.Keys;
-        var countAt = KeyCountIndex(command);
-        if (first == 0 && countAt == 0) return RespValue.Error("ERR The command has no key arguments");
-        if (!command.AcceptsCount(count) || first >= count)
+        var (keys, inner) = (command.Keys, new CommandArguments([.. arguments.From(Name)]));
+        if (keys.First == 0 && !keys.AreMovable) return RespValue.Error("ERR The command has no key arguments");
+        if (!command.AcceptsCount(count) || keys.First >= count)
             return RespValue.Error("ERR Invalid number of arguments specified for command");
-        if (countAt > 0)
-        {
-            (first, step) = (countAt + 1, command.Name == "msetex" ? 2 : 1);
-            if (!arguments.TryGetInteger(Name + countAt, out var keys) || keys < 0 || keys > (count - first) / step)
-                return RespValue.Error("ERR Invalid arguments specified for command");
-            last = countAt + ((int)keys * step);
-        }
-
-        var found = new List<RespValue>();
-        for (var index = first; index <= (last < 0 ? count + last : last); index += step)
-            found.Add(RespValue.Bulk(arguments[Name + index]));
-        return RespValue.Array([.. found]);
+        if (keys.CountAt > 0 && keys.CountIn(inner) is null) return RespValue.Error("ERR Invalid arguments specified for command");
+        return RespValue.Array([.. keys.IndexesIn(inner).Select(index => RespValue.Bulk(inner[index]))]);
     }
-
-    /// <summary>The index of the argument that gives the number of keys; 0 if the keys are at fixed positions.</summary>
-    private static int KeyCountIndex(RedisCommand command) => command.Name switch
-    {
-        "eval" or "evalsha" or "eval_ro" or "evalsha_ro" => 2,
-        "msetex" => 1,
-        _ => 0,
-    };
 
     /// <summary>The commands that the arguments name, with null for an unknown one; all commands if none is named.</summary>
     private static IEnumerable<RedisCommand?> Named(CommandArguments arguments) => arguments.Count <= 2
@@ -102,6 +83,7 @@ internal static class CommandCommand
         else if (command.Keys.First > 0) yield return "readonly";
         if (command.Traits.HasFlag(CommandTraits.WhileLoading)) yield return "loading";
         if (command.Traits.HasFlag(CommandTraits.BeforeLogin)) yield return "no_auth";
-        if (KeyCountIndex(command) > 0) yield return "movablekeys";
+        if (command is MultiKeyCommand { Blocking: not null }) yield return "blocking";
+        if (command.Keys.AreMovable) yield return "movablekeys";
     }
 }

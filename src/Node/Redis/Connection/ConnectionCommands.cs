@@ -23,7 +23,7 @@ internal static class ConnectionCommands
         Immediate("reset", 1, BeforeLogin | WhileSubscribed | ControlsTransaction, Reset),
         Immediate("select", 2, WhileLoading, Select),
         new SessionCommand("client", -2, WhileLoading, ClientCommand.RunAsync),
-        Immediate("info", -1, WhileLoading, InfoCommand.Run),
+        new SessionCommand("info", -1, WhileLoading, InfoCommand.RunAsync),
         Immediate("config", -2, WhileLoading, ConfigCommand.Run),
         Immediate("command", -1, WhileLoading, CommandCommand.Run),
         Immediate("time", 1, WhileLoading, Time),

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -22,14 +23,17 @@ internal static class InfoCommand
         ("Replication", _ => [("role", "master"), ("connected_slaves", 0)]),
         ("CPU", _ => Cpu()),
         ("Cluster", _ => [("cluster_enabled", 0)]),
-        // Counting keys takes a scan of the cluster, and clients send INFO on every connection.
-        ("Keyspace", _ => []),
+        ("Commandstats", session => CommandStats(session.Services.Server)),
+        ("Keyspace", Keyspace),
     ];
 
-    public static RespValue Run(RedisSession session, CommandArguments arguments)
+    public static async ValueTask<RespValue> RunAsync(RedisSession session, CommandArguments arguments)
     {
         var wanted = Enumerable.Range(1, arguments.Count - 1).Select(arguments.Excerpt).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var wantsAll = wanted.Count == 0 || wanted.Overlaps(["default", "all", "everything"]);
+        var (wantsDefault, wantsAll) = (wanted.Count == 0 || wanted.Contains("default"), wanted.Overlaps(["all", "everything"]));
+        // Clients send a plain INFO on every connection, so that shows the last counts.
+        if (wantsAll || wanted.Contains("keyspace")) await session.Services.DatabaseSizes.RefreshAsync(session).ConfigureAwait(false);
+        if (wantsDefault) wanted.UnionWith(Sections.Select(section => section.Name).Where(name => name != "Commandstats"));
         var text = new StringBuilder();
         foreach (var section in Sections.Where(section => wantsAll || wanted.Contains(section.Name)))
         {
@@ -49,6 +53,7 @@ internal static class InfoCommand
             ("redis_mode", "standalone"),
             ("akkakv_version", SelfReport.Version),
             ("akkakv_node", node.Settings.Name),
+            ("os", Environment.OSVersion),
             ("arch_bits", 8 * IntPtr.Size),
             ("process_id", Environment.ProcessId),
             ("run_id", RunId[..24] + node.Self.Value.ToString("x16", CultureInfo.InvariantCulture)),
@@ -59,19 +64,28 @@ internal static class InfoCommand
     }
 
     private static (string, object)[] Clients(RedisServer server) =>
-        [("connected_clients", server.ConnectionCount), ("maxclients", server.Settings.Connections), ("blocked_clients", 0)];
+    [
+        ("connected_clients", server.ConnectionCount), ("maxclients", server.Settings.Connections),
+        ("blocked_clients", server.Services.Waiters.Count),
+    ];
 
     private static (string, object)[] Memory()
     {
-        var used = Environment.WorkingSet;
+        using var process = Process.GetCurrentProcess();
+        var (used, peak) = (process.WorkingSet64, Math.Max(process.WorkingSet64, process.PeakWorkingSet64));
         return
         [
             ("used_memory", used),
-            ("used_memory_human", FormattableString.Invariant($"{used / (1024.0 * 1024):F2}M")),
+            ("used_memory_human", Mebibytes(used)),
             ("used_memory_rss", used),
+            ("used_memory_peak", peak),
+            ("used_memory_peak_human", Mebibytes(peak)),
+            ("total_system_memory", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
             ("maxmemory", 0),
             ("maxmemory_policy", "noeviction"),
         ];
+
+        static string Mebibytes(long bytes) => FormattableString.Invariant($"{bytes / (1024.0 * 1024):F2}M");
     }
 
     private static (string, object)[] Stats(RedisServer server) =>
@@ -79,8 +93,35 @@ internal static class InfoCommand
         ("total_connections_received", server.AcceptedCount),
         ("total_commands_processed", server.CommandCount),
         ("rejected_connections", server.Meters[Rejection.Connections]),
+        ("total_net_input_bytes", server.Groups.Sum(group => group.Statistics.InputBytes)),
+        ("total_net_output_bytes", server.Groups.Sum(group => group.Statistics.OutputBytes)),
+        ("keyspace_hits", server.Services.Keys.Lookups.Hits),
+        ("keyspace_misses", server.Services.Keys.Lookups.Misses),
         ("evicted_keys", 0),
         ("client_output_buffer_limit_disconnections", server.Meters[Rejection.Output]),
+    ];
+
+    private static (string, object)[] CommandStats(RedisServer server)
+    {
+        var lines = new List<(string, object)>();
+        foreach (var command in CommandTable.All)
+        {
+            var all = server.Groups.Select(group => group.Statistics[command]).ToList();
+            var (calls, rejected, failed) = (all.Sum(one => one.Calls), all.Sum(one => one.RejectedCalls), all.Sum(one => one.FailedCalls));
+            if (calls + rejected == 0) continue;
+            var time = all.Sum(one => one.Duration.TotalMicroseconds);
+            var average = time / Math.Max(1, calls);
+            lines.Add(($"cmdstat_{command.Name}", FormattableString.Invariant(
+                $"calls={calls},usec={time:F0},usec_per_call={average:F2},rejected_calls={rejected},failed_calls={failed}")));
+        }
+
+        return [.. lines];
+    }
+
+    private static (string, object)[] Keyspace(RedisSession session) =>
+    [
+        .. session.Services.DatabaseSizes.Latest(session).Select(entry =>
+            ($"db{entry.Database}", $"keys={entry.Size.Keys},expires={entry.Size.Expiring},avg_ttl={entry.Size.AverageTimeToLive}")),
     ];
 
     private static (string, object)[] Cpu()

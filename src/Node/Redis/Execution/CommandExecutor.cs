@@ -3,7 +3,14 @@ namespace AkkaKv.Node;
 /// <summary>A command that may have several keys.</summary>
 internal sealed record MultiKeyCommand(
     string Name, int Arity, CommandTraits Traits, Func<IKeyScope, CommandArguments, ValueTask<RespValue>> Run)
-    : RedisCommand(Name, Arity, Traits);
+    : RedisCommand(Name, Arity, Traits)
+{
+    /// <summary>True if the command never works key by key. Its scope is then always a <see cref="KeyTransaction"/>.</summary>
+    public bool IsAtomic { get; init; }
+
+    /// <summary>Set if the command can wait for a key.</summary>
+    public BlockingRule? Blocking { get; init; }
+}
 
 /// <summary>A command that runs a script. Its arguments are the script, the number of keys, the keys and the script's own.</summary>
 /// <param name="Name">The name in lowercase.</param>
@@ -12,14 +19,17 @@ internal sealed record MultiKeyCommand(
 /// <param name="Run">Runs the script, again after each conflict. It completes on the calling event loop.</param>
 internal sealed record ScriptCommand(
     string Name, int Arity, CommandTraits Traits, Func<KeyTransaction, CommandArguments, ValueTask<RespValue>> Run)
-    : RedisCommand(Name, Arity, Traits)
+    : RedisCommand(Name, Arity, Traits | CommandTraits.UsesOtherKeys)
 {
+    private static readonly KeyPositions _keys = KeyPositions.Counted(2);
+
+    public override KeyPositions Keys => _keys;
+
     /// <summary>Runs once, when the connection starts or queues the command. Returns an error if the script cannot run.</summary>
     public Func<RedisSession, CommandArguments, RespValue?> Prepare { get; init; } = (_, _) => null;
 
     /// <summary>The number of keys that a call declares; 0 if the number is invalid.</summary>
-    public static int DeclaredKeys(CommandArguments arguments) =>
-        arguments.TryGetInteger(2, out var count) && count > 0 && count <= arguments.Count - 3 ? (int)count : 0;
+    public static int DeclaredKeys(CommandArguments arguments) => _keys.CountIn(arguments) ?? 0;
 }
 
 /// <summary>Runs a connection's commands. The caller has checked their arity and the login.</summary>
@@ -33,6 +43,7 @@ internal static class CommandExecutor
     {
         _ when IsQueued(session, command) => true,
         KeyCommand or ScriptCommand => true,
+        MultiKeyCommand { Blocking: { } rule } when rule.TimeoutOf(arguments) is not null => false,
         MultiKeyCommand => arguments.Count <= KeyByKey.Concurrency,
         { Name: "exec" } => session.Transaction.CanOverlap,
         _ => (command.Traits & CommandTraits.Concurrent) != 0,
@@ -43,10 +54,13 @@ internal static class CommandExecutor
     {
         _ when IsQueued(session, command) => new(session.Transaction.Queue(session, command, arguments)),
         KeyCommand single => session.Pipeline.RunAsync(new KeyCall(session, single, arguments)),
+        MultiKeyCommand { Blocking: { } rule } blocking when rule.TimeoutOf(arguments) is { } timeout =>
+            new BlockingCall(session, blocking, arguments).RunAsync(timeout),
         MultiKeyCommand multiple => session.Pipeline.RunAsync(new MultiKeyCall(session, multiple, arguments)),
         ScriptCommand script => script.Prepare(session, arguments) is { } error
             ? new(error)
             : session.Pipeline.RunAsync(new ScriptCall(session, script, arguments)),
+        { MayWrite: true } or { Traits: CommandTraits.Pipelined } when session.Pipeline.HasFailed => new(RedisFailures.Skipped),
         _ => ((SessionCommand)command).Run(session, arguments),
     };
 

@@ -82,10 +82,17 @@ internal abstract class KeyOperation(KeyAccess access) : IValueTaskSource<RespVa
     }
 
     /// <summary>Sends an error instead of the reply.</summary>
-    public virtual void Fail(RespValue error)
+    public void Fail(RespValue error)
     {
-        (_reply, _fault) = (error, null);
+        Reject(error);
         Complete();
+    }
+
+    /// <summary>Replaces the result of the last <see cref="ApplyAsync"/> with an error.</summary>
+    public void Reject(RespValue error)
+    {
+        DiscardResult();
+        (_reply, _fault) = (error, null);
     }
 
     RespValue IValueTaskSource<RespValue>.GetResult(short token) => _source.GetResult(token);

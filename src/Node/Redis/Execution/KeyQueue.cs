@@ -16,6 +16,7 @@ namespace AkkaKv.Node;
 /// depend on is known to have been chosen. The register remembers that for each write ID, so a failover loses no reply.</para>
 /// <para>After a conflict, the batch is applied again. The read is then a <see cref="Reserve"/>, which delays the other writers until the
 /// commit, so a batch cannot starve on a busy key.</para>
+/// <para>A batch that must load or write the pages of a collection runs as a <see cref="TransactedBatch"/> instead.</para>
 /// </remarks>
 internal sealed class KeyQueue(KeyQueues queues, byte[] key)
 {
@@ -46,6 +47,10 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
 
     /// <summary>The current attempt's share of the <see cref="LargeValueBudget"/>.</summary>
     private int _shareBytes;
+
+    /// <summary>True if the next batch must be a transaction.</summary>
+    private bool _needsTransaction;
+    private int _transactedLimit = BatchLimit;
 
     private int _reservingBatches;
     private int _reservationMilliseconds = ShortestReservationMilliseconds;
@@ -115,6 +120,9 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
             return new NotReady(Cluster.Ring is null ? "it has no ring yet" : "the consistency of the keys with this prefix is changing");
 
         if (isStrong && queues.IsUncertain(key) && await FenceAsync().ConfigureAwait(false) is { } unsettled) return unsettled;
+        if (_needsTransaction || (isStrong && _first!.Access != KeyAccess.Read && queues.Transactions?.IsWriting(key) == true))
+            return await TransactAsync().ConfigureAwait(false);
+
         var (read, readers, holdsValue) = _first!.Access == KeyAccess.Overwrite ? (null, 1, false) : PlanRead(isStrong);
         var response = read is null ? null : await Cluster.SendAsync(read).ConfigureAwait(false);
         if (response is RequestFailure unread) return unread;
@@ -139,6 +147,18 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         var outcome = await Cluster.SendAsync(write).ConfigureAwait(false);
         if (outcome is RequestTimeout && isStrong) outcome = await Cluster.ResolveAsync(write, sentAt).ConfigureAwait(false);
         return Finish(batch, outcome, wasReserved: read is Reserve { Duration.Ticks: > 0 });
+    }
+
+    private async ValueTask<RequestFailure?> TransactAsync()
+    {
+        var batch = new TransactedBatch(queues, key, _first!, _transactedLimit);
+        var failure = await batch.CommitAsync().ConfigureAwait(false);
+        var isTooLarge = failure is TooManyEntries or RequestTooLarge && batch.Count > 1;
+        _needsTransaction = isTooLarge || (failure is null && batch.HasWrittenPages);
+        _transactedLimit = isTooLarge ? batch.Count / 2 : Math.Min(2 * _transactedLimit, BatchLimit);
+        if (failure is RequestTimeout) Fail(Math.Max(1, batch.Count), failure, isSent: true);
+        for (var i = 0; i < batch.Count && failure is null; i++) Dequeue().Complete();
+        return isTooLarge || failure is RequestTimeout ? null : failure;
     }
 
     /// <summary>Ensures that a write with an unknown outcome has either taken effect or never will.</summary>
@@ -166,7 +186,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         var wantsReservation = level == ReadLevel.Revision || (mayWrite && _reservingBatches > 0);
         return isStrong && wantsReservation && CanReserve
             ? (Reservation(mayWrite ? _reservationMilliseconds : 0), count, holdsValue)
-            : (new Get(key) { OmitsMetadata = level == ReadLevel.Value || !isStrong }, count, holdsValue);
+            : (new Get(key) { OmitsMetadata = level == ReadLevel.Value || !isStrong, ReturnsHead = true }, count, holdsValue);
     }
 
     /// <summary>Applies operations from the front of the queue, and returns those that must wait for a commit.</summary>
@@ -179,11 +199,14 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         var (now, startedAt, valueBytesLimit) = (UnixMilliseconds, default(long?), Cluster.ValueBytesLimit);
         var (count, condition, operation) = (0, default(WriteCondition), _first!);
         var (replies, hash) = (default(ReplyBudget), default(HashValue));
+        var pages = queues.Transactions is { } engine ? new PageFinder(engine) : null;
         while (true)
         {
             var state = value.ToState(now, valueBytesLimit);
-            state.DecodedHash = hash;
+            (state.StoredKey, state.PageSource, state.DecodedHash) = (key, pages, hash);
+            queues.Lookups.Record(operation.Access, state);
             var isChanged = await queues.Slice.ApplyAsync(operation, state, version).ConfigureAwait(false);
+            if (_needsTransaction = pages?.HasRequests == true || (isChanged && NeedsTransaction(state))) return default;
             if (isChanged) value = KeySnapshot.Of(state);
             // An aborted transaction leaves changes that must not reach the next operation.
             hash = isChanged || !state.IsChanged ? state.DecodedHash : null;
@@ -247,6 +270,10 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         var operation = _first;
         for (var count = 0; operation is not null && count < BatchLimit; operation = operation.Next, count++) operation.DiscardResult();
     }
+
+    /// <summary>The first collection also needs one, because that makes the ring exclude the releases that would misread it.</summary>
+    private bool NeedsTransaction(KeyState changed) =>
+        changed.PageWrites is not null || (changed.HeadType is not null && queues.Transactions?.IsEnabled == false);
 
     private static bool NeedsStrongKey(KeyOperation operation) => operation.Access == KeyAccess.Update || operation.UsesVersion;
 

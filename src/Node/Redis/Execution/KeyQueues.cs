@@ -25,6 +25,8 @@ internal sealed class KeyQueues(IClusterClient cluster)
 
     public IClusterClient Cluster => cluster;
 
+    public TransactionEngine? Transactions { get; set; }
+
     /// <summary>The number of keys with operations in progress.</summary>
     public int Count => _queues.Count;
 
@@ -32,6 +34,8 @@ internal sealed class KeyQueues(IClusterClient cluster)
     public ByteBudget UncommittedReplies { get; } = new(2L * ReplyBudget.BytesLimit);
 
     public LargeValueBudget LargeValues { get; } = new();
+
+    public LookupCounts Lookups { get; } = new();
 
     public TimeSlice Slice { get; } = new();
 

@@ -57,6 +57,7 @@ internal readonly record struct KeySnapshot(bool Exists, ReadOnlyMemory<byte> Va
             Condition = condition,
             WriteId = id,
             OmitsMetadata = true,
+            IsFromNode = CollectionTypes.IsReserved(ContentType),
         }
         : new Delete(key) { Condition = condition, WriteId = id, OmitsMetadata = true };
 }

@@ -51,6 +51,9 @@ internal sealed class KeyTransaction(
     /// <summary>Gives access to any key; null if the run is limited to one.</summary>
     public ViewKeys? View { get; init; }
 
+    /// <summary>Finds the pages of the keys; null on a node without transactions.</summary>
+    public PageFinder? Pages { get; init; }
+
     /// <summary>True if the run was aborted because it is limited to one key.</summary>
     public bool NeedsSeveralKeys { get; private set; }
 
@@ -73,7 +76,7 @@ internal sealed class KeyTransaction(
             null => ScriptCallErrors.Unknown(arguments.Count == 0 ? "" : arguments.Excerpt(0)),
             _ when !command.AcceptsCount(arguments.Count) => _wrongArity,
             KeyCommand or MultiKeyCommand when IsReadOnly && (command.Traits & CommandTraits.Write) != 0 => _readOnly,
-            KeyCommand or MultiKeyCommand => Run(command, arguments),
+            KeyCommand or MultiKeyCommand => RunWithPages(command, arguments),
             SessionCommand { Name: "ping" or "echo" or "time" } keyless => ResultOf(keyless.Run(Session, arguments)),
             SessionCommand { Name: "select" } => Select(arguments),
             SessionCommand { Name: "publish" or "spublish" } publish => IsReadOnly ? _readOnly : Publish(publish, arguments),
@@ -103,6 +106,13 @@ internal sealed class KeyTransaction(
         }
 
         return reply;
+    }
+
+    /// <summary>Redis would have run a command that exceeds a limit of AkkaKv, so its <c>EXEC</c> must change nothing.</summary>
+    public void AbortIfIncomplete(RespValue[] replies)
+    {
+        if (_hasEffects && Array.Find(replies, reply => reply.IsUnsupported) is { IsError: true } error)
+            Abort(RespValue.Error($"{Encoding.UTF8.GetString(error.Bytes.Span).TrimEnd('.')}. The transaction changed nothing."));
     }
 
     /// <summary>Selects the database of the following commands, without changing the connection's.</summary>
@@ -164,7 +174,20 @@ internal sealed class KeyTransaction(
         ? Defer(command, arguments, place: -1)
         : Abort(RespValue.Error($"ERR The script published more than {CommandBudget.Limits}. Nothing was changed."));
 
-    private RespValue Run(
+    /// <summary>A command that lacks a page has changed nothing, so it can be repeated once the page is loaded.</summary>
+    private RespValue RunWithPages(RedisCommand command, CommandArguments arguments)
+    {
+        // An earlier command of the same EXEC lacked a page, so the whole run must be repeated.
+        if (Pages is { HasRequests: true }) return Abort(CollectionCommand.MissingPage);
+        while (true)
+        {
+            var reply = Run(command, arguments);
+            if (Pages is not { HasRequests: true }) return reply;
+            if (!ScriptWorkers.IsCurrentThread || !Pages.TryLoadRequests()) return Abort(CollectionCommand.MissingPage);
+        }
+    }
+
+    public RespValue Run(
         int database, ReadOnlySpan<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,
         CommandArguments arguments)
     {

@@ -21,14 +21,14 @@ internal static class MultiKeyCommands
         new MultiKeyCommand("mget", -2, Reads, GetAsync) { Keys = _all },
         new MultiKeyCommand("mset", -3, Writes, SetAsync) { Keys = _pairs },
         new MultiKeyCommand("msetnx", -3, Writes, SetIfMissingAsync) { Keys = _pairs },
-        new MultiKeyCommand("msetex", -4, Writes, SetWithOptionsAsync),
+        new MultiKeyCommand("msetex", -4, Writes, SetWithOptionsAsync) { Keys = KeyPositions.Counted(1, step: 2) },
         new MultiKeyCommand("lcs", -3, Reads, CompareAsync) { Keys = _two },
         // These write after they have read, so a later command must not start meanwhile.
         new MultiKeyCommand("copy", -3, CommandTraits.Write, CopyAsync) { Keys = _two },
         new MultiKeyCommand("bitop", -4, CommandTraits.Write, CombineBitsAsync) { Keys = new KeyPositions(2, -1) },
         new MultiKeyCommand("rename", 3, Writes, (scope, names) => RenameAsync(scope, names, replaces: true)) { Keys = _two },
         new MultiKeyCommand("renamenx", 3, Writes, (scope, names) => RenameAsync(scope, names, replaces: false)) { Keys = _two },
-        new MultiKeyCommand("move", 3, Writes, MoveAsync) { Keys = new KeyPositions(1, 1) },
+        new MultiKeyCommand("move", 3, Writes | CommandTraits.UsesOtherKeys, MoveAsync) { Keys = new KeyPositions(1, 1) },
         new MultiKeyCommand("swapdb", 3, Writes, (scope, _) => new(CrossSlot(scope))),
     ];
 
@@ -54,7 +54,7 @@ internal static class MultiKeyCommands
 
     private static ValueTask<RespValue> GetAsync(IKeyScope scope, CommandArguments arguments) =>
         new KeyByKey(scope, arguments, 1, arguments.Count - 1)
-            .RunAsync(KeyAccess.Read, static (key, _) => key.IsHash ? RespValue.Null : StringCommands.Get(key));
+            .RunAsync(KeyAccess.Read, static (key, _) => key.IsCollection ? RespValue.Null : StringCommands.Get(key));
 
     private static async ValueTask<RespValue> SetAsync(IKeyScope scope, CommandArguments arguments)
     {
@@ -114,7 +114,7 @@ internal static class MultiKeyCommands
 
     private static async ValueTask<RespValue> CompareAsync(IKeyScope scope, CommandArguments arguments)
     {
-        var values = await new KeyByKey(scope, arguments, 1, 2).RunAsync(KeyAccess.Read, static (key, _) => key.IsHash
+        var values = await new KeyByKey(scope, arguments, 1, 2).RunAsync(KeyAccess.Read, static (key, _) => key.IsCollection
             ? RespValue.Error("ERR The specified keys must contain string values")
             : RespValue.Bulk(key.Value)).ConfigureAwait(false);
         return values.IsError ? values : Lcs.Run(values.Items[0].Bytes.Span, values.Items[1].Bytes.Span, arguments);
@@ -136,23 +136,27 @@ internal static class MultiKeyCommands
 
     /// <summary>Returns 1, or 0 if the source is missing or the target may not be replaced.</summary>
     private static async ValueTask<RespValue> CopyValueAsync(
-        IKeyScope scope, ReadOnlyMemory<byte> name, int database, ReadOnlyMemory<byte> target, bool replaces)
+        IKeyScope scope, ReadOnlyMemory<byte> name, int database, ReadOnlyMemory<byte> target, bool replaces, bool isMove = false)
     {
         if (database == scope.Database && name.Span.SequenceEqual(target.Span)) return _sameObject;
         var access = replaces ? KeyAccess.Overwrite : KeyAccess.Update;
         if (scope.Check(database, target, access) is { } denied) return denied;
-        var source = default(KeySnapshot);
+        var source = default(KeyState);
         var read = await scope.RunAsync(scope.Database, name, KeyAccess.Read, (key, _) =>
         {
-            source = KeySnapshot.Of(key);
+            source = key.Copy();
             return RespValue.Integer(0);
         }).ConfigureAwait(false);
-        return read.IsError || !source.Exists ? read : await scope.RunAsync(database, target, access, (key, _) =>
+        if (read.IsError || !source!.Exists) return read;
+        if (source.HeadType is not null && !IsAtomic(scope)) return CrossSlot(scope);
+        return await scope.RunAsync(database, target, access, (key, _) => CollectionCommand.Guard(Take, key, _)).ConfigureAwait(false);
+
+        RespValue Take(KeyState key, CommandArguments _)
         {
             if (key.Exists && !replaces) return RespValue.Integer(0);
-            key.Set(source.Value, source.ContentType, source.ExpiresAt);
+            key.Take(source, isMove);
             return RespValue.Integer(1);
-        }).ConfigureAwait(false);
+        }
     }
 
     private static async ValueTask<RespValue> CombineBitsAsync(IKeyScope scope, CommandArguments arguments)
@@ -192,7 +196,7 @@ internal static class MultiKeyCommands
     private static async ValueTask<RespValue> MoveValueAsync(
         IKeyScope scope, ReadOnlyMemory<byte> name, int database, ReadOnlyMemory<byte> target, bool replaces)
     {
-        var copied = await CopyValueAsync(scope, name, database, target, replaces).ConfigureAwait(false);
+        var copied = await CopyValueAsync(scope, name, database, target, replaces, isMove: true).ConfigureAwait(false);
         return copied.IsError || copied.Number == 0 ? copied : await scope.RunAsync(scope.Database, name, KeyAccess.Delete, (key, _) =>
         {
             key.Delete();

@@ -124,7 +124,8 @@ internal sealed class MultiKeyTransaction(RedisServices services)
     {
         services.Keys.ReleaseReply(ref _replyBytes);
         _results.Clear();
-        var (keys, pacer, time) = (new ViewKeys(view, services.Cluster), new LoopPacer(services.Cluster), services.Cluster.Time);
+        var keys = new ViewKeys(view, services.Keys);
+        var (pacer, time) = (new LoopPacer(services.Cluster), services.Cluster.Time);
         var startedAt = time.GetTimestamp();
         foreach (var plan in _plans)
         {
@@ -145,8 +146,9 @@ internal sealed class MultiKeyTransaction(RedisServices services)
         var changed = plan.Watched?.Tags!.Count(watched => view.Read(watched.Key).Tag != watched.Value);
         if (changed > 0) return (null, RespValue.NullArray);
 
-        var run = new KeyTransaction(plan) { View = keys };
+        var run = new KeyTransaction(plan) { View = keys, Pages = keys.Pages };
         var reply = await plan.Body(run).ConfigureAwait(false);
+        if (keys.Pages.SubmitRequests()) run.Abort(CollectionCommand.MissingPage);
         if (!run.IsAborted && !services.Keys.TryHoldReply(reply, ref _replyBytes)) run.Abort(RedisFailures.TooManyReplies);
         keys.EndCall(isKept: !run.IsAborted);
         return (run, run.Error ?? reply);

@@ -89,12 +89,6 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
         base.Complete();
     }
 
-    public override void Fail(RespValue error)
-    {
-        _run = null;
-        base.Fail(error);
-    }
-
     public override void DiscardResult()
     {
         _run = null;
@@ -106,7 +100,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     {
         DiscardResult();
         if (plan.Watched?.Version.DiffersFrom(version) == true) return (RespValue.NullArray, false);
-        var run = _run = new KeyTransaction(plan, key, state, writeError);
+        var run = _run = new KeyTransaction(plan, key, state, writeError) { Pages = state.PageSource as PageFinder };
         var reply = await plan.Body(run).ConfigureAwait(false);
         if (!run.IsAborted && !Queues.TryHoldReply(reply, ref _replyBytes)) run.Abort(RedisFailures.TooManyReplies);
         return run.IsAborted ? default : (reply, true);

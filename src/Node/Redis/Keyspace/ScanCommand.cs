@@ -69,8 +69,8 @@ internal static class ScanCommand
             }
             else if (args.Is(i, "type"u8))
             {
-                filter = filter with { IsHash = args.Is(i + 1, "hash"u8) };
-                isKnownType = args.Is(i + 1, "hash"u8) || args.Is(i + 1, "string"u8);
+                filter = filter with { Type = args.Word(i + 1) };
+                isKnownType = filter.Type == "string" || Enum.GetValues<CollectionType>().Any(type => type.Name() == filter.Type);
             }
             else
             {

@@ -6,8 +6,8 @@ namespace AkkaKv.Node;
 /// <summary>Selects the keys of one database by pattern and type. Pure.</summary>
 /// <param name="Database">The database's prefix.</param>
 /// <param name="Pattern">The glob pattern; null for all keys.</param>
-/// <param name="IsHash">True for only hashes, false for only strings, and null for both.</param>
-internal sealed record ScanFilter(ReadOnlyMemory<byte> Database, ReadOnlyMemory<byte>? Pattern, bool? IsHash = null)
+/// <param name="Type">The name of a type; null for all.</param>
+internal sealed record ScanFilter(ReadOnlyMemory<byte> Database, ReadOnlyMemory<byte>? Pattern, string? Type = null)
 {
     /// <summary>Enough for any ordinary pattern on a page of the longest keys.</summary>
     private const long StepsPerPage = 8 * 1024 * 1024;
@@ -31,7 +31,7 @@ internal sealed record ScanFilter(ReadOnlyMemory<byte> Database, ReadOnlyMemory<
         foreach (var (key, row) in page)
         {
             var name = key[Database.Length..];
-            if (IsHash is { } isHash && isHash != (KeySnapshot.Of(row).ContentType == HashValue.ContentType)) continue;
+            if (Type is not null && Type != InspectionCommands.TypeOf(KeySnapshot.Of(row).ContentType)) continue;
             if (Pattern is not { } pattern || Glob.IsMatch(pattern.Span, name.Span, ref steps)) names.Add(RespValue.Bulk(name));
         }
 

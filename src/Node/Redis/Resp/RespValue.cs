@@ -21,6 +21,9 @@ internal enum RespKind : byte
 
     /// <summary>Alternating keys and values; an array of pairs in RESP3, and a flat array in RESP2.</summary>
     Pairs,
+
+    /// <summary>Alternating keys and values; a map in RESP3, and an array of pairs in RESP2.</summary>
+    NestedMap,
     Set,
 
     /// <summary>An out-of-band message; an array in RESP2.</summary>
@@ -97,6 +100,8 @@ internal readonly struct RespValue
     public static RespValue Map(params RespValue[] keysAndValues) => new(RespKind.Map, items: keysAndValues);
 
     public static RespValue Pairs(params RespValue[] keysAndValues) => new(RespKind.Pairs, items: keysAndValues);
+
+    public static RespValue NestedMap(params RespValue[] keysAndValues) => new(RespKind.NestedMap, items: keysAndValues);
 
     public static RespValue Set(params RespValue[] items) => new(RespKind.Set, items: items);
 

@@ -19,6 +19,7 @@ internal static class RespWriter
         var isResp3 = protocol == 3;
         var bytes = value.Bytes.Span;
         var items = value.Items;
+        var isPaired = value.Kind == (isResp3 ? RespKind.Pairs : RespKind.NestedMap);
         switch (value.Kind)
         {
             case RespKind.Null or RespKind.NullArray:
@@ -42,10 +43,10 @@ internal static class RespWriter
             case RespKind.Bulk or RespKind.Verbatim or RespKind.Double:
                 WriteString(output, '$', default, bytes);
                 return;
-            case RespKind.Map when isResp3:
+            case RespKind.Map or RespKind.NestedMap when isResp3:
                 WriteHeader(output, '%', items.Length / 2);
                 break;
-            case RespKind.Pairs when isResp3:
+            case RespKind.Pairs or RespKind.NestedMap when isPaired:
                 WriteHeader(output, '*', items.Length / 2);
                 break;
             case RespKind.Set or RespKind.Push when isResp3:
@@ -58,7 +59,7 @@ internal static class RespWriter
 
         for (var index = 0; index < items.Length; index++)
         {
-            if (isResp3 && value.Kind == RespKind.Pairs && index % 2 == 0) WriteHeader(output, '*', 2);
+            if (isPaired && index % 2 == 0) WriteHeader(output, '*', 2);
             Write(output, items[index], protocol);
         }
     }

@@ -2,10 +2,12 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// The threads that run scripts, so that no script can delay the event loop or the thread pool. They start on demand and end when they
-/// are idle. A worker never waits for another thread while it runs a script. Thread-safe.
+/// are idle. While it runs a script, a worker waits only for the pages of collections, and only briefly. Thread-safe.
 /// </summary>
 internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time)
 {
+    private const string ThreadName = "akkakv-script";
+
     private static readonly TimeSpan _idleTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly ScriptOutcome _busy = new(
@@ -18,6 +20,8 @@ internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time)
     private readonly Queue<Job> _queue = [];
     private readonly List<LuaSandbox> _sandboxes = [];
     private int _idleThreads;
+
+    public static bool IsCurrentThread => Thread.CurrentThread.Name == ThreadName;
 
     /// <summary>Runs work in a free sandbox. The task completes on the worker's thread, so its continuation must be brief.</summary>
     public Task<ScriptOutcome> RunAsync(Func<LuaSandbox, ScriptOutcome> work)
@@ -47,7 +51,7 @@ internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time)
     private void StartThread()
     {
         var sandbox = new LuaSandbox(settings, time);
-        new Thread(() => Work(sandbox), LuaSandbox.StackBytes) { Name = "akkakv-script", IsBackground = true }.UnsafeStart();
+        new Thread(() => Work(sandbox), LuaSandbox.StackBytes) { Name = ThreadName, IsBackground = true }.UnsafeStart();
         _sandboxes.Add(sandbox);
     }
 

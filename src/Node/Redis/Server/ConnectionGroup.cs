@@ -28,6 +28,8 @@ internal sealed class ConnectionGroup(RedisServer server, int index, ByteBudget 
     /// <summary>Null on the router's loop, which uses the key queues directly.</summary>
     public KeyQueueLink? KeyLink => Loop == server.Services.Cluster.Loop ? null : field ??= new KeyQueueLink(Loop, server.Services.Keys);
 
+    public CommandStatistics Statistics { get; } = new();
+
     public ByteBudget Input => input;
 
     public ByteBudget Output => output;

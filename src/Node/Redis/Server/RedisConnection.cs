@@ -74,6 +74,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     public bool IsClosed => _socket.IsClosed;
 
+    public bool HasClientLeft => _isEnding || _socket.HasPeerClosed();
+
     public bool IsIdle => _replies.IsEmpty && UnsentBytes == 0;
 
     private AccessControl Access => _server.Services.Node.Context.Access;
@@ -125,6 +127,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var before = output.Length;
         RespWriter.Write(output, reply, Session.Protocol);
         var written = output.Length - before;
+        _group.Statistics.OutputBytes += written;
         if (_turnLeft > 0) _turnLeft = (int)Math.Max(0, _turnLeft - (written / 1024));
         _server.OutputLimiter.Enforce();
         return written;
@@ -133,6 +136,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     /// <summary>Continues later in this iteration, if the connection has paused or is ending.</summary>
     public void ScheduleResume()
     {
+        if (!_socket.HasUnread) ForgetFailureIfDrained();
         if (_isResumeScheduled || !(_isEnding || _next is not null || _socket.HasUnread || _socket.IsInputEnded)) return;
         _isResumeScheduled = true;
         _group.Loop.Post(static connection => ((RedisConnection)connection).Resume(), this);
@@ -177,6 +181,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         }
 
         _receivedBytes += input.Length - rest.Length;
+        _group.Statistics.InputBytes += input.Length - rest.Length;
+        if (rest.IsEmpty) ForgetFailureIfDrained();
         return _isEnding ? input.Length : input.Length - rest.Length;
     }
 
@@ -220,6 +226,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             error = RespParser.OutOfMemory;
         }
 
+        if (command is not null) _group.Statistics[command].RejectedCalls++;
         error = TransactionCommands.Reject(Session.Transaction, command, error);
         ReleaseTransaction();
         _group.Input.Return(parsed.Bytes);
@@ -247,9 +254,18 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private static bool HasShortReply(RedisCommand command, CommandArguments arguments) => command switch
     {
         ScriptCommand or { Name: "getset" or "getex" or "getdel" or "hgetdel" } => false,
+        MultiKeyCommand { IsAtomic: true } or { Name: "lpop" or "rpop" or "spop" or "zpopmin" or "zpopmax" or "xclaim" or "xautoclaim" } =>
+            false,
         { Name: "set" } => arguments.Count == 3 || SetOptions.Parse(arguments, 3) is not { ReturnsOldValue: true },
         _ => command.Traits.HasFlag(CommandTraits.Write),
     };
+
+    /// <summary>The input that has already arrived was sent before the client could know of the failure.</summary>
+    private void ForgetFailureIfDrained()
+    {
+        if (Session.Pipeline.HasFailed && _replies.IsEmpty && _next is null && !_parser.IsInCommand && !_socket.HasBufferedInput)
+            Session.Pipeline.HasFailed = false;
+    }
 
     private bool IsQueued(RedisCommand command) => CommandExecutor.IsQueued(Session, command);
 

@@ -34,6 +34,7 @@ internal sealed class RedisServer
             Node = node,
             Transactions = node.Transactions.Engine,
             OrdersPipelines = settings.OrdersPipelines,
+            Waiters = new KeyWaiters(node.Transactions.Engine.Environment, new WatchSignals(node.Watches, routerLoop).Start),
             Server = this,
             PubSub = new PubSub(routerLoop, node.Channels, settings, Meters),
             Scripts = new ScriptService(settings.Scripts),

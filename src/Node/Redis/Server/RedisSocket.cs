@@ -72,6 +72,9 @@ internal sealed class RedisSocket : ISocketHandler
 
     public bool HasUnread => _unread.Count > 0;
 
+    /// <summary>True if the operating system holds input.</summary>
+    public bool HasBufferedInput => !IsClosed && _pump.Socket.Available > 0;
+
     /// <summary>True once the client has closed its side. It may still be reading.</summary>
     public bool IsInputEnded { get; private set; }
 
@@ -80,6 +83,15 @@ internal sealed class RedisSocket : ISocketHandler
     public bool IsClosed => _pump.IsClosed;
 
     public void Start() => _pump.Start();
+
+    /// <summary>While input is unread, the socket is not read to its end, so this asks Linux for the state of the connection.</summary>
+    public bool HasPeerClosed()
+    {
+        const int TcpInfo = 11, Established = 1;
+        if (IsInputEnded || IsClosed || !HasUnread || !OperatingSystem.IsLinux()) return IsInputEnded || IsClosed;
+        Span<byte> state = stackalloc byte[1];
+        return _pump.Socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, state) == 1 && state[0] != Established;
+    }
 
     /// <summary>Returns the buffer for output, which is sent at the end of the iteration.</summary>
     public OutputBuffer BeginWrite()

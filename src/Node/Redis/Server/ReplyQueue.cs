@@ -75,6 +75,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     {
         var entry = Enqueue();
         (entry.Overlap, entry.CommandBytes) = (overlap, parsed.Bytes);
+        (entry.Counters, entry.StartedAt) = (group.Statistics[command], Time.GetTimestamp());
         Count(entry, 1);
         entry.Run(connection.Session, command, parsed.Arguments);
     }
@@ -103,6 +104,9 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     private void Finish(Entry entry)
     {
         entry.IsDone = true;
+        entry.Counters!.Calls++;
+        entry.Counters.Duration += Time.GetElapsedTime(entry.StartedAt);
+        if (entry.Reply.IsError) entry.Counters.FailedCalls++;
         if (entry == _first)
         {
             WriteFinished();
@@ -165,6 +169,8 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
 
     private EventLoop Loop => group.Loop;
 
+    private TimeProvider Time => group.Server.Services.Cluster.Time;
+
     private RespValue Fail(Exception e) => group.Server.ReportFailure(e);
 
     /// <summary>A command in flight or a message, as a node of the queue.</summary>
@@ -183,6 +189,10 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
         public Overlap? Overlap { get; set; }
 
         public int CommandBytes { get; set; }
+
+        public CommandStatistics.Counters? Counters { get; set; }
+
+        public long StartedAt { get; set; }
 
         public long HeldBytes { get; set; }
 

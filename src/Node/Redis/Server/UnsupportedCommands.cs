@@ -5,23 +5,11 @@ namespace AkkaKv.Node;
 /// <summary>The Redis commands that AkkaKv does not have. Their error says so, instead of suggesting a misspelled name.</summary>
 internal static class UnsupportedCommands
 {
-    private const string DataTypes = "Only strings and hashes can be stored.";
+    private const string DataTypes = "It stores strings, hashes, lists, sets, sorted sets and streams.";
 
     private static readonly FrozenDictionary<string, string> _reasons = new (string Reason, string Names)[]
     {
-        ($"AkkaKv has no lists. {DataTypes}",
-            "blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop lpop lpos lpush lpushx lrange lrem lset ltrim rpop "
-            + "rpoplpush rpush rpushx"),
-        ($"AkkaKv has no sets. {DataTypes}",
-            "sadd scard sdiff sdiffstore sinter sintercard sinterstore sismember smembers smismember smove spop srandmember srem sscan "
-            + "sunion sunionstore"),
-        ($"AkkaKv has no sorted sets. {DataTypes}",
-            "bzmpop bzpopmax bzpopmin zadd zcard zcount zdiff zdiffstore zincrby zinter zintercard zinterstore zlexcount zmpop zmscore "
-            + "zpopmax zpopmin zrandmember zrange zrangebylex zrangebyscore zrangestore zrank zrem zremrangebylex zremrangebyrank "
-            + "zremrangebyscore zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion zunionstore"),
-        ($"AkkaKv has no lists, sets or sorted sets. {DataTypes}", "sort sort_ro"),
-        ($"AkkaKv has no streams. {DataTypes}",
-            "xack xackdel xadd xautoclaim xclaim xdel xdelex xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim"),
+        ("Use XACK and XDEL.", "xackdel xdelex"),
         ($"AkkaKv has no geospatial indexes. {DataTypes}",
             "geoadd geodist geohash geopos georadius georadius_ro georadiusbymember georadiusbymember_ro geosearch geosearchstore"),
         ($"AkkaKv has no HyperLogLogs. {DataTypes}", "pfadd pfcount pfdebug pfmerge pfselftest"),

@@ -11,11 +11,12 @@ internal sealed class ReservedPrefixKeys
     /// <summary>Counting stops at this number.</summary>
     public const int Limit = 1_000;
 
-    /// <summary>The prefix without the Redis cursors, of which there may be many.</summary>
+    /// <summary>The prefix without the Redis cursors and the keys of transactions, of which there may be many.</summary>
     private static readonly (byte[] From, byte[] Until)[] Ranges =
     [
         ([.. "\0akkakv/"u8], [.. "\0akkakv/redis/cursor/"u8]),
-        ([.. "\0akkakv/redis/cursor0"u8], [.. "\0akkakv0"u8]),
+        ([.. "\0akkakv/redis/cursor0"u8], [.. "\0akkakv/txn/"u8]),
+        ([.. "\0akkakv/txn0"u8], [.. "\0akkakv0"u8]),
     ];
 
     private volatile int _count;

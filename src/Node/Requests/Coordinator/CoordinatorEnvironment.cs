@@ -63,6 +63,9 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>Sends a read to this node's router. The callback runs later, like any other event of the coordinator.</summary>
     public Action<Get, Action<ClientReply>> ReadThroughRouter { get; init; } = (_, _) => { };
 
+    /// <summary>Calls <see cref="CollectionAccess.PresentAsync"/> for a key and its head. The callback runs later, too.</summary>
+    public Action<ScanRow, TimeSpan, Action<ClientReply>> PresentCollection { get; init; } = (_, _, _) => { };
+
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }
 

@@ -88,6 +88,13 @@ internal abstract class Operation
     /// <summary>The owners have changed, so the current step must be repeated.</summary>
     protected abstract void OnRingChanged();
 
+    /// <summary>Passes on the response to a read, with JSON in place of a collection's head, unless the operation ends first.</summary>
+    protected void Present(ReadOnlyMemory<byte> key, Found head, Action<ClientReply> then) => Coordinator.Environment.PresentCollection(
+        new ScanRow(key, head), TimeSpan.FromMilliseconds(Math.Max(1, Deadline - Coordinator.Now)), reply =>
+        {
+            if (IsInFlight) then(reply);
+        });
+
     /// <summary>Responds to the client and ends the operation.</summary>
     protected void RespondAndEnd(ClientReply reply) => Coordinator.RespondAndEnd(this, reply);
 }

@@ -47,7 +47,7 @@ internal sealed class StrongOperation : Operation
             else request = write with { Condition = With(write.Condition, context.PurgeNumber) };
         }
 
-        _call = new RegisterCall(request, reply => RespondAndEnd(Explained(reply)), register => ContextOf(Ring, _token, register))
+        _call = new RegisterCall(request, Respond, register => ContextOf(Ring, _token, register))
         {
             Seen = seen,
             Deadline = Deadline,
@@ -84,6 +84,13 @@ internal sealed class StrongOperation : Operation
         WriteConditionKind.None or WriteConditionKind.Exists => new WriteCondition(WriteConditionKind.ETagIs, Register.ETagOf(seen)),
         _ => condition,
     };
+
+    private void Respond(ClientReply reply)
+    {
+        reply = Explained(reply);
+        if (_request is not Get { ReturnsHead: false } || !CollectionAccess.IsHead(reply as Found)) RespondAndEnd(reply);
+        else Present(_request.Key, (Found)reply, RespondAndEnd);
+    }
 
     private ClientReply Explained(ClientReply reply) => reply switch
     {

@@ -4,11 +4,15 @@ namespace AkkaKv.Node;
 
 /// <summary>One run of a batch of transactions, in order, on the keys that have been loaded. It collects their reads and writes.</summary>
 /// <param name="loaded">The keys that the attempt has read.</param>
+/// <param name="pages">The pages that the attempt has loaded. They need no validation, because their head has their checksums.</param>
 /// <param name="ring">The ring.</param>
 /// <param name="now">Unix time in milliseconds.</param>
-internal sealed class BatchRun(IReadOnlyDictionary<ReadOnlyMemory<byte>, KeyRead> loaded, Ring ring, long now)
+internal sealed class BatchRun(
+    IReadOnlyDictionary<ReadOnlyMemory<byte>, KeyRead> loaded, IReadOnlyDictionary<ReadOnlyMemory<byte>, StoredValue?> pages, Ring ring,
+    long now)
 {
     private bool _hasGuessedRevision;
+    private int _writtenPages;
 
     public Ring Ring => ring;
 
@@ -23,6 +27,12 @@ internal sealed class BatchRun(IReadOnlyDictionary<ReadOnlyMemory<byte>, KeyRead
     /// <summary>Each written key's last value, and the number of transactions that wrote it.</summary>
     public Dictionary<ReadOnlyMemory<byte>, (StoredValue? Value, uint Changes)> Writes { get; } = new(KeyComparer.Instance);
 
+    /// <summary>The pages that the run lacked, and that have not been loaded.</summary>
+    public HashSet<ReadOnlyMemory<byte>> RequestedPages { get; } = new(KeyComparer.Instance);
+
+    /// <summary>True if a loaded page did not match its parent. Either the head has changed, or the collection is damaged.</summary>
+    public bool HasMismatchedPage { get; private set; }
+
     public long WriteBytes { get; private set; }
 
     /// <summary>For each transaction that has run, why it cannot commit; usually null.</summary>
@@ -30,12 +40,14 @@ internal sealed class BatchRun(IReadOnlyDictionary<ReadOnlyMemory<byte>, KeyRead
 
     /// <summary>Set if the transactions together exceed the limits of one.</summary>
     public RequestFailure? Excess =>
-        Math.Max(Reads.Count, Writes.Count) is > Transaction.MaximumKeys and var keys ? new TooManyEntries(keys, Transaction.MaximumKeys)
+        Math.Max(Reads.Count, Writes.Count - _writtenPages) is > Transaction.MaximumKeys and var keys
+            ? new TooManyEntries(keys, Transaction.MaximumKeys)
+        : _writtenPages > Transaction.MaximumPages ? new TooManyEntries(_writtenPages, Transaction.MaximumPages)
         : WriteBytes > Transaction.MaximumWriteBytes ? new RequestTooLarge(WriteBytes, Transaction.MaximumWriteBytes)
         : null;
 
     /// <summary>True if the run would be the same now that the <see cref="Guessed"/> keys are loaded.</summary>
-    public bool HasGuessedRight => !_hasGuessedRevision && Guessed.TrueForAll(key => loaded[key].Value is null);
+    public bool HasGuessedRight => !_hasGuessedRevision && RequestedPages.Count == 0 && Guessed.TrueForAll(key => loaded[key].Value is null);
 
     public async ValueTask RunAsync(Transaction transaction)
     {
@@ -60,6 +72,16 @@ internal sealed class BatchRun(IReadOnlyDictionary<ReadOnlyMemory<byte>, KeyRead
         var (previous, changes) = Writes.GetValueOrDefault(key);
         WriteBytes += (value?.Bytes.Length ?? 0) - (previous?.Bytes.Length ?? 0);
         Writes[key] = (value, changes + 1);
+        if (changes == 0 && CollectionKeys.Contains(key.Span)) _writtenPages++;
+    }
+
+    public StoredValue? FindPage(ReadOnlyMemory<byte> key) =>
+        Writes.TryGetValue(key, out var write) ? write.Value : pages.GetValueOrDefault(key);
+
+    public void RequestPage(ReadOnlyMemory<byte> key)
+    {
+        if (pages.ContainsKey(key)) HasMismatchedPage = true;
+        else RequestedPages.Add(key);
     }
 
     private KeyRead? Stored(ReadOnlyMemory<byte> key)

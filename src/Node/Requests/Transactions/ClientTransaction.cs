@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// The transaction also writes its writer's <em>receipt</em>: the stamp and the response. A retry finds it there. Receipts expire, so a
 /// request whose receipt may be gone is not run.
 /// </remarks>
-internal sealed class ClientTransaction(Transact request, IClusterClient cluster)
+internal sealed class ClientTransaction(Transact request, TransactionEngine engine)
 {
     private static readonly long WindowMilliseconds = (long)Transact.RetryWindow.TotalMilliseconds;
 
@@ -33,7 +33,7 @@ internal sealed class ClientTransaction(Transact request, IClusterClient cluster
 
     public ValueTask RunAsync(TransactionView view)
     {
-        Reply = !request.IsReadOnly && cluster.ClockFault is { } fault ? fault
+        Reply = !request.IsReadOnly && engine.Environment.Cluster.ClockFault is { } fault ? fault
             : _receiptKey is null ? Evaluate(view)
             : EvaluateOnce(view, _receiptKey, request.WriteId!.Value);
         return ValueTask.CompletedTask;
@@ -41,9 +41,14 @@ internal sealed class ClientTransaction(Transact request, IClusterClient cluster
 
     private ClientReply Evaluate(TransactionView view)
     {
-        var reply = TransactionEvaluator.Run(request, view);
+        var pages = new PageFinder(engine, view);
+        var reply = CollectionAccess.Guard(pages, () => TransactionEvaluator.Run(request, view, Present));
         if (reply is RequestFailure) view.DiscardWrites();
         return reply;
+
+        StoredValue Present(StoredValue value) => pages.Open(value) is { } collection
+            ? CollectionElements.Present(collection, collection.ElementBytesLimit) with { ExpiresAt = value.ExpiresAt }
+            : value;
     }
 
     private ClientReply EvaluateOnce(TransactionView view, byte[] receiptKey, WriteId id)

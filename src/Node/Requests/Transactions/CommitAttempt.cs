@@ -20,6 +20,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private const int FinishMilliseconds = 500;
 
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyRead> _loaded = new(KeyComparer.Instance);
+    private readonly Dictionary<ReadOnlyMemory<byte>, StoredValue?> _pages = new(KeyComparer.Instance);
 
     /// <summary>The keys that may have an intent of this attempt.</summary>
     private readonly HashSet<ReadOnlyMemory<byte>> _staged = new(KeyComparer.Instance);
@@ -27,6 +28,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private readonly ulong _startedAt = isLocking ? batch.Min(member => member.StartedAt) : 0;
     private DecisionKey? _decision;
     private long _readBytes;
+    private long _pageBytes;
     private long _writeBytes;
 
     public static TransactionAborted Contended { get; } = new("its keys were in use by other requests until its timeout");
@@ -67,7 +69,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         }
         finally
         {
-            services.HeldBytes -= _readBytes + _writeBytes;
+            services.HeldBytes -= _readBytes + _pageBytes + _writeBytes;
             if (_decision is not null) await services.Decisions.ReturnAsync(_decision).ConfigureAwait(false);
         }
     }
@@ -83,7 +85,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         if (run.Writes.Count == 0)
         {
             // One read is consistent by itself.
-            if (run.Reads.Count > 1) await ValidateReadsAsync(run).ConfigureAwait(false);
+            if (run.Reads.Count > 1 || run.HasMismatchedPage) await ValidateReadsAsync(run).ConfigureAwait(false);
             return Failure is null;
         }
 
@@ -109,14 +111,24 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private async ValueTask RunBodiesAsync()
     {
-        Run = new BatchRun(_loaded, Environment.Cluster.Ring!, Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        Run = new BatchRun(_loaded, _pages, Environment.Cluster.Ring!, Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds());
         for (var i = 0; i < batch.Count && Failure is null; i++)
         {
             await Run.RunAsync(batch[i].Transaction).ConfigureAwait(false);
             Fail(Run.Excess);
         }
 
+        var pages = StepSender.ForEachAsync([.. Run.RequestedPages], LoadPageAsync);
         await StepSender.ForEachAsync(Run.Guessed, LoadAsync).ConfigureAwait(false);
+        await pages.ConfigureAwait(false);
+    }
+
+    private async ValueTask LoadPageAsync(ReadOnlyMemory<byte> key)
+    {
+        if (await SendAsync(new ReadKey(key)).ConfigureAwait(false) is not { } read || Failure is not null) return;
+        services.Pages.Update(key, _pages[key] = read.Value);
+        Hold(ref _pageBytes, key.Length + (read.Value?.Bytes.Length ?? 0));
+        if (_pageBytes > Transaction.MaximumLoadedPageBytes) Fail(new RequestTooLarge(_pageBytes, Transaction.MaximumLoadedPageBytes));
     }
 
     private async ValueTask LoadAsync(ReadOnlyMemory<byte> key)
@@ -160,6 +172,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         }
         else
         {
+            foreach (var (key, (value, _)) in run.Writes) services.Pages.Update(key, value);
             for (var i = 0; i < batch.Count; i++) batch[i].SetResult(run.Failures[i]);
             if (_decision is null) return;
             var resolving = services.Steps.ResolveAsync([.. _staged], _decision.Attempt, isCommitted: true, Environment.DefaultDeadline);

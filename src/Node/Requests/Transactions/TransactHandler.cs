@@ -22,7 +22,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
         _bytes += bytes;
         try
         {
-            var body = new ClientTransaction(request, Cluster);
+            var body = new ClientTransaction(request, engine);
             var running = request is { ReservesFor.Ticks: > 0, IsReadOnly: true }
                 ? _reservations.ReserveAsync(request, body, timeout)
                 : _reservations.TryContinue(request.Reservation, body) ?? engine.RunAsync(body.ToTransaction(), timeout);
@@ -39,6 +39,8 @@ internal sealed class TransactHandler(TransactionEngine engine)
         if (TransactionLimits.Validate(request, Cluster.ValueBytesLimit) is { } failure) return failure;
         if (request.Keys.Any(key => ReservedKeys.Contains(key.Span)))
             return new BadRequest("A key is reserved for the cluster's own state. Use another key.");
+        if (request.Operations.Any(operation => CollectionTypes.IsReserved((operation as Put)?.ContentType)))
+            return CollectionAccess.ReservedType;
         if (request is not { WriteId: { } id, IsReadOnly: false }) return null;
         if (!RegisterWriters.HasTimestamp(id))
             return new BadRequest("The number in a transaction's write ID must be a timestamp: Unix time in milliseconds, times 65536.");

@@ -13,6 +13,12 @@ internal sealed record Transaction(Func<TransactionView, ValueTask> Body)
     public const int MaximumWriteBytes = 8 * 1024 * 1024;
     public const int MaximumReadBytes = 16 * 1024 * 1024;
 
+    /// <summary>The limit on the pages and anchors that it writes, which do not count as keys.</summary>
+    public const int MaximumPages = 4096;
+
+    /// <summary>The limit on the pages that it loads, which do not count as reads.</summary>
+    public const int MaximumLoadedPageBytes = 32 * 1024 * 1024;
+
     /// <summary>Keys that are read before the first run. The body may use others, at the cost of another run.</summary>
     public IReadOnlyCollection<ReadOnlyMemory<byte>> Reads { get; init; } = [];
 

@@ -10,13 +10,14 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class TransactionEngine
 {
-    private const int TransactionLimit = 16_384;
-
     /// <summary>Further transactions join the shortest queue.</summary>
     private const int ExecutorLimit = 256;
 
-    /// <summary>A gathered batch starts after this time, or as soon as at most one other is running.</summary>
-    private const int GatherMilliseconds = 10;
+    /// <summary>A gathered batch starts once at most one other is running, or after this time for each that is.</summary>
+    /// <remarks>An overloaded node thus runs larger batches instead of more of them.</remarks>
+    private const int GatherMilliseconds = 5;
+
+    private const int LongestGatherMilliseconds = 250;
 
     private const int TickMilliseconds = 100;
 
@@ -27,6 +28,7 @@ internal sealed class TransactionEngine
         new(KeyComparer.Instance);
 
     private readonly CommitServices _services;
+    private readonly TransactionAdmission _admission = new();
 
     /// <summary>The executor that is gathering unrelated transactions, and has not started.</summary>
     private TransactionExecutor? _gathering;
@@ -50,6 +52,8 @@ internal sealed class TransactionEngine
 
     public StepSender Steps => _services.Steps;
 
+    public PageCache Pages => _services.Pages;
+
     /// <summary>The transactions that wait or run.</summary>
     public int Count { get; private set; }
 
@@ -57,8 +61,13 @@ internal sealed class TransactionEngine
     public int BusyCount { get; set; } = 8;
 
     /// <summary>False during a rolling upgrade from a release without transactions. Any thread may read it.</summary>
-    public bool IsSupported => Environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) == true
-        || Environment.Cluster.AllNodesSupport(NodeFeature.Transactions);
+    public bool IsSupported => IsEnabled || Environment.Cluster.AllNodesSupport(NodeFeature.Transactions);
+
+    /// <summary>True once the ring excludes the releases without transactions.</summary>
+    public bool IsEnabled => Environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) == true;
+
+    /// <summary>True if a transaction of this node may write the key, so that a write outside the engine would conflict with it.</summary>
+    public bool IsWriting(ReadOnlyMemory<byte> key) => _writers.Count > 0 && _writers.ContainsKey(key);
 
     /// <summary>Runs a transaction. The caller checks access rights, and must await the task only once.</summary>
     /// <returns>
@@ -93,7 +102,7 @@ internal sealed class TransactionEngine
             if (TransactionView.Validate(key, ring) is { } failure) return failure;
         }
 
-        return Count < TransactionLimit ? null : new Overloaded(TimeSpan.FromMilliseconds(100));
+        return _admission.Allows(Count) ? null : new Overloaded(TimeSpan.FromMilliseconds(100));
     }
 
     private TransactionExecutor? FindExecutor(Transaction transaction)
@@ -121,7 +130,8 @@ internal sealed class TransactionEngine
 
         async Task StartLaterAsync(TransactionExecutor executor)
         {
-            await Environment.Cluster.DelayAsync(_executors.Count <= 1 ? 0 : GatherMilliseconds).ConfigureAwait(false);
+            var delay = _executors.Count <= 1 ? 0 : Math.Min(_executors.Count * GatherMilliseconds, LongestGatherMilliseconds);
+            await Environment.Cluster.DelayAsync(delay).ConfigureAwait(false);
             if (_gathering == executor) StartGathered();
         }
     }
@@ -135,6 +145,7 @@ internal sealed class TransactionEngine
     private void OnFinished(SubmittedTransaction member)
     {
         Count--;
+        if (member.Task.Result is null) _admission.RecordCompletion();
         var outcome = member.Task.Result switch { null => "completed", RequestTimeout => "unknown", _ => "aborted" };
         Environment.Meters.Transactions.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
         foreach (var key in member.Transaction.Writes)
@@ -149,6 +160,7 @@ internal sealed class TransactionEngine
         {
             await Environment.Cluster.DelayAsync(TickMilliseconds).ConfigureAwait(false);
             _services.Decisions.Tick();
+            _admission.Tick();
             foreach (var executor in _executors.ToList()) executor.ExpireQueued();
         }
 

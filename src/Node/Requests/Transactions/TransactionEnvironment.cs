@@ -13,6 +13,8 @@ internal sealed record TransactionEnvironment(
 
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 
+    public CollectionLimits Collections { get; init; } = new();
+
     /// <summary>Receives an unexpected exception of background work.</summary>
     public required Action<Exception> Report { get; init; }
 

@@ -11,8 +11,6 @@ internal sealed class TransactionExecutor(CommitServices services)
     /// <summary>A batch that only reads is cheap to repeat, so it locks its keys only after this many conflicts.</summary>
     private const int OptimisticReads = 3;
 
-    private const int SplitConcurrency = 8;
-
     private readonly List<SubmittedTransaction> _queue = [];
 
     public int QueueLength => _queue.Count;
@@ -36,6 +34,9 @@ internal sealed class TransactionExecutor(CommitServices services)
             batch.ForEach(onFinished);
         }
     }
+
+    private static List<ReadOnlyMemory<byte>> ReadsOf(IEnumerable<SubmittedTransaction> batch) =>
+        [.. batch.SelectMany(member => member.Transaction.Reads).Distinct(KeyComparer.Instance)];
 
     private List<SubmittedTransaction> TakeBatch()
     {
@@ -67,7 +68,7 @@ internal sealed class TransactionExecutor(CommitServices services)
     private async ValueTask RetryAsync(List<SubmittedTransaction> batch)
     {
         var (isLocking, conflicts, failures) = (batch[0].Transaction.LocksKeys, 0, 0);
-        var reads = batch.SelectMany(member => member.Transaction.Reads).Distinct(KeyComparer.Instance).ToList();
+        var reads = ReadsOf(batch);
         for (RequestFailure cause = CommitAttempt.Contended; Expire(batch, cause) > 0;)
         {
             var attempt = new CommitAttempt(services, batch, isLocking) { WaitsWhenBlocked = !IsShared || batch.Count == 1 };
@@ -83,10 +84,15 @@ internal sealed class TransactionExecutor(CommitServices services)
                 if (isLocking) await services.Steps.ReadAsync(attempt.ConflictingKey, batch.Min(one => one.Deadline)).ConfigureAwait(false);
                 isLocking |= ++conflicts >= OptimisticReads || attempt.Run?.Writes.Count > 0;
             }
+            else if (batch.Count > 1 && cause is TooManyEntries or RequestTooLarge)
+            {
+                await CommitAsync(batch[..(batch.Count / 2)]).ConfigureAwait(false);
+                reads = ReadsOf(batch.Where(member => !member.Task.IsCompleted));
+            }
             else if (batch.Count > 1)
             {
                 // The failure may concern only one of them.
-                await StepSender.ForEachAsync(batch, member => CommitAsync([member]), SplitConcurrency).ConfigureAwait(false);
+                await StepSender.ForEachAsync([batch[..(batch.Count / 2)], batch[(batch.Count / 2)..]], CommitAsync).ConfigureAwait(false);
             }
             else if (cause.IsTransient)
             {

@@ -21,7 +21,9 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
     public RequestFailure? Failure { get; private set; }
 
     /// <summary>True if the run has used a key that was not loaded, and may therefore be repeated.</summary>
-    public bool HasGuessed => batch.Guessed.Count > 0;
+    public bool HasGuessed => batch.Guessed.Count + batch.RequestedPages.Count > 0;
+
+    public long WriteBytes => _writeBytes;
 
     /// <summary>The keys that the run has used.</summary>
     public IReadOnlyCollection<ReadOnlyMemory<byte>> Keys => _keys;
@@ -55,6 +57,12 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
         _writes[key] = value;
         if (_writeBytes > Transaction.MaximumWriteBytes) Failure = new RequestTooLarge(_writeBytes, Transaction.MaximumWriteBytes);
     }
+
+    /// <summary>A page that the batch has written or loaded. The caller must verify it against a head that it has read.</summary>
+    public StoredValue? FindPage(ReadOnlyMemory<byte> key) => TryGetWritten(key, out var written) ? written : batch.FindPage(key);
+
+    /// <summary>Loads a page, and runs the body again.</summary>
+    public void RequestPage(ReadOnlyMemory<byte> key) => batch.RequestPage(key);
 
     /// <summary>Undoes the writes so far. The reads are still validated, so an error that the body returns is a real one.</summary>
     public void DiscardWrites()
@@ -90,7 +98,7 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
 
     private bool TryUse(ReadOnlyMemory<byte> key)
     {
-        if (Failure is not null || !_keys.Add(key)) return Failure is null;
+        if (Failure is not null || CollectionKeys.Contains(key.Span) || !_keys.Add(key)) return Failure is null;
         Failure = _keys.Count > Transaction.MaximumKeys
             ? new TooManyEntries(_keys.Count, Transaction.MaximumKeys)
             : Validate(key, batch.Ring);

@@ -16,7 +16,12 @@ internal sealed class TransactionsHandle
     {
         _node = node;
         var (cluster, waiting) = (new RouterLink(node, ReadBytesInFlight), new RouterLink(node, ReadBytesInFlight));
-        Engine = new TransactionEngine(new(cluster, waiting, EnableAsync) { Meters = node.Context.Meters, Report = e => Report(e) });
+        Engine = new TransactionEngine(new(cluster, waiting, EnableAsync)
+        {
+            Meters = node.Context.Meters,
+            Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
+            Report = e => Report(e),
+        });
         _handler = new TransactHandler(Engine);
     }
 
@@ -39,21 +44,31 @@ internal sealed class TransactionsHandle
     public void Read(Get read, Action<ClientReply> respond) =>
         Start(async () => respond(await Engine.Environment.WaitingCluster.SendAsync(read).ConfigureAwait(false)));
 
+    /// <summary>Converts a collection to JSON. Any thread may call it, and the response arrives on <see cref="Loop"/>.</summary>
+    public void Present(ScanRow head, TimeSpan timeout, Action<ClientReply> respond) =>
+        Start(async () => respond(await new CollectionAccess(Engine).PresentAsync(head.Key, head.Row, timeout).ConfigureAwait(false)));
+
     /// <summary>Starts to remove what failed transactions have left behind, until the loop stops. Only the first call counts.</summary>
     public void StartSweeping()
     {
         if (Interlocked.Exchange(ref _isSweeping, true)) return;
         var rows = new RowSweeper(Engine.Environment, Engine.Steps, _node.Disk.TransactionRows);
         var decisions = new DecisionSweeper(Engine, ProposeAsync);
+        var pages = new PageSweeper(Engine, _node.Backups.LastRestore.HasEnded);
         Repeat(rows.RunAsync);
+        Repeat(() => IsFirstReachableMember() ? pages.RunAsync() : Task.CompletedTask);
         Repeat(() => decisions.RunAsync(IsFirstReachableMember()));
     }
 
     /// <summary>Runs a step of a backup's snapshot on <see cref="Loop"/>, and completes on the thread pool.</summary>
-    public Task<T> SnapshotAsync<T>(Func<BackupSnapshots, Task<T>> step, CancellationToken cancellation)
+    public Task<T> SnapshotAsync<T>(Func<BackupSnapshots, Task<T>> step, CancellationToken cancellation) =>
+        CallAsync(engine => step(new(engine.Environment, engine.Steps)), cancellation);
+
+    /// <summary>Runs a function on <see cref="Loop"/>, and completes on the thread pool.</summary>
+    public Task<T> CallAsync<T>(Func<TransactionEngine, Task<T>> function, CancellationToken cancellation)
     {
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Start(async () => result.SetFromTask(await Task.WhenAny([step(new(Engine.Environment, Engine.Steps))]).ConfigureAwait(false)));
+        Start(async () => result.SetFromTask(await Task.WhenAny([function(Engine)]).ConfigureAwait(false)));
         return result.Task.WaitAsync(cancellation);
     }
 
@@ -61,8 +76,7 @@ internal sealed class TransactionsHandle
     public void Start(Func<Task> work) => Loop.Post(_ => Engine.Environment.Detach(work()), this);
 
     /// <summary>Makes the ring require the feature. Completes on <see cref="Loop"/>.</summary>
-    public Task<RequestFailure?> EnableAsync() => ProposeAsync(ring =>
-        ring.Features.Contains(NodeFeature.Transactions) ? null : ring.Needing(NodeFeature.Transactions) with { Epoch = ring.Epoch + 1 });
+    public Task<RequestFailure?> EnableAsync() => ProposeAsync(RuleChange.RequireTransactions);
 
     private async Task<RequestFailure?> ProposeAsync(RingUpdate change)
     {

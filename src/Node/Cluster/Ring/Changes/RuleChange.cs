@@ -29,6 +29,10 @@ internal static class RuleChange
         return ring.ConflictRules.Any(rule => rule.Policy >= ConflictPolicy.Strong) ? ring.Needing(NodeFeature.StrongKeys) : ring;
     }
 
+    /// <summary>Excludes the releases without transactions and collections. Returns null if the ring already does.</summary>
+    public static RingDocument? RequireTransactions(RingDocument ring) =>
+        ring.Features.Contains(NodeFeature.Transactions) ? null : ring.Needing(NodeFeature.Transactions) with { Epoch = ring.Epoch + 1 };
+
     /// <summary>Changes the rule for a prefix. Throws <see cref="RingChangeException"/> if the change is invalid.</summary>
     /// <param name="ring">The ring, with the epoch of the change.</param>
     /// <param name="edit">The change.</param>

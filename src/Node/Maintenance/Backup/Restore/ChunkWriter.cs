@@ -110,8 +110,10 @@ internal sealed class ChunkWriter(
 
     private async ValueTask PutAsync(Put put, RestoreState restore)
     {
+        put = RestoredCollections.WithNewId(put, restore.Id);
         // The condition fails if the key is already restored, or if a client has written it since it was compared with the backup.
-        if (!restore.Overwrite) put = put with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
+        if (!restore.Overwrite || CollectionKeys.Contains(put.Key.Span))
+            put = put with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
         var reply = await ask(put with { WriteId = restore.WriteId }).ConfigureAwait(false);
         // The key has seen later write IDs, and no longer knows whether it has seen this one. The router then assigns a new ID.
         if (reply is StaleWrite) reply = await ask(put).ConfigureAwait(false);

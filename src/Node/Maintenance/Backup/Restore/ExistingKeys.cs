@@ -41,7 +41,8 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
 
         async ValueTask ReadAsync(ReplicaRow row, CancellationToken _)
         {
-            var reply = await ask(new Get(RowKey.KeyOf(row.RowKey)) { R = Consistency.All, IsStrict = true }).ConfigureAwait(false);
+            var read = new Get(RowKey.KeyOf(row.RowKey)) { R = Consistency.All, IsStrict = true, ReturnsHead = true };
+            var reply = await ask(read).ConfigureAwait(false);
             if (reply is RequestFailure failure) throw RestoreException.Of("A key cannot be compared with the backup", failure);
             if (reply is Found current) found.Add(new ExistingKey(row, IsConflict: !IsRestored(current.Versions, row, ring)));
         }
@@ -56,7 +57,8 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
         var hasAll = current.Length == backup.Length;
         return current.Where(version => !version.IsDeleted).All(version => backup.Any(original =>
             !original.IsTombstone
-            && original.Value.Span.SequenceEqual(version.Value.Span)
+            && RestoredCollections.Comparable(original.Value, original.ContentType)
+                .SequenceEqual(RestoredCollections.Comparable(version.Value, version.ContentType))
             && original.ContentType == version.ContentType
             && original.ExpiresAtUnixMilliseconds == version.ExpiresAtUnixMilliseconds
             && (hasAll || original.Timestamp == version.WrittenAt)));

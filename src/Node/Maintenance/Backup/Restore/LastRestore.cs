@@ -19,6 +19,9 @@ internal sealed class LastRestore
     /// <summary>The oldest restore that is running or was interrupted, as of the last read; null if there is none.</summary>
     public RestoreState? Unfinished => Volatile.Read(ref _latest) is { Unfinished: [var oldest, ..] } ? oldest : null;
 
+    /// <summary>True if a restore is known to have finished, or to have been aborted or replaced.</summary>
+    public bool HasEnded(uint id) => Volatile.Read(ref _latest) is { } latest && (latest.Id > id || (latest.Id == id && latest.HasEnded));
+
     /// <summary>Reads the state, unless the ring shows that the cluster has never begun a restore.</summary>
     public Task RefreshAsync() =>
         _node.Ring?.Document.Features.Contains(NodeFeature.Restore) == true ? _reader.RefreshAsync() : Task.CompletedTask;

@@ -12,7 +12,7 @@ internal sealed class RestoreChunk
     {
     }
 
-    /// <summary>All rows to write, in ascending order.</summary>
+    /// <summary>The rows to write, in ascending order, without the pages and anchors of collections.</summary>
     public List<ReplicaRow> Rows { get; } = [];
 
     /// <summary>The rows to bulk load, in ascending order.</summary>
@@ -30,7 +30,7 @@ internal sealed class RestoreChunk
     /// <summary>Parses backup entries. The result shares their memory.</summary>
     /// <param name="entries">Encoded entries in ascending order.</param>
     /// <param name="ring">The ring.</param>
-    /// <param name="prefix">Keys without this prefix are ignored.</param>
+    /// <param name="prefix">Keys without this prefix are ignored. The client selects the pages of collections.</param>
     /// <param name="now">Unix time in milliseconds.</param>
     /// <exception cref="InvalidDataException">An entry or a record is malformed.</exception>
     public static RestoreChunk Parse(ReadOnlyMemory<byte> entries, Ring ring, ReadOnlySpan<byte> prefix, long now)
@@ -46,6 +46,8 @@ internal sealed class RestoreChunk
                 previous = rowKey;
                 if (row.Key.Span.StartsWith(prefix) && !ReservedKeys.IsInternal(row.Key.Span))
                     chunk.Add(new ReplicaRow(rowKey, row.Record), ring, now);
+                else if (CollectionKeys.Contains(row.Key.Span) && RecordCodec.Decode(row.Record).Versions is [{ IsTombstone: false } page])
+                    chunk.StrongWrites.Add(PutOf(row.Key.ToArray(), page, now));
             }
         }
 
@@ -56,6 +58,7 @@ internal sealed class RestoreChunk
     public RestoreChunk Without(IEnumerable<ReplicaRow> rows, Ring ring, long now)
     {
         var rest = new RestoreChunk { Expired = Expired, Locks = Locks };
+        rest.StrongWrites.AddRange(StrongWrites.Where(put => CollectionKeys.Contains(put.Key.Span)));
         foreach (var row in Rows.Except(rows)) rest.Add(row, ring, now);
         return rest;
     }
@@ -105,6 +108,7 @@ internal sealed class RestoreChunk
     /// <summary>Copies the value, because a write that has timed out can outlive the request's buffer.</summary>
     private static Put PutOf(ReadOnlyMemory<byte> key, Sibling version, long now) => new(key, version.Value.ToArray())
     {
+        IsFromNode = CollectionKeys.Contains(key.Span) || CollectionTypes.IsReserved(version.ContentType),
         ContentType = version.ContentType,
         ExpiresAtUnixMilliseconds = version.ExpiresAtUnixMilliseconds,
         TimeToLive = version.ExpiresAtUnixMilliseconds is { } end

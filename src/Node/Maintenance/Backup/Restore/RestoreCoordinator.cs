@@ -113,6 +113,7 @@ internal sealed class RestoreCoordinator
             Prefix = [.. request.Prefix],
             Overwrite = request.Overwrite,
             SkipExisting = request.SkipExisting,
+            SendsPagesFirst = request.SendsPagesFirst,
             StartedAt = _node.Time.GetUtcNow(),
             Writer = Guid.NewGuid(),
         };
@@ -133,6 +134,7 @@ internal sealed class RestoreCoordinator
             if (state.HasEnded) throw RestoreException.Refused($"Restore {id} is already complete.");
             var (ring, now) = (RingWithRules(id), Now);
             var chunk = RestoreChunk.Parse(entries, ring, state.Prefix, now);
+            await PrepareForCollectionsAsync(chunk, state, ring, cancellation).ConfigureAwait(false);
             var existing = state.Overwrite ? [] : await _existing.FindAsync(chunk, ring, state.Prefix, cancellation).ConfigureAwait(false);
             if (state.SkipExisting)
             {
@@ -192,6 +194,14 @@ internal sealed class RestoreCoordinator
         {
             Interlocked.Decrement(ref _chunks);
         }
+    }
+
+    private async Task PrepareForCollectionsAsync(RestoreChunk chunk, RestoreState state, Ring ring, CancellationToken cancellation)
+    {
+        if (!state.SendsPagesFirst && chunk.StrongWrites.Exists(RestoredCollections.HasId))
+            throw RestoreException.Refused("The backup has large Redis collections, which this CLI cannot restore. Use a newer CLI.");
+        if (ring.Document.Features.Contains(NodeFeature.Transactions) || !chunk.StrongWrites.Exists(put => put.IsFromNode)) return;
+        await _changes.ProposeAsync(RuleChange.RequireTransactions, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Returns this node's ring, provided that the rules of the restore are in effect in it.</summary>

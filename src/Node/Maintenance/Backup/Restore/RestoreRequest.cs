@@ -15,4 +15,7 @@ internal sealed record RestoreRequest(
 {
     /// <summary>True to restore only the keys that the cluster does not have.</summary>
     public bool SkipExisting { get; init; }
+
+    /// <summary>True if the client sends the anchors and pages of collections before their heads.</summary>
+    public bool SendsPagesFirst { get; init; }
 }

@@ -27,6 +27,9 @@ internal sealed record RestoreState
 
     public bool SkipExisting { get; init; }
 
+    /// <inheritdoc cref="RestoreRequest.SendsPagesFirst"/>
+    public bool SendsPagesFirst { get; init; }
+
     public required DateTimeOffset StartedAt { get; init; }
 
     /// <summary>The random source of <see cref="WriteId"/>.</summary>

@@ -27,8 +27,15 @@ internal sealed class CommandPipeline(RedisServices services)
     /// <summary>Shrinks after a batch that did not fit, and grows again with each call that finishes.</summary>
     private int _batchLimit = LargestBatch;
 
+    /// <summary>
+    /// True after a failure, when no further call may run: it may depend on the failed one, as the release of a lock does on the write
+    /// before it. The connection resets this once it has answered all of its input.
+    /// </summary>
+    public bool HasFailed { get; set; }
+
     public ValueTask<RespValue> RunAsync(DataCall call)
     {
+        if (HasFailed) return new(RedisFailures.Skipped);
         if (_waiting.Count == 0 && TryAdmit(call)) return RunAloneAsync(call);
         var waiting = new WaitingCall(call);
         _waiting.Enqueue(waiting);
@@ -68,9 +75,8 @@ internal sealed class CommandPipeline(RedisServices services)
 
     private void OnFinished(bool hasFailed)
     {
-        // The calls that wait may depend on the failed one, as the release of a lock does on the write before it.
-        for (var count = hasFailed && services.OrdersPipelines ? _waiting.Count : 0; count > 0; count--)
-            _waiting.Dequeue().SetResult(RedisFailures.Skipped);
+        HasFailed |= hasFailed && services.OrdersPipelines;
+        while (HasFailed && _waiting.TryDequeue(out var skipped)) skipped.SetResult(RedisFailures.Skipped);
         if (--_running == 0) _last = null;
         if (_isAdvancing) return;
         for (_isAdvancing = true; _waiting.TryPeek(out var next);)
@@ -103,7 +109,7 @@ internal sealed class CommandPipeline(RedisServices services)
     /// <summary>The calls stay in the queue until they have a reply.</summary>
     private async Task RunBatchAsync(MultiKeyTransaction batch)
     {
-        var (hasFailed, replied) = (false, 0);
+        var replied = 0;
         _running++;
         try
         {
@@ -114,17 +120,18 @@ internal sealed class CommandPipeline(RedisServices services)
             while (replied < answered)
             {
                 var reply = await batch.ReplyAsync(replied).ConfigureAwait(false);
-                (hasFailed, replied) = (hasFailed || RedisFailures.IsTransient(reply), replied + 1);
+                replied++;
+                HasFailed |= RedisFailures.IsTransient(reply) && services.OrdersPipelines;
                 _waiting.Dequeue().SetResult(reply);
             }
         }
         catch (Exception e)
         {
             // Nothing awaits this method, so the connection reports the bug.
-            for (hasFailed = true; replied < batch.Count; replied++) _waiting.Dequeue().SetException(e);
+            for (HasFailed = true; replied < batch.Count; replied++) _waiting.Dequeue().SetException(e);
         }
 
-        OnFinished(hasFailed);
+        OnFinished(hasFailed: false);
     }
 
     private sealed class WaitingCall(DataCall call) : TaskCompletionSource<RespValue>

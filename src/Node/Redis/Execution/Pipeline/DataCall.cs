@@ -36,7 +36,7 @@ internal sealed class KeyCall(RedisSession session, KeyCommand command, CommandA
 /// <summary>Runs as a transaction if its keys allow that, and otherwise key by key.</summary>
 internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command, CommandArguments arguments) : DataCall
 {
-    public override ReadOnlyMemory<byte>? OnlyKey => CommandKeys.OnlyKeyOf(command, arguments);
+    public override ReadOnlyMemory<byte>? OnlyKey { get; } = CommandKeys.OnlyKeyOf(command, arguments);
 
     public override bool IsQueuedAtOnce =>
         !IsAtomic && command.Traits.HasFlag(CommandTraits.Concurrent) && arguments.Count <= KeyByKey.Concurrency;
@@ -49,10 +49,14 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
 
     public override ValueTask<RespValue> RunAsync()
     {
+        if (command.IsAtomic) return IsAtomic ? MultiKeyTransaction.RunAsync(this, session.Services) : RunOnOneKeyAsync();
         if (!IsAtomic) return RunKeyByKeyAsync();
         var transaction = new MultiKeyTransaction(session.Services);
         return transaction.TryAdd(this) ? transaction.RunAsync(fallback: RunKeyByKeyAsync) : RunKeyByKeyAsync();
     }
+
+    private ValueTask<RespValue> RunOnOneKeyAsync() =>
+        TransactionOperation.RunAsync(this, OnlyKey is { } key ? new(session.Database, session.StoredKey(key.Span)) : null);
 
     private ValueTask<RespValue> RunKeyByKeyAsync() => command.Run(new ClusterScope(session), arguments);
 }

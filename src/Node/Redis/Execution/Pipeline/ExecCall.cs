@@ -66,6 +66,7 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
         }
 
         if (run.HasKey && commands.Exists(queued => UsesAllKeys(queued.Command))) run.Abort(RedisFailures.CrossSlot);
+        run.AbortIfIncomplete(replies);
         return RespValue.Array(replies);
     }
 

@@ -21,9 +21,10 @@ internal static class RespConversion
         RespKind.Verbatim when run.Protocol == 3 =>
             LuaTables.WithField("verbatim_string", new LuaTable(0, 2) { ["format"] = "txt", ["string"] = Text(run, reply) }),
         RespKind.Bulk or RespKind.Double or RespKind.Verbatim => Text(run, reply),
-        RespKind.Map when run.Protocol == 3 => LuaTables.WithField("map", ToMap(run, reply.Items, isSet: false)),
+        RespKind.Map or RespKind.NestedMap when run.Protocol == 3 => LuaTables.WithField("map", ToMap(run, reply.Items, isSet: false)),
         RespKind.Set when run.Protocol == 3 => LuaTables.WithField("set", ToMap(run, reply.Items, isSet: true)),
-        RespKind.Pairs when run.Protocol == 3 => ToArray(run, [.. reply.Items.ToArray().Chunk(2).Select(pair => RespValue.Array(pair))]),
+        RespKind.Pairs or RespKind.NestedMap when run.Protocol == 3 || reply.Kind == RespKind.NestedMap =>
+            ToArray(run, [.. reply.Items.ToArray().Chunk(2).Select(pair => RespValue.Array(pair))]),
         _ => ToArray(run, reply.Items),
     };
 

@@ -138,7 +138,13 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
 
         var call = new RegisterCall(
             new Get(request.Key) { IsForwardable = true },
-            reply => RespondAndEnd(reply is Found or NotFound ? new AgreedState(reply as Found) : reply),
+            reply => RespondAndEnd(reply switch
+            {
+                // An ordinary read converts a collection to JSON.
+                Found found when CollectionAccess.IsHead(found) => new ContendedRead(),
+                Found or NotFound => new AgreedState(reply as Found),
+                _ => reply,
+            }),
             register => StrongOperation.ContextOf(Ring, _token, register));
         Coordinator.Registers.OnRead(call, tally);
     }

@@ -39,9 +39,11 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
         Begin();
     }
 
+    private ReadOnlyMemory<byte> Next() => TransactionKeys.Contains(request.Prefix.Span) ? default : TransactionKeys.Skip(_index.Next);
+
     private void TryComplete()
     {
-        if (_index.IsComplete) RespondAndEnd(new CandidatePage(_index.Candidates(), _index.Next));
+        if (_index.IsComplete) RespondAndEnd(new CandidatePage(_index.Candidates(), Next()));
         else if (_index.Failure is { } failure) RespondAndEnd(failure);
     }
 }

@@ -32,7 +32,7 @@ internal sealed class ListedIntents(
     {
         coordinator.CancelRequests(listing);
         if (rows.Any(IsPending)) coordinator.Continue(listing, new ListedIntents(coordinator, listing, [.. rows], omitsValues, toPage));
-        else coordinator.RespondAndEnd(listing, toPage(rows));
+        else ListedCollections.Respond(coordinator, listing, rows, omitsValues, toPage);
     }
 
     public override void Begin()
@@ -41,7 +41,7 @@ internal sealed class ListedIntents(
         foreach (var (index, row) in rows.Index().Where(entry => IsPending(entry.Item!)))
         {
             _reading++;
-            var read = new Get(row!.Key) { Timeout = timeout, IsFromNode = true };
+            var read = new Get(row!.Key) { Timeout = timeout, IsFromNode = true, ReturnsHead = true };
             Coordinator.Environment.ReadThroughRouter(read, reply => OnRead(index, reply));
         }
     }
@@ -65,7 +65,7 @@ internal sealed class ListedIntents(
         var row = rows[index]!;
         rows[index] = reply is Found found ? row with { Row = Listed(found, row.Row) } : null;
         if (reply is RequestFailure) RespondAndEnd(reply);
-        else if (--_reading == 0) RespondAndEnd(toPage([.. rows.OfType<ScanRow>()]));
+        else if (--_reading == 0) ListedCollections.Respond(Coordinator, this, [.. rows.OfType<ScanRow>()], omitsValues, toPage);
     }
 
     private Found Listed(Found read, Found placeholder)

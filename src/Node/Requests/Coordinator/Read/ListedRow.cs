@@ -37,7 +37,7 @@ internal static class ListedRow
     {
         var register = RegisterInheritance.NewestOf([.. records.Select(RegisterCodec.Decode)]).Register;
         // A delete in flight may never be chosen, and the decision would then escape the sweep that precedes a rule change.
-        if (register.IsDeleted && TransactionKeys.Contains(key.Span)) return ListedIntents.Placeholder(register);
+        if (register.IsDeleted && TransactionKeys.DecisionOf(key.Span) is not null) return ListedIntents.Placeholder(register);
         if (omitsValues) register = register.WithoutValues();
         if (register.Lease is not null) register = register with { ContentType = Acquire.ListedContentType };
         if (register.Intent is { Changes: > 0 }) return ListedIntents.Placeholder(register);

@@ -11,6 +11,7 @@ internal static class RequestCheck
             new BadRequest("The key is reserved for the cluster's own state. Use another key."),
         // A decision lists its keys, which may exceed the limit on clients' values.
         Put { IsFromNode: true } put when TransactionKeys.Contains(put.Key.Span) => null,
+        Put put when CollectionTypes.IsReserved(put.ContentType) => put.IsFromNode ? null : CollectionAccess.ReservedType,
         Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => new BadRequest("The cursor was not returned by a scan."),
         _ => RequestLimits.Validate(request, valueBytesLimit),
     };

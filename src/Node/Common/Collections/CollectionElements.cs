@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Converts collections to and from elements that do not depend on the tree, for summaries, exports and imports. Pure.</summary>
+internal static class CollectionElements
+{
+    private const int SummaryElements = 10;
+    private const int SummaryStrings = 22;
+    private const int SummaryStringBytes = 200;
+
+    /// <summary>What a client outside the Redis protocol reads: a hash as JSON if it fits in a value, and otherwise a summary.</summary>
+    public static StoredValue Present(StoredCollection collection, int valueBytesLimit)
+    {
+        var (type, count) = (collection.Type, Math.Min(collection.Count, SummaryElements));
+        if (type == CollectionType.Hash && new PagedHash(collection).ToJson(valueBytesLimit) is { } hash)
+            return new StoredValue(hash, HashValue.ContentType);
+        var first = type switch
+        {
+            CollectionType.SortedSet => new SortedSetTree(collection).Range(0, count).Select(ElementOf),
+            CollectionType.Stream => collection.Tree.Range(0, count).Select(entry => StreamElements.Of(entry)![1..]),
+            CollectionType.List => collection.Tree.Range(0, count).Select(entry => ElementOf(type, entry)),
+            _ => collection.Tree.Range(0, count).Select(entry => ElementOf(type, MemberIndex.Decode(entry))),
+        };
+        var summary = CollectionPart.Encode(json =>
+        {
+            json.WriteString("type", type.Name());
+            json.WriteNumber("size", collection.Count);
+            json.WriteNumber("bytes", collection.Tree.Root.Measure().Bytes);
+        }, "first", first.Select(element => element.Take(SummaryStrings).Select(Shorten).ToArray()));
+        return new StoredValue(summary, type.ContentType(CollectionForm.Summary));
+    }
+
+    /// <summary>True if a cursor is a position, and so is valid only while the collection is unchanged.</summary>
+    public static bool HasPositions(CollectionType type) => type is CollectionType.List or CollectionType.Stream;
+
+    /// <summary>Reads about this many bytes from a cursor on. The first cursor and the one after the end are 0.</summary>
+    public static (List<ReadOnlyMemory<byte>[]> Elements, ulong Next) Read(StoredCollection collection, ulong cursor, int bytes)
+    {
+        var (type, tree) = (collection.Type, collection.Tree);
+        if (!HasPositions(type))
+        {
+            var (members, next) = new MemberIndex(collection).Scan(cursor, long.MaxValue, bytes);
+            return (members.ConvertAll(member => ElementOf(type, member)), next);
+        }
+
+        var start = (long)Math.Min(cursor, (ulong)tree.Count);
+        var end = tree.EndWithin(start, bytes);
+        var elements = tree.Range(start, end - start)
+            .Select(entry => type == CollectionType.List ? ElementOf(type, entry) : StreamElements.Of(entry))
+            .OfType<ReadOnlyMemory<byte>[]>().ToList();
+        if (end < tree.Count) return (elements, (ulong)end);
+        if (type == CollectionType.Stream) elements.Add(StreamElements.Of(new StreamTree(collection).State));
+        return (elements, 0);
+    }
+
+    /// <summary>Adds the elements of a part. Adding them again changes nothing.</summary>
+    public static void Add(StoredCollection collection, CollectionPart part)
+    {
+        var (type, elements, members) = (collection.Type, part.Elements, new MemberIndex(collection));
+        var width = type is CollectionType.List or CollectionType.Set ? 1 : 2;
+        if (type != CollectionType.Stream && elements.Any(element => element.Length != width))
+            throw new CollectionException($"Each element of a {type.Name()} must have {(width == 1 ? "one string" : "two strings")}.");
+        if (!HasPositions(type)) members.Prefetch(elements.Select(element => element[0]));
+        switch (type)
+        {
+            case CollectionType.List:
+                Append(collection, part);
+                break;
+            case CollectionType.Set:
+                foreach (var element in elements) members.Add(element[0]);
+                break;
+            case CollectionType.Hash:
+                foreach (var element in elements) new PagedHash(collection).Set(element[0], element[1]);
+                break;
+            case CollectionType.SortedSet:
+                var (set, scored) = (new SortedSetTree(collection), elements.Select(ScoredMemberOf).ToList());
+                set.Prefetch(scored.Select(member => member.Member), scored);
+                foreach (var member in scored) set.Set(member, set.ScoreOf(member.Member));
+                break;
+            default:
+                foreach (var element in elements) StreamElements.Add(new StreamTree(collection), element);
+                break;
+        }
+    }
+
+    private static void Append(StoredCollection list, CollectionPart part)
+    {
+        var values = part.Elements.Select(element => element[0]).ToList();
+        values.ForEach(value => list.CheckElementSize(value.Length));
+        if (list.Count == part.Offset)
+            list.Tree.Insert(part.Offset, [.. values.Select(value => new TreeEntry(default, value))]);
+        else if (!list.Tree.Range(part.Offset, values.Count).Select(entry => entry.Value).SequenceEqual(values, KeyComparer.Instance))
+            throw new CollectionException("An earlier part of the list is missing, or a client has changed it. Import the key again.");
+    }
+
+    private static ReadOnlyMemory<byte>[] ElementOf(CollectionType type, TreeEntry entry) => type switch
+    {
+        CollectionType.List => [entry.Value],
+        CollectionType.Set => [entry.Key],
+        CollectionType.Hash => [entry.Key, PagedHash.Decode(entry).Value],
+        _ => ElementOf(SortedSetTree.Decode(entry)),
+    };
+
+    private static ReadOnlyMemory<byte>[] ElementOf(ScoredMember member) =>
+        [member.Member, Encoding.UTF8.GetBytes(member.Score.ToString(CultureInfo.InvariantCulture))];
+
+    private static ScoredMember ScoredMemberOf(ReadOnlyMemory<byte>[] element) =>
+        double.TryParse(element[1].Span, NumberStyles.Float, CultureInfo.InvariantCulture, out var score) && !double.IsNaN(score)
+            ? new ScoredMember(element[0], score)
+            : throw new CollectionException("A score must be a decimal number, Infinity or -Infinity.");
+
+    /// <summary>Cuts a long string between two UTF-8 characters.</summary>
+    private static ReadOnlyMemory<byte> Shorten(ReadOnlyMemory<byte> text)
+    {
+        if (text.Length <= SummaryStringBytes) return text;
+        var end = Math.Max(0, text.Span[..SummaryStringBytes].LastIndexOfAnyExceptInRange((byte)0x80, (byte)0xbf));
+        return (byte[])[.. text.Span[..end], .. "..."u8];
+    }
+}

@@ -1,0 +1,96 @@
+using System.Buffers;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Unicode;
+
+namespace AkkaKv.Node;
+
+/// <summary>Consecutive elements of a collection, as exports and imports carry them. See "Collections" in src/Node/FORMAT.md.</summary>
+/// <param name="Offset">The number of elements in the earlier parts. The first part replaces the key, and the others add to it.</param>
+/// <param name="Elements">Each element is a few strings, such as a member and its score.</param>
+internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<byte>[]> Elements)
+{
+    /// <summary>Each element can change other pages, and all of them must fit in one transaction.</summary>
+    public const int MaximumElements = 256;
+
+    /// <summary>A part exceeds this size only if it has a single element.</summary>
+    private const int TargetBytes = 128 * 1024;
+
+    /// <summary>Divides elements into parts.</summary>
+    public static IEnumerable<CollectionPart> Split(long offset, IEnumerable<ReadOnlyMemory<byte>[]> elements)
+    {
+        var (part, bytes) = (new List<ReadOnlyMemory<byte>[]>(), 0);
+        foreach (var element in elements)
+        {
+            var size = element.Sum(text => text.Length + sizeof(int));
+            if (part.Count == MaximumElements || (part.Count > 0 && bytes + size > TargetBytes))
+            {
+                yield return new CollectionPart(offset, part);
+                (offset, part, bytes) = (offset + part.Count, [], 0);
+            }
+
+            part.Add(element);
+            bytes += size;
+        }
+
+        if (part.Count > 0) yield return new CollectionPart(offset, part);
+    }
+
+    /// <exception cref="FormatException">The JSON is not a part.</exception>
+    public static CollectionPart Decode(JsonElement json)
+    {
+        try
+        {
+            var (offset, elements) = (json.GetProperty("offset").GetInt64(), json.GetProperty("elements"));
+            if (offset < 0 || elements.GetArrayLength() is 0 or > MaximumElements)
+                throw new FormatException($"a part must have 1 to {MaximumElements} elements, and an offset that is not negative");
+            return new(offset, [.. elements.EnumerateArray().Select(element => element.EnumerateArray().Select(ReadString).ToArray())]);
+        }
+        catch (Exception e) when (e is InvalidOperationException or KeyNotFoundException)
+        {
+            throw new FormatException("a part must have an \"offset\", and \"elements\" that are lists of strings", e);
+        }
+    }
+
+    /// <summary>Encodes an object whose last property is a list of elements.</summary>
+    public static byte[] Encode(Action<Utf8JsonWriter> writeProperties, string name, IEnumerable<ReadOnlyMemory<byte>[]> elements)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(output, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
+        {
+            json.WriteStartObject();
+            writeProperties(json);
+            json.WriteStartArray(name);
+            foreach (var element in elements)
+            {
+                json.WriteStartArray();
+                foreach (var text in element) WriteString(json, text.Span);
+                json.WriteEndArray();
+            }
+
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        return output.WrittenSpan.ToArray();
+    }
+
+    public byte[] Encode() => Encode(json => json.WriteNumber("offset", Offset), "elements", Elements);
+
+    private static ReadOnlyMemory<byte> ReadString(JsonElement text) => text.ValueKind == JsonValueKind.String
+        ? System.Text.Encoding.UTF8.GetBytes(text.GetString()!)
+        : text.GetProperty("base64").GetBytesFromBase64();
+
+    private static void WriteString(Utf8JsonWriter json, ReadOnlySpan<byte> text)
+    {
+        if (Utf8.IsValid(text) && !text.ContainsAnyInRange((byte)0, (byte)8))
+        {
+            json.WriteStringValue(text);
+            return;
+        }
+
+        json.WriteStartObject();
+        json.WriteBase64String("base64", text);
+        json.WriteEndObject();
+    }
+}

@@ -1,0 +1,81 @@
+namespace AkkaKv.Node;
+
+/// <summary>How a command waits when its reply would be nil.</summary>
+/// <param name="ParseTimeout">Returns milliseconds, 0 for no limit, or null if the command does not ask to wait.</param>
+internal sealed record BlockingRule(Func<CommandArguments, long?> ParseTimeout)
+{
+    /// <summary>True if the command removes what it returns, so that the clients of a key can be woken one by one.</summary>
+    public bool Consumes { get; init; }
+
+    /// <summary>True if only the first key is a source.</summary>
+    public bool Moves { get; init; }
+
+    /// <summary>Runs first, and returns the arguments for all attempts.</summary>
+    public MultiKeyCommand? Pin { get; init; }
+
+    /// <summary>Null also if the arguments are invalid, which the command reports when it runs.</summary>
+    public long? TimeoutOf(CommandArguments arguments)
+    {
+        try
+        {
+            return ParseTimeout(arguments);
+        }
+        catch (CommandException)
+        {
+            return null;
+        }
+    }
+}
+
+/// <summary>Repeats a command whenever one of its keys may have changed, until it has a reply. It runs alone on its connection.</summary>
+/// <remarks>Each attempt is an ordinary command, so waking too many clients or too few cannot duplicate or lose an element.</remarks>
+internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command, CommandArguments arguments)
+{
+    private BlockingRule Rule => command.Blocking!;
+
+    private RedisServices Services => session.Services;
+
+    /// <param name="timeout">Milliseconds; 0 for no limit.</param>
+    public async ValueTask<RespValue> RunAsync(long timeout)
+    {
+        var keys = CommandKeys.Of(session, command, arguments).Take(Rule.Moves ? 1 : Transaction.MaximumKeys).Select(use => use.Key);
+        var waiter = new KeyWaiter([.. keys], Rule.Consumes, timeout);
+        if (!await OnRouterAsync(waiters => waiters.TryAdd(waiter)).ConfigureAwait(false)) return KeyWaiters.Full;
+        try
+        {
+            return await RepeatAsync(waiter).ConfigureAwait(false);
+        }
+        finally
+        {
+            await OnRouterAsync(waiters => waiters.Remove(waiter)).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<RespValue> RepeatAsync(KeyWaiter waiter)
+    {
+        if (Rule.Pin is { } pin)
+        {
+            var pinned = await AttemptAsync(pin).ConfigureAwait(false);
+            if (pinned.IsError) return pinned;
+            arguments = new CommandArguments([.. pinned.Items.ToArray().Select(word => word.Bytes)]);
+        }
+
+        var reply = await AttemptAsync(command).ConfigureAwait(false);
+        while (reply.Kind is RespKind.Null or RespKind.NullArray)
+        {
+            var cause = await Services.CallEngineAsync(_ => Services.Waiters.WaitAsync(waiter)).ConfigureAwait(false);
+            if (cause == WakeCause.Timeout || session.Connection.HasClientLeft) return RespValue.NullArray;
+            if (cause == WakeCause.Tick) continue;
+            reply = await AttemptAsync(command).ConfigureAwait(false);
+            // As in Redis, a value of another type does not end the wait of a pop.
+            if (Rule is { Consumes: true, Moves: false } && reply.Bytes.Equals(RedisErrors.WrongType.Bytes)) reply = RespValue.Null;
+        }
+
+        return reply;
+    }
+
+    private ValueTask<RespValue> AttemptAsync(MultiKeyCommand step) =>
+        session.Pipeline.RunAsync(new MultiKeyCall(session, step, arguments));
+
+    private ValueTask<bool> OnRouterAsync(Func<KeyWaiters, bool> use) => Services.CallEngineAsync<bool>(_ => new(use(Services.Waiters)));
+}

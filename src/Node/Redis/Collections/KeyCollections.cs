@@ -1,0 +1,50 @@
+namespace AkkaKv.Node;
+
+/// <summary>Opens and saves the collection in a key.</summary>
+internal static class KeyCollections
+{
+    private static readonly RespValue _unavailable = RespValue.Unsupported(
+        "ERR Lists, sets, sorted sets and streams need transactions. Upgrade all nodes, with akkakv.transactions on.");
+
+    /// <summary>A missing key is an empty collection.</summary>
+    public static StoredCollection Open(this KeyState key, CollectionType type) => !key.Exists ? key.Create(type)
+        : key.HeadType == type ? new(type, CollectionHead.Decode(key.Value), key.Pages) { ElementBytesLimit = key.ValueBytesLimit }
+        : throw new CommandException(RedisErrors.WrongType);
+
+    /// <summary>An empty collection that can replace the key's value.</summary>
+    public static StoredCollection Create(this KeyState key, CollectionType type) =>
+        new(type, CollectionHead.Empty, key.Pages) { ElementBytesLimit = key.ValueBytesLimit };
+
+    /// <summary>Saves a collection if it has changed, and passes on the command's reply.</summary>
+    public static RespValue Save(this KeyState key, StoredCollection collection, RespValue reply = default)
+    {
+        if (collection.IsChanged) key.Replace(collection, key.ExpiresAt);
+        return reply;
+    }
+
+    /// <summary>Stores a collection, or deletes the key if it is empty. Returns its size as a reply.</summary>
+    public static RespValue Replace(this KeyState key, StoredCollection collection, long? expiresAt = null)
+    {
+        if (!key.Pages.CanWrite) throw new CommandException(_unavailable);
+        if (collection.Save(key.StoredKey, key.Pages.Write) is { } head) key.Set(head.Bytes, head.ContentType, expiresAt);
+        else key.Delete();
+        return RespValue.Integer(collection.Count);
+    }
+
+    /// <summary>Gives a key the value of another. A collection's pages are handed over if the source is deleted, or else copied.</summary>
+    public static void Take(this KeyState key, KeyState source, bool isMove)
+    {
+        var id = CollectionHead.IdOf(source.Value, source.ContentType);
+        if (id == Guid.Empty || isMove)
+        {
+            if (id != Guid.Empty) key.Pages.Write(CollectionKeys.Anchor(id), new(key.StoredKey));
+            key.Set(source.Value, source.ContentType, source.ExpiresAt);
+            return;
+        }
+
+        var (original, copy) = (source.Open(source.HeadType!.Value), key.Create(source.HeadType.Value));
+        copy.Tree.Insert(0, [.. original.Tree.Range(0, original.Tree.Count)]);
+        copy.Metadata = original.Metadata;
+        key.Replace(copy, source.ExpiresAt);
+    }
+}

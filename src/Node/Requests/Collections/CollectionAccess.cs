@@ -1,0 +1,127 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>One response of an export.</summary>
+/// <param name="Type">The collection's type.</param>
+/// <param name="Elements">Consecutive elements.</param>
+/// <param name="Next">The cursor of the following elements; 0 at the end.</param>
+/// <param name="Head">The key, as of this response.</param>
+internal sealed record ExportedElements(CollectionType Type, List<ReadOnlyMemory<byte>[]> Elements, ulong Next, KeyRead Head) : ClientReply;
+
+/// <summary>Serves collections outside the Redis protocol, on the engine's event loop. The caller checks access rights.</summary>
+internal sealed class CollectionAccess(TransactionEngine engine)
+{
+    private const int ExportBytes = 4 * 1024 * 1024;
+
+    private IClusterClient Cluster => engine.Environment.Cluster;
+
+    public static BadRequest ReservedType { get; } = new(
+        "The content type belongs to a Redis collection, which cannot be written as a value. Use Redis commands, or `akkakv import`.");
+
+    public static bool IsHead(Found? row) => row is { Versions: [var only] } && TypeOf(only) is not null;
+
+    /// <summary>Presents the head of a collection without reading its pages.</summary>
+    public static Found WithoutValue(Found head)
+    {
+        var type = TypeOf(head.Versions[0])!.Value;
+        return With(head, new(default, type == CollectionType.Hash ? HashValue.ContentType : type.ContentType(CollectionForm.Summary)));
+    }
+
+    /// <summary>Runs a function in a transaction's body. If it lacks pages, the body runs again.</summary>
+    public static ClientReply Guard(PageFinder pages, Func<ClientReply> run)
+    {
+        try
+        {
+            return run();
+        }
+        catch (CollectionException e)
+        {
+            pages.SubmitRequests();
+            return new BadRequest(e.Message);
+        }
+    }
+
+    /// <summary>Replaces a head with JSON (<see cref="CollectionElements.Present"/>). The result may be from a later revision.</summary>
+    public async Task<ClientReply> PresentAsync(ReadOnlyMemory<byte> key, Found head, TimeSpan timeout)
+    {
+        var stored = new StoredValue(head.Value, head.Versions[0].ContentType);
+        try
+        {
+            return With(head, CollectionElements.Present(new PageFinder(engine).Open(stored)!, Cluster.ValueBytesLimit));
+        }
+        catch (CollectionException)
+        {
+            // Not all pages are cached.
+            return await RunAsync(key, isWrite: false, timeout, (view, pages) => Present(key, head, view, pages)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns <see cref="ExportedElements"/>, or <see cref="NotFound"/> if the key holds no collection.</summary>
+    public Task<ClientReply> ExportAsync(ReadOnlyMemory<byte> key, ulong cursor, TimeSpan timeout) =>
+        RunAsync(key, isWrite: false, timeout, (view, pages) =>
+        {
+            if (pages.Open(view.Get(key)) is not { } collection) return new NotFound(default);
+            var (elements, next) = CollectionElements.Read(collection, cursor, ExportBytes);
+            return new ExportedElements(collection.Type, elements, next, view.Read(key));
+        });
+
+    /// <summary>Stores a part. Returns <see cref="Written"/> or a failure.</summary>
+    public Task<ClientReply> ImportAsync(Put put, CollectionType type, CollectionPart part, TimeSpan timeout) =>
+        RunAsync(put.Key, isWrite: true, timeout, (view, pages) =>
+        {
+            if (put.TimeToLive is not null && Cluster.ClockFault is { } fault) return fault;
+            var collection = part.Offset == 0 ? pages.Open(type, CollectionHead.Empty) : pages.Open(view.Get(put.Key));
+            if (collection?.Type != type)
+                return new BadRequest($"The key does not hold the first part of the {type.Name()}. Import it again.");
+            CollectionElements.Add(collection, part);
+            var expiresAt = put.ExpiresAtUnixMilliseconds ?? view.Now + (long?)put.TimeToLive?.TotalMilliseconds;
+            view.Set(put.Key, collection.Save(put.Key, view.Set)! with { ExpiresAt = expiresAt });
+            return new Written(default, "", "");
+        });
+
+    private static CollectionType? TypeOf(VersionedValue version) => CollectionTypes.Of(version.ContentType, CollectionForm.Head);
+
+    private static Found With(Found row, StoredValue value) =>
+        row with { Versions = [row.Versions[0] with { Value = value.Bytes, ContentType = value.ContentType }] };
+
+    private ClientReply Present(ReadOnlyMemory<byte> key, Found earlier, TransactionView view, PageFinder pages)
+    {
+        var read = view.Read(key);
+        var value = pages.Open(read.Value) is { } found ? CollectionElements.Present(found, Cluster.ValueBytesLimit) : read.Value;
+        var register = new Register
+        {
+            Revision = read.Revision,
+            IsDeleted = value is null,
+            Value = value?.Bytes ?? default,
+            ContentType = value?.ContentType ?? "",
+            ExpiresAtUnixMilliseconds = read.Value?.ExpiresAt,
+            WrittenBy = new WriteId(Guid.Empty, earlier.Versions[0].WrittenAt.Value),
+        };
+        var call = new RegisterCall(new Get(key), _ => { }, held => StrongOperation.ContextOf(Cluster.Ring!, Token.Of(key.Span), held));
+        var reply = call.Shown(register, view.Now);
+        return reply is Found row ? row with { IsAgreed = earlier.IsAgreed } : reply;
+    }
+
+    private async Task<ClientReply> RunAsync(
+        ReadOnlyMemory<byte> key, bool isWrite, TimeSpan timeout, Func<TransactionView, PageFinder, ClientReply> run)
+    {
+        ClientReply? reply = null;
+        var transaction = new Transaction(view =>
+        {
+            var pages = new PageFinder(engine, view);
+            reply = Guard(pages, () => run(view, pages));
+            return ValueTask.CompletedTask;
+        })
+        {
+            Reads = [key],
+            Writes = isWrite ? [key] : [],
+        };
+        return await engine.RunAsync(transaction, timeout).ConfigureAwait(false) switch
+        {
+            // Released clients do not know this failure.
+            TransactionAborted => new Overloaded(TimeSpan.FromMilliseconds(100)),
+            var failure => failure ?? reply!,
+        };
+    }
+}
