@@ -10,6 +10,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- size [--nodes N,M] [--program PATH] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- watch [--watchers N] [--only WORKLOAD] [--systems A,B] [--quick] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- redis [--rounds N] [--seconds N] [--only PART] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- collections [--rounds N] [--seconds N] [--steady MINUTES] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- transactions [--rounds N] [--seconds N] [--churn MINUTES] [--json FILE]
 return args switch
 {
@@ -24,6 +25,7 @@ return args switch
     ["size", .. var rest] => await SizeSuite.RunAsync(SizeOptions.Parse(rest)),
     ["watch", .. var rest] => await WatchSuite.RunAsync(WatchOptions.Parse(rest)),
     ["redis", .. var rest] => await RespSuite.RunAsync(RespOptions.Parse(rest)),
+    ["collections", .. var rest] => await CollectionSuite.RunAsync(CollectionOptions.Parse(rest)),
     ["transactions", .. var rest] => await TransactionSuite.RunAsync(TransactionOptions.Parse(rest)),
     _ => Usage(),
 };
@@ -52,5 +54,6 @@ static int Usage()
     Console.Error.WriteLine(WatchOptions.Usage);
     Console.Error.WriteLine(RespOptions.Usage);
     Console.Error.WriteLine(TransactionOptions.Usage);
+    Console.Error.WriteLine(CollectionOptions.Usage);
     return 2;
 }

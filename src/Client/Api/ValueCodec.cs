@@ -53,6 +53,8 @@ internal static class ValueCodec
             if (typeof(T) == typeof(byte[])) return (T)(object)bytes.ToArray();
             if (Is<T, ReadOnlyMemory<byte>>()) return (T)(object)bytes;
             if (IsBuffer<T>()) return DecodeBuffer<T>(serializer, bytes, contentType);
+            if (!Is<T, JsonElement>() && contentType.StartsWith("application/vnd.akkakv.collection.", StringComparison.Ordinal))
+                throw new FormatException("The key holds a Redis collection, and a read returns only its summary.");
             return HashValue.IsHash(contentType) ? JsonOf(serializer).DeserializeHash<T>(bytes) : serializer.Deserialize<T>(bytes.Span);
         }
         catch (Exception e) when (e is JsonException or DecoderFallbackException or FormatException or InvalidDataException)

@@ -11,32 +11,17 @@ internal static class RespSuite
 
     private sealed record Target(string System, ServerGroup Servers, int Port);
 
-    public static async Task<int> RunAsync(RespOptions options)
+    public static Task<int> RunAsync(RespOptions options)
     {
         string[] systems = options.ReleaseProgram is null ? [AkkaKv, Unordered, Valkey] : [AkkaKv, Unordered, Release, Valkey];
         var report = new Report(new ReportHead([Throughput, Pipelines, Memory], systems, options.Rounds, options));
         report.AddNote("Each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
-        using var stop = new CancellationTokenSource();
-        Console.CancelKeyPress += (_, press) =>
+        return SuiteRun.RunAsync(report, options.Directory, options.JsonFile, async (folder, stop) =>
         {
-            press.Cancel = true;
-            stop.Cancel();
-        };
-        var folder = Directory.CreateDirectory(Path.Combine(options.Directory, $"akkakv-redis-{Guid.NewGuid():N}"));
-        try
-        {
-            if (options.Only is null or "throughput") await CompareAsync(report, options, Path.Combine(folder.FullName, "throughput"), stop.Token);
-            if (options.Only is null or "pipelines") await ComparePipelinesAsync(report, options, Path.Combine(folder.FullName, "pipelines"), stop.Token);
-            if (options.Only is null or "memory") await MeasureMemoryAsync(report, options, Path.Combine(folder.FullName, "memory"), stop.Token);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-
-        report.Print(Console.Out);
-        if (options.JsonFile is { } file) report.WriteJson(file);
-        return report.HasFailures ? 1 : 0;
+            if (options.Only is null or "throughput") await CompareAsync(report, options, Path.Combine(folder, "throughput"), stop);
+            if (options.Only is null or "pipelines") await ComparePipelinesAsync(report, options, Path.Combine(folder, "pipelines"), stop);
+            if (options.Only is null or "memory") await MeasureMemoryAsync(report, options, Path.Combine(folder, "memory"), stop);
+        });
     }
 
     private static async Task CompareAsync(Report report, RespOptions options, string folder, CancellationToken stop)
@@ -120,7 +105,7 @@ internal static class RespSuite
         void AddMebibytes(string name, long bytes) => report.Add(Memory, AkkaKv, new Figure(name, bytes >> 20, "MiB", MoreIsBetter: false));
     }
 
-    private static async Task<AkkaKvServers> StartNodesAsync(NodeLaunch launch, string folder, CancellationToken stop)
+    public static async Task<AkkaKvServers> StartNodesAsync(NodeLaunch launch, string folder, CancellationToken stop)
     {
         var nodes = await AkkaKvServers.StartAsync(launch with { HasRedis = true }, folder, stop);
         await nodes.WaitUntilHealthyAsync(stop);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace AkkaKv.Benchmarks;
@@ -22,22 +21,16 @@ internal static class ValkeyBenchmark
 
     /// <summary>Writes every key once.</summary>
     public static Task LoadAsync(int port, CancellationToken stop) =>
-        RunAsync(port, ["-c", "16", "-P", "16", "-n", Text(Keys), "--sequential"], Set, stop);
+        RunAsync(port, ["-c", "16", "-P", "16", "-n", Text(Keys), "-r", Text(Keys), "--sequential"], Set, stop);
 
     /// <summary>Sends a command, or a sequence that counts as one operation, with random keys. Returns operations per second.</summary>
-    public static Task<double> RunAsync(int port, int connections, int seconds, string[] commands, CancellationToken stop, int depth = 1) =>
-        RunAsync(port, ["-c", Text(connections), "-P", Text(depth), "--duration", Text(seconds)], commands, stop);
+    public static Task<double> RunAsync(int port, int connections, int seconds, string[] commands, CancellationToken stop, int depth = 1, int keys = Keys) =>
+        RunAsync(port, ["-c", Text(connections), "-P", Text(depth), "--duration", Text(seconds), "-r", Text(keys)], commands, stop);
 
     private static async Task<double> RunAsync(int port, string[] options, string[] commands, CancellationToken stop)
     {
-        string[] arguments = ["-h", "127.0.0.1", "-p", Text(port), "-r", Text(Keys), "-d", "100", "--csv", .. options, .. commands];
-        using var process = Process.Start(
-            new ProcessStartInfo(Program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        await using var cancellation = stop.Register(process.Kill);
-        var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(stop), process.StandardError.ReadToEndAsync(stop));
-        await process.WaitForExitAsync(stop);
-        if (process.ExitCode != 0 || output[0].Trim().Split('\n') is not [var header, var values])
-            throw new InvalidOperationException($"{Program} failed: {output[1]}{output[0]}");
+        var output = await LoadProgram.RunAsync(Program, ["-h", "127.0.0.1", "-p", Text(port), "-d", "100", "--csv", .. options, .. commands], stop);
+        if (output.Split('\n') is not [var header, var values]) throw new InvalidOperationException($"{Program} failed: {output}");
         var fields = Fields(header).Zip(Fields(values)).ToDictionary();
 
         // The program counts each command of a sequence as a request.

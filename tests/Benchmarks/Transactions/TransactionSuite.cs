@@ -10,34 +10,17 @@ internal static class TransactionSuite
     private static readonly ClusterWorkload _uncontended = new("uncontended", WriteShare: 1, W: 2, R: 2, Bank.Lanes);
     private static readonly ClusterWorkload _contended = _uncontended with { Name = $"{Bank.HotAccounts} hot keys" };
 
-    public static async Task<int> RunAsync(TransactionOptions options)
+    public static Task<int> RunAsync(TransactionOptions options)
     {
         var report = new Report(new ReportHead([Table], options.ChurnMinutes > 0 ? [AkkaKv] : [AkkaKv, Additions, Etcd], options.Rounds, options));
-        using var stop = new CancellationTokenSource();
-        Console.CancelKeyPress += (_, press) =>
+        return SuiteRun.RunAsync(report, options.Directory, options.JsonFile, async (folder, stop) =>
         {
-            press.Cancel = true;
-            stop.Cancel();
-        };
-        var folder = Directory.CreateDirectory(Path.Combine(options.Directory, $"akkakv-transactions-{Guid.NewGuid():N}"));
-        try
-        {
-            // With the default delay, the first purge of a strong key would come after 70 minutes.
-            var settings = $"cluster.consistency.strong = [\"{Prefix}\"]\n{(options.ChurnMinutes > 0 ? "reclaim.expiry-delay = 1s" : "")}";
-            await using var nodes = await AkkaKvServers.StartAsync(new NodeLaunch(null, settings), folder.FullName, stop.Token);
-            await nodes.WaitUntilHealthyAsync(stop.Token);
+            var settings = $"cluster.consistency.strong = [\"{Prefix}\"]\n{(options.ChurnMinutes > 0 ? SteadyState.Settings : "")}";
+            await using var nodes = await AkkaKvServers.StartAsync(new NodeLaunch(null, settings), folder, stop);
+            await nodes.WaitUntilHealthyAsync(stop);
             await using var driver = new AkkaKvDriver(nodes, clients: 1);
-            if (options.ChurnMinutes > 0) await ChurnAsync(report, options, nodes, driver, stop.Token);
-            else await CompareAsync(report, options, nodes, driver, folder.FullName, stop.Token);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-
-        report.Print(Console.Out);
-        if (options.JsonFile is { } file) report.WriteJson(file);
-        return report.HasFailures ? 1 : 0;
+            await (options.ChurnMinutes > 0 ? ChurnAsync(report, options, nodes, driver, stop) : CompareAsync(report, options, nodes, driver, folder, stop));
+        });
     }
 
     private static async Task CompareAsync(
@@ -73,25 +56,12 @@ internal static class TransactionSuite
 
     private static async Task ChurnAsync(Report report, TransactionOptions options, AkkaKvServers nodes, AkkaKvDriver driver, CancellationToken stop)
     {
-        using var api = new NodeApi(stop);
+        var steady = new SteadyState(report, Table, AkkaKv, nodes, stop);
         var load = new Load(new Churn(driver), nodes);
         for (var minute = 1; minute <= options.ChurnMinutes; minute++)
         {
             var result = await load.RunPacedAsync(_uncontended, options.Rate, Length(0, 60), stop);
-            var (metrics, count) = (await api.MetricsAsync(nodes.Nodes), (double)nodes.Nodes.Count);
-            Figure[] figures =
-            [
-                new("p50", result.Steady.Latencies.MillisecondsAt(0.5), "ms", MoreIsBetter: false),
-                new("p99", result.Steady.Latencies.MillisecondsAt(0.99), "ms", MoreIsBetter: false),
-                new("CPU", result.Steady.Used.ServerCpuSeconds / count, "s/node", MoreIsBetter: false),
-                new("memory", result.MemoryBytes / count / 1e6, "MB/node", MoreIsBetter: false),
-                new("tables", nodes.Nodes.Sum(node => LargeCluster.FileBytes(node, "*.sst")) / count / 1e6, "MB/node", MoreIsBetter: false),
-                new("disk", nodes.Nodes.Sum(node => LargeCluster.FileBytes(node, "*")) / count / 1e6, "MB/node", MoreIsBetter: false),
-                new("purged", metrics.GetValueOrDefault("akkakv_purge_removed_total"), "records", MoreIsBetter: true),
-            ];
-            await Console.Error.WriteLineAsync($"Minute {minute}: {string.Join(", ", figures.Select(one => $"{one.Work} {Report.Text(one.Value)} {one.Unit}"))}");
-            foreach (var figure in figures) report.Add(Table, AkkaKv, figure with { Work = $"minute {minute}: {figure.Work}" });
-            if (result.Failures is { } failures) report.AddFailure(Table, AkkaKv, $"minute {minute}", failures);
+            await steady.RecordAsync(minute, result.Steady.Latencies.MillisecondsAt(0.5), result.Steady.Latencies.MillisecondsAt(0.99), result.Failures);
         }
     }
 

@@ -57,6 +57,25 @@ public sealed class CommandPipelineTests() : RedisScenario(hasTransactions: true
     }
 
     [Fact]
+    public void Commands_that_start_after_a_failure_of_their_pipeline_should_not_run()
+    {
+        Client.Run("SET lock held");
+        Server.Refuse = request => request is Put ? new RequestTimeout(0, 0) : null;
+
+        // SELECT waits for the write, so the deletion has not been queued when that fails.
+        Assert.Matches("^Error UNCERTAIN .*; Status OK; Error TRYAGAIN An earlier command", Client.Run("SET data 1; SELECT 0; DEL lock"));
+        Assert.Equal("Bulk held", Client.Run("GET lock"));
+    }
+
+    [Fact]
+    public void Transaction_with_a_command_beyond_a_limit_should_change_nothing()
+    {
+        Server.ValueBytesLimit = 4;
+
+        Assert.EndsWith("The transaction changed nothing.; Null", Client.Run("MULTI; SET a 1; SET b 12345; EXEC; GET a"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Pipeline_beyond_the_size_of_a_transaction_should_apply_each_command_once()
     {
         var keys = Enumerable.Range(0, 12).Select(number => $"k{number}").ToList();

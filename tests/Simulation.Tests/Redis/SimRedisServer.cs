@@ -16,6 +16,8 @@ internal sealed class SimRedisServer : IClusterClient
         {
             Transactions = hasTransactions ? node.Transactions.Engine : null,
             OrdersPipelines = ordersPipelines,
+            // No watch ever reports a change, so blocked commands depend on their polling.
+            Waiters = new KeyWaiters(node.Transactions.Engine.Environment, (_, _) => Stream.Null),
         };
     }
 
@@ -98,6 +100,8 @@ internal sealed class SimRedisClient : IRedisConnection
 
     /// <summary>The user's right to each stored key.</summary>
     public Func<string, AccessRight> Rights { get; set; } = _ => AccessRight.Write;
+
+    public bool HasClientLeft { get; set; }
 
     public RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right) =>
         Rights(Encoding.UTF8.GetString(key)) >= right ? null : new Forbidden("denied");

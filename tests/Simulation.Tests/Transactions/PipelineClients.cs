@@ -1,29 +1,38 @@
 namespace AkkaKv.Simulation.Tests;
 
+/// <param name="Lines">The commands, separated by semicolons. The reply to the last one counts.</param>
+/// <param name="Apply">Changes the keys' values as Redis would, and returns its reply.</param>
+internal sealed record ModeledCommand(string Lines, Func<long[], string> Apply);
+
 /// <summary>Sends Redis pipelines to random nodes, and records each command as a request that follows the one before it.</summary>
 internal sealed class PipelineClients(TransactionRun run)
 {
+    /// <summary>Writes to a list do not commute, so the check must try every order of those whose outcome is unknown.</summary>
+    private const int UnansweredLimit = 6;
+
     /// <summary>Stands in for a script that declares one key, and replaces the value of another.</summary>
     private static readonly ScriptCommand _swapUndeclared = new("eval", -3, CommandTraits.Write, (transaction, arguments) =>
         new(transaction.Call(CommandArguments.Of("GETSET", arguments.Excerpt(4), arguments.Excerpt(5)))));
 
     private readonly Dictionary<SimNode, SimRedisServer> _servers = [];
     private long _lastValue;
-
-    /// <param name="Lines">The commands, separated by semicolons. The reply to the last one counts.</param>
-    /// <param name="Apply">Changes the keys' values as Redis would, and returns its reply.</param>
-    private sealed record Command(string Lines, Func<long[], string> Apply);
+    private int _unanswered;
 
     private Chance Chance => run.Simulation.Chance;
 
-    public async Task SendAsync()
+    public Task SendAsync() => SendAsync(run.Workload.HasCollections
+        ? Enumerable.Range(0, Chance.OneOf([1, 1, 1, 2, 4])).Select(_ => run.Collections.Draw(mayWrite: ++_unanswered <= UnansweredLimit))
+        : Enumerable.Range(0, Chance.Between(2, 6)).Select(_ => Draw()));
+
+    /// <summary>Returns true if at least one command has a known result.</summary>
+    public async Task<bool> SendAsync(IEnumerable<ModeledCommand> pipeline)
     {
         var node = run.AnyNode();
-        if (!node.IsUp || node.IsPaused) return;
+        if (!node.IsUp || node.IsPaused) return false;
         if (!_servers.TryGetValue(node, out var server) || !server.IsAlive)
             _servers[node] = server = new(node, hasTransactions: true, run.Bugs.Bug != TransactionBug.PipelineIsReordered, hasPrefixes: false);
         var (client, invoked) = (server.Connect(), run.Simulation.Events.Now);
-        var commands = Enumerable.Range(0, Chance.Between(2, 6)).Select(_ => Draw()).ToList();
+        var commands = pipeline.ToList();
         var replies = commands.ConvertAll(command => command.Lines.Split("; ").Select(line => SendLineAsync(client, line)).ToList()[^1]);
         while (server.IsAlive && !replies.TrueForAll(reply => reply.IsCompleted)) await run.DelayAsync(1);
 
@@ -33,6 +42,7 @@ internal sealed class PipelineClients(TransactionRun run)
             var reply = pending.IsCompleted ? await pending : "Error UNCERTAIN";
             var outcome = reply.Split(' ') is ["Error", var code, ..] ? code : "answered";
             run.Cover($"pipelined: {outcome}");
+            if (outcome != "UNCERTAIN") _unanswered--;
             if (outcome is "TRYAGAIN" or "NOREPLICAS") continue;
             var isKnown = outcome != "UNCERTAIN";
             var returned = isKnown ? run.Simulation.Events.Now : default(long?);
@@ -40,6 +50,8 @@ internal sealed class PipelineClients(TransactionRun run)
             run.History.Add(call);
             if (isKnown) previous = call;
         }
+
+        return previous is not null;
     }
 
     private static Task<string> SendLineAsync(SimRedisClient client, string line) =>
@@ -55,7 +67,7 @@ internal sealed class PipelineClients(TransactionRun run)
 
     private static long Swap(long[] values, int key, long value) => Interlocked.Exchange(ref values[key], value);
 
-    private Command Draw()
+    private ModeledCommand Draw()
     {
         var (value, one) = (++_lastValue, Chance.Between(0, run.Keys.Length - 1));
         var other = (one + 1) % run.Keys.Length;

@@ -19,6 +19,8 @@ internal sealed record ObservedCall(string Text, long Invoked, long? Returned, F
 /// </summary>
 internal sealed class SerialHistory(int keys)
 {
+    private const int StateLimit = 200_000;
+
     private readonly List<ObservedCall> _calls = [];
 
     public void Add(ObservedCall call) => _calls.Add(call);
@@ -36,6 +38,7 @@ internal sealed class SerialHistory(int keys)
             var first = (int)UInt128.TrailingZeroCount(~done);
             if (first == calls.Length || calls[first].Returned is not { } latest) return true;
             if (!visited.Add((done, string.Join(' ', values)))) return false;
+            if (visited.Count > StateLimit) throw new InvalidOperationException($"The history has too many orders to check:\n{this}");
             for (var i = first; i < calls.Length; i++)
             {
                 if (((done >> i) & 1) != 0 || calls[i].Invoked > latest || (previous[i] >= 0 && ((done >> previous[i]) & 1) == 0)) continue;

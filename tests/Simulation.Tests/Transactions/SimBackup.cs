@@ -24,33 +24,53 @@ internal sealed class SimBackup(TransactionRun run)
             await PauseAsync();
             var began = Simulation.Events.Now;
             if (await StepAsync(run.AnyNode(), snapshots => snapshots.BeginAsync(isImplicit: false)) is not { } snapshot) continue;
-            var (opened, copy) = (Simulation.Events.Now, await CopyAsync(snapshot));
+            var copy = await (run.Workload.HasCollections ? CopyCollectionsAsync(snapshot, began) : CopyAsync(snapshot, began));
+            if (copy is not null && await StepAsync(run.AnyNode(), snapshots => snapshots.ConfirmAsync(snapshot)) is null) copy = null;
             await StepAsync(run.AnyNode(), async snapshots => await snapshots.TryEndAsync(snapshot) ? snapshot : 0);
             if (copy is null) continue;
             run.Cover("backed up");
-            run.History.Add(new ObservedCall(
-                $"backup {string.Join(' ', copy)}", began, opened, values => values.Zip(copy).All(pair => ((pair.First ^ pair.Second) & ~run.SingleKeyBits) == 0)));
+            copy.ForEach(run.History.Add);
             return;
         }
     }
 
     /// <summary>Returns null if a step has failed.</summary>
-    private async Task<List<long>?> CopyAsync(ulong snapshot)
+    private async Task<List<ObservedCall>?> CopyAsync(ulong snapshot, long began)
     {
-        var copy = new List<long>();
+        var (opened, copy) = (Simulation.Events.Now, new List<long>());
         foreach (var key in run.Keys)
         {
             await PauseAsync();
-            var node = run.AnyNode();
-            if (await ExportAsync(node, UnicodeText.ToUtf8(key), snapshot) is not { } value) return null;
-            if (await StepAsync(node, snapshots => snapshots.RenewAsync(snapshot)) is null) return null;
-            copy.Add(value);
+            if (await CopyKeyAsync(UnicodeText.ToUtf8(key), snapshot) is not { } value) return null;
+            copy.Add(TransactionClient.NumberOf(value.Bytes));
         }
 
-        return await StepAsync(run.AnyNode(), snapshots => snapshots.ConfirmAsync(snapshot)) is null ? null : copy;
+        return [new($"backup {string.Join(' ', copy)}", began, opened, values => values.Zip(copy).All(pair => ((pair.First ^ pair.Second) & ~run.SingleKeyBits) == 0))];
     }
 
-    private async Task<long?> ExportAsync(SimNode node, ReadOnlyMemory<byte> key, ulong snapshot)
+    /// <summary>A small collection changes in single-key writes, so each copy must be a state that its key had during the backup.</summary>
+    private async Task<List<ObservedCall>?> CopyCollectionsAsync(ulong snapshot, long began)
+    {
+        var (copy, calls) = (new CollectionCopy(key => CopyKeyAsync(key, snapshot)), new List<ObservedCall>());
+        foreach (var (index, key) in run.Keys.Index())
+        {
+            await PauseAsync();
+            if (await copy.ReadAsync(key) is not { } elements) return null;
+            calls.Add(new($"backup {key} {string.Join(' ', elements)}", began, Simulation.Events.Now, values => run.Collections.ElementsOf(values[index]).SequenceEqual(elements)));
+        }
+
+        if (copy.HiddenKeys.Count > 0) run.Cover("backed up pages");
+        return calls;
+    }
+
+    private async Task<StoredValue?> CopyKeyAsync(ReadOnlyMemory<byte> key, ulong snapshot)
+    {
+        var node = run.AnyNode();
+        var value = await ExportAsync(node, key, snapshot);
+        return value is null || await StepAsync(node, snapshots => snapshots.RenewAsync(snapshot)) is null ? null : value;
+    }
+
+    private async Task<StoredValue?> ExportAsync(SimNode node, ReadOnlyMemory<byte> key, ulong snapshot)
     {
         var (ring, token, rowKey) = (Simulation.Ring, Token.Of(key.Span), RowKey.Of(key.Span));
         var (partition, copies) = (ring.PartitionOf(token), new List<ReplicaCopy>());
@@ -64,7 +84,7 @@ internal sealed class SimBackup(TransactionRun run)
 
         // A real export fails without a majority, and is fenced by ring changes.
         if (Simulation.Ring != ring || ring.MajorityOf(partition).Unreachable(owner => copies.Exists(copy => copy.Source == owner)) is not null) return null;
-        if (CopyMerge.Merge(ring, partition, copies, token) is not [var merged]) return 0;
+        if (CopyMerge.Merge(ring, partition, copies, token) is not [var merged]) return new(default);
         var rows = new SnapshotRows(ring, snapshot);
         var row = rows.FromMerged(merged);
         if (row.Record.IsEmpty)
@@ -74,7 +94,7 @@ internal sealed class SimBackup(TransactionRun run)
         }
 
         if (RecordOutline.Of(row.Record.Span).HasTransactionState) throw new SimulationFault("A backup contains transaction state.");
-        return TransactionClient.NumberOf(RegisterCodec.Decode(row.Record).Register.Value);
+        return new(RegisterCodec.Decode(row.Record).Register.Value);
     }
 
     private Task PauseAsync() => run.DelayAsync(Simulation.Chance.Between(0, Simulation.Chance.OneOf([20, 150])));

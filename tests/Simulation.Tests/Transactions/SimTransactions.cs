@@ -15,6 +15,7 @@ internal sealed class SimTransactions : IClusterClient
         _node = node;
         Engine = new TransactionEngine(new TransactionEnvironment(this, this, EnableAsync)
         {
+            Collections = new(PageBytes: 128, CacheBytes: 16 * CollectionLimits.DefaultPageBytes),
             NewId = Simulation.Chance.Guid,
             Report = fault => Simulation.Events.After(0, () => throw new SimulationFault($"{node} failed: {fault.Message}", fault)),
         });

@@ -32,12 +32,15 @@ public enum TransactionBug
     RuleChangeSkipsDrain,
     IntentIsNeverRecovered,
     PipelineIsReordered,
+    SweepOverlooksRename,
+    TrimLeavesNoAnchor,
 }
 
 /// <summary>Plants a bug by changing the requests and responses of the shipped code.</summary>
 internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
 {
     private readonly Dictionary<(SimNode, Token), ClientReply> _firstReads = [];
+    private readonly Dictionary<(SimNode, Token), Found> _listed = [];
 
     public TransactionBug Bug => bug;
 
@@ -82,6 +85,7 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
             (TransactionBug.UncertainDecisionIsRolledBack, Put, RequestTimeout) => new PreconditionFailed("", "") { IsRecorded = true },
             (TransactionBug.UnresolvedDecisionKeyIsReused, ResolveIntent, RequestFailure) => new KeyRead(0),
             (TransactionBug.IntentIsNeverRecovered, Get, _) when isDecision => new BadRequest("ignored"),
+            (TransactionBug.SweepOverlooksRename, Get, _) when CollectionKeys.Contains(step.Key.Span) => _listed[(node, Token.Of(step.Key.Span))],
             _ => reply,
         };
     }
@@ -89,9 +93,10 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
     /// <summary>A response that replaces a step; null to send the step.</summary>
     public ClientReply? Shortcut(ClientRequest step) => bug == TransactionBug.ListingPassesIntent && step is Get ? PastIntent(step) : null;
 
-    /// <summary>Called with the decision keys that a sweep has listed.</summary>
+    /// <summary>Called with the keys that a sweep has listed.</summary>
     public void OnListed(SimNode node, KeyPage page)
     {
+        foreach (var row in page.Rows) _listed[(node, Token.Of(row.Key.Span))] = row.Row;
         if (bug != TransactionBug.UnresolvedDecisionKeyIsRetired) return;
         foreach (var row in page.Rows) _ = node.Transactions.RouteAsync(new Delete(row.Key) { IsFromNode = true });
     }
@@ -104,6 +109,8 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
         (TransactionBug.NoBeforeImage, StageIntent stage) => stage with { Intent = stage.Intent with { Snapshot = 0 } },
         (TransactionBug.RequestOutlivesReceipt, StageIntent { Intent.Value: { } value } stage) when TransactionKeys.Contains(step.Key.Span) =>
             stage with { Intent = stage.Intent with { Value = value with { ExpiresAt = 1 } } },
+        (TransactionBug.TrimLeavesNoAnchor, StageIntent stage) when step.Key.Span.StartsWith(CollectionKeys.AnchorPrefix) && CollectionKeys.Parse(step.Key.Span)?.Number > 0 =>
+            stage with { Intent = stage.Intent with { Value = null } },
         _ => step,
     };
 

@@ -5,7 +5,7 @@ namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
 /// One seeded run of transactions and single-key requests during faults. The history must be strictly serializable. After the faults, every
-/// key must be usable, and no intent, before-image or decision key may remain.
+/// key must be usable, and no intent, before-image, decision key or orphaned page may remain.
 /// </summary>
 internal sealed class TransactionRun
 {
@@ -44,6 +44,8 @@ internal sealed class TransactionRun
                 : await send(request);
             if (reply is KeyPage page) Bugs.OnListed(node, page);
             if (request is StageIntent stage && reply is KeyRead read) Cover($"{(stage.Intent.Changes == 0 ? "lock" : "stage")}: {read.Status}");
+            if (request is StageIntent { Intent.Value: null } swept && swept.Key.Span.StartsWith(CollectionKeys.AnchorPrefix))
+                Cover(CollectionKeys.Parse(swept.Key.Span)!.Value.Number > 0 ? "subtree swept" : "anchor deleted");
             if (isTraced) Simulation.Trace.Add($"{node} step {Trace.Short(request)}: {Trace.Short(reply)}");
             return reply;
         };
@@ -59,6 +61,8 @@ internal sealed class TransactionRun
     public TransactionBugs Bugs { get; }
 
     public PipelineClients Pipelines => field ??= new(this);
+
+    public CollectionModel Collections => field ??= new(this);
 
     public ImmutableArray<string> Keys { get; }
 
@@ -79,7 +83,7 @@ internal sealed class TransactionRun
     public static IReadOnlyDictionary<string, int> Run(int seed, Action<string>? trace = null, TransactionBug bug = default, string? workload = null)
     {
         var all = TransactionWorkload.All;
-        var run = new TransactionRun(seed, workload is null ? all[seed % all.Count] : all.Single(one => one.Name == workload), bug, trace is not null);
+        var run = new TransactionRun(seed, workload is null ? all[seed % all.Count] : all.Append(TransactionWorkload.Collections).Single(one => one.Name == workload), bug, trace is not null);
         try
         {
             run.Run();
@@ -169,7 +173,7 @@ internal sealed class TransactionRun
     {
         for (var round = 0; ; round++)
         {
-            var garbage = _upkeep.Scan();
+            var garbage = _upkeep.Scan(FindLinkedPages());
             var running = Simulation.Members.Sum(node => node.Transactions.Engine.Count);
             foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
             if (garbage.Count + running == 0 && Simulation.Ring.Document.DeferredRules is null) return;
@@ -180,10 +184,29 @@ internal sealed class TransactionRun
         }
     }
 
+    private HashSet<string> FindLinkedPages()
+    {
+        if (!Workload.HasCollections) return [];
+        // Collections must not expire while their links are followed.
+        Simulation.Wait(1_000);
+        var engine = AnyNode().Transactions.Engine;
+        var copy = new CollectionCopy(async key => await engine.Steps.ReadAsync(key, engine.Environment.DefaultDeadline) is { } read ? read.Value ?? new(default) : null);
+        foreach (var key in Keys) Wait(copy.ReadAsync(key));
+        return copy.HiddenKeys;
+    }
+
     private void CheckHistory()
     {
-        foreach (var key in Keys)
+        foreach (var (index, key) in Keys.Index())
         {
+            if (Workload.HasCollections)
+            {
+                var range = Pipelines.SendAsync([Collections.ReadAll(index)]);
+                Wait(range);
+                if (!range.Result) throw new SimulationFault($"{key} cannot be read after the faults.");
+                continue;
+            }
+
             var read = new TransactionClient(this).SendAsync(new Get(key) { R = Consistency.All });
             Wait(read);
             if (read.Result is not (Found or NotFound)) throw new SimulationFault($"{key} cannot be read after the faults: {read.Result}");

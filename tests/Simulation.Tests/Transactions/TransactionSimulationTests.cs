@@ -11,6 +11,11 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         "Transact: Transacted", "Transact: ConditionFailed", "body: Transacted", "stage: Conflict", "lock: Done", "lock: Conflict", "lock: Blocked",
         "retried", "listed", "backed up", "drained", "purged", "partition pulled", "pipelined: answered");
 
+    [Fact]
+    public void Collections_should_be_strictly_serializable_and_leave_no_orphaned_page() => Seeds.Run(
+        output, "AKKAKV_COLLECTION_SEED", 30, (seed, trace) => TransactionRun.Run(seed, trace, workload: "collections"),
+        "pipelined: answered", "backed up pages", "subtree swept", "anchor deleted", "purged", "partition pulled");
+
     [Theory]
     [InlineData(TransactionBug.ReadPassesIntent, "skew", 11)]
     [InlineData(TransactionBug.ValidationPrecedesStage, "skew", 3)]
@@ -36,6 +41,9 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.RuleChangeSkipsDrain, "rule", 5)]
     [InlineData(TransactionBug.IntentIsNeverRecovered, "counters", 3)]
     [InlineData(TransactionBug.PipelineIsReordered, "pipelines", 1)]
+    [InlineData(TransactionBug.NoBeforeImage, "collections", 1)]
+    [InlineData(TransactionBug.SweepOverlooksRename, "collections", 1)]
+    [InlineData(TransactionBug.TrimLeavesNoAnchor, "collections", 1)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

@@ -19,12 +19,15 @@ internal sealed class TransactionUpkeep(TransactionRun run)
             var decisions = new DecisionSweeper(engine, ProposeAsync) { IntervalMilliseconds = 500 };
             engine.Environment.Detach(RepeatAsync(node, new RowSweeper(engine.Environment, engine.Steps, node.Replica.TransactionRows).RunAsync));
             engine.Environment.Detach(RepeatAsync(node, () => decisions.RunAsync(isLeader: node == Simulation.Members[0])));
+            if (run.Workload.HasCollections)
+                engine.Environment.Detach(RepeatAsync(node, new PageSweeper(engine, _ => true) { IntervalMilliseconds = 0 }.RunAsync, isEager: true));
         }
     }
 
     /// <summary>Reports records with transaction state, as the scan of a purge does. Returns the keys that are still garbage.</summary>
     /// <remarks>What only a minority holds is left to anti-entropy.</remarks>
-    public List<string> Scan()
+    /// <param name="linked">The pages and anchors that belong to a collection.</param>
+    public List<string> Scan(IReadOnlySet<string> linked)
     {
         var garbage = new List<string>();
         foreach (var node in Simulation.Members)
@@ -33,7 +36,8 @@ internal sealed class TransactionUpkeep(TransactionRun run)
             {
                 var (bytes, outline) = (Encoding.UTF8.GetBytes(key), RecordOutline.Of(row.Value));
                 if (outline.HasTransactionState) node.Replica.TransactionRows.Note(bytes, hasState: true);
-                if (outline.HasTransactionState || (outline.Values > 0 && TransactionKeys.DecisionOf(bytes) is not null)) garbage.Add(key);
+                var isUnused = TransactionKeys.DecisionOf(bytes) is not null || (CollectionKeys.Contains(bytes) && !linked.Contains(key));
+                if (outline.HasTransactionState || (outline.Values > 0 && isUnused)) garbage.Add(key);
             }
         }
 
@@ -52,11 +56,11 @@ internal sealed class TransactionUpkeep(TransactionRun run)
             _ = node.Transactions.RouteAsync(new ResolveIntent(Encoding.UTF8.GetBytes(key), intent.Attempt, isCommitted: false));
     }
 
-    private async Task RepeatAsync(SimNode node, Func<Task> sweep)
+    private async Task RepeatAsync(SimNode node, Func<Task> sweep, bool isEager = false)
     {
         while (Simulation.Members.Contains(node))
         {
-            await node.Transactions.DelayAsync(Simulation.Chance.Between(10, 1_000));
+            await node.Transactions.DelayAsync(Simulation.Chance.Between(10, isEager && !run.IsHealed ? 200 : 1_000));
             await sweep();
         }
     }

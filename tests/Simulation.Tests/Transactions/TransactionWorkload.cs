@@ -51,12 +51,17 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
         new("pipelines", CallKind.Pipeline, CallKind.Pipeline, CallKind.ReadTwo) { CallsPerClient = 3, IsBusy = true },
     ];
 
+    public static TransactionWorkload Collections { get; } = new("collections", CallKind.Pipeline) { CallsPerClient = 4, BacksUp = true, HasCollections = true };
+
     public int Keys { get; init; } = 3;
 
     public int CallsPerClient { get; init; } = 5;
 
     /// <summary>True if nodes gather unrelated transactions into batches, as they do under load.</summary>
     public bool IsBusy { get; init; }
+
+    /// <summary>True if the keys hold lists or sorted sets instead of numbers.</summary>
+    public bool HasCollections { get; init; }
 
     public bool BacksUp { get; init; }
 

@@ -123,6 +123,7 @@ internal sealed class SimNode : ICoordinatorPort
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 RecoverIntent = (key, attempt) => Later(10, () => Transactions.Engine.Recovery.Begin(key, attempt)),
                 ReadThroughRouter = async (read, then) => then(await Transactions.SendAsync(read)),
+                PresentCollection = async (head, timeout, then) => then(await new CollectionAccess(Transactions.Engine).PresentAsync(head.Key, head.Row, timeout)),
                 HasKeyIndex = _ => true,
                 PurgeOf = token => Replica.Purges.Current.ValueOf(token),
                 AdoptPurge = (token, number) => Later(500, () => Replica.Purges.Adopt(token, number)),

@@ -31,6 +31,21 @@ internal readonly struct SortedSetTree(StoredCollection collection)
         : !includesEqual && double.IsNegativeInfinity(score) ? 0
         : RankOf(new(default, includesEqual ? Math.BitIncrement(score) : score));
 
+    /// <summary>The number of lower members. As in Redis, it is defined only if the scores keep the members in byte order.</summary>
+    public long CountBefore(ReadOnlyMemory<byte> member)
+    {
+        var (low, high, score) = (0L, Count, Range(0, 1)[0].Score);
+        if (score == Range(high - 1, high)[0].Score) return RankOf(new(member, score));
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            if (Range(middle, middle + 1)[0].Member.Span.SequenceCompareTo(member.Span) < 0) low = middle + 1;
+            else high = middle;
+        }
+
+        return low;
+    }
+
     public List<ScoredMember> Range(long start, long end) => Tree.Range(start, end - start)
         .ConvertAll(static entry => new ScoredMember(entry.Key[(1 + sizeof(double))..], DecodeScore(entry.Key.Span[1..])));
 

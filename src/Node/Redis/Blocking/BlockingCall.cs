@@ -40,14 +40,14 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
     {
         var keys = CommandKeys.Of(session, command, arguments).Take(Rule.Moves ? 1 : Transaction.MaximumKeys).Select(use => use.Key);
         var waiter = new KeyWaiter([.. keys], Rule.Consumes, timeout);
-        if (!await OnRouterAsync(waiters => waiters.TryAdd(waiter)).ConfigureAwait(false)) return KeyWaiters.Full;
+        if (!await Services.CallEngineAsync(_ => Services.Waiters.TryAddAsync(waiter)).ConfigureAwait(false)) return KeyWaiters.Full;
         try
         {
             return await RepeatAsync(waiter).ConfigureAwait(false);
         }
         finally
         {
-            await OnRouterAsync(waiters => waiters.Remove(waiter)).ConfigureAwait(false);
+            await Services.CallEngineAsync<bool>(_ => new(Services.Waiters.Remove(waiter))).ConfigureAwait(false);
         }
     }
 
@@ -68,7 +68,8 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
             if (cause == WakeCause.Tick) continue;
             reply = await AttemptAsync(command).ConfigureAwait(false);
             // As in Redis, a value of another type does not end the wait of a pop.
-            if (Rule is { Consumes: true, Moves: false } && reply.Bytes.Equals(RedisErrors.WrongType.Bytes)) reply = RespValue.Null;
+            waiter.HasSeenOtherType = Rule is { Consumes: true, Moves: false } && reply.Bytes.Equals(RedisErrors.WrongType.Bytes);
+            if (waiter.HasSeenOtherType) reply = RespValue.Null;
         }
 
         return reply;
@@ -76,6 +77,4 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
 
     private ValueTask<RespValue> AttemptAsync(MultiKeyCommand step) =>
         session.Pipeline.RunAsync(new MultiKeyCall(session, step, arguments));
-
-    private ValueTask<bool> OnRouterAsync(Func<KeyWaiters, bool> use) => Services.CallEngineAsync<bool>(_ => new(use(Services.Waiters)));
 }

@@ -12,7 +12,7 @@ internal enum WakeCause
     Timeout,
 }
 
-/// <summary>A blocking command. Only <see cref="KeyWaiters"/> changes it.</summary>
+/// <summary>A blocking command.</summary>
 /// <param name="keys">The stored keys that it waits for.</param>
 /// <param name="consumes">True if it removes what it finds.</param>
 /// <param name="timeout">Milliseconds; 0 for no limit.</param>
@@ -35,7 +35,12 @@ internal sealed class KeyWaiter(ReadOnlyMemory<byte>[] keys, bool consumes, long
     /// <summary>True once it has been signaled, after which it must pass the signal on when it leaves.</summary>
     public bool WasSignaled { get; set; }
 
+    /// <summary>True if its last attempt found a value that it cannot take, but that a later consumer may wait for.</summary>
+    public bool HasSeenOtherType { get; set; }
+
     public TaskCompletionSource? Sleep { get; set; }
+
+    public bool IsAsleep => Sleep is { Task.IsCompleted: false };
 }
 
 /// <summary>Wakes a node's blocked commands when their keys change. Used only on the router's loop.</summary>
@@ -50,6 +55,7 @@ internal sealed class KeyWaiters(TransactionEnvironment environment, Func<ReadOn
     public const int PollMilliseconds = 1_000;
 
     private const int PlaceLimit = 65_536;
+    private const int HeadStartMilliseconds = 2;
 
     private readonly Dictionary<ReadOnlyMemory<byte>, Line> _lines = new(KeyComparer.Instance);
     private int _places;
@@ -61,7 +67,7 @@ internal sealed class KeyWaiters(TransactionEnvironment environment, Func<ReadOn
     public int Count { get; private set; }
 
     /// <summary>Must precede the first attempt, so that no change is missed.</summary>
-    public bool TryAdd(KeyWaiter waiter)
+    public async ValueTask<bool> TryAddAsync(KeyWaiter waiter)
     {
         if (Math.Max(_places, _lines.Count) + waiter.Keys.Length > PlaceLimit) return false;
         (_places, waiter.StartedAt) = (_places + waiter.Keys.Length, environment.Now);
@@ -71,6 +77,11 @@ internal sealed class KeyWaiters(TransactionEnvironment environment, Func<ReadOn
             waiter.Places.Add((waiter.Consumes ? line.Consumers : line.Readers).AddLast(waiter));
         }
 
+        // Without this head start, a client that pushes and then pops could keep overtaking one that is asleep.
+        var ahead = waiter.Places.Select(place => place.List!.First!.Value).Where(first => first is { Consumes: true, IsAsleep: true });
+        if (ahead.ToList() is not [_, ..] sleepers) return true;
+        Signal(sleepers);
+        await environment.Cluster.DelayAsync(HeadStartMilliseconds).ConfigureAwait(false);
         return true;
     }
 
@@ -116,7 +127,7 @@ internal sealed class KeyWaiters(TransactionEnvironment environment, Func<ReadOn
         foreach (var waiter in waiters)
         {
             // Waking it later keeps a chain of departures off the stack.
-            if (!waiter.IsSignaled && waiter.Sleep is { Task.IsCompleted: false } sleep) environment.Detach(EndSleepAsync(sleep, 0));
+            if (!waiter.IsSignaled && waiter.IsAsleep) environment.Detach(EndSleepAsync(waiter.Sleep!, 0));
             (waiter.IsSignaled, waiter.WasSignaled) = (true, true);
         }
     }
@@ -140,7 +151,7 @@ internal sealed class KeyWaiters(TransactionEnvironment environment, Func<ReadOn
 
         _lines.Remove(key);
 
-        void OnChange() => Signal(line.Readers.Concat(line.Consumers.Take(1)));
+        void OnChange() => Signal(line.Readers.Concat(line.FirstConsumers));
     }
 
     private sealed class Line
@@ -150,6 +161,8 @@ internal sealed class KeyWaiters(TransactionEnvironment environment, Func<ReadOn
         public LinkedList<KeyWaiter> Readers { get; } = new();
 
         public bool IsWatched { get; set; }
+
+        public IEnumerable<KeyWaiter> FirstConsumers => Consumers.Take(Consumers.TakeWhile(one => one.HasSeenOtherType).Count() + 1);
 
         public bool IsEmpty => Consumers.Count + Readers.Count == 0;
     }

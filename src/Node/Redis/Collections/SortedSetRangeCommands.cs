@@ -103,13 +103,12 @@ internal static class SortedSetRangeCommands
         return set => set.CountBelow(score, includesEqual: isOpen != isUpper);
     }
 
-    /// <summary>As in Redis, the result is defined only if all members have the same score.</summary>
     private static Func<SortedSetTree, long> LexBound(ReadOnlyMemory<byte> text, bool isUpper) => text.Span switch
     {
         [(byte)'-'] => _ => 0,
         [(byte)'+'] => set => set.Count,
-        [((byte)'[' or (byte)'(') and var bracket, ..] => set => set.RankOf(
-            new ScoredMember(bracket == '(' == isUpper ? text[1..] : (byte[])[.. text.Span[1..], 0], set.Range(0, 1)[0].Score)),
+        [((byte)'[' or (byte)'(') and var bracket, ..] => set =>
+            set.CountBefore(bracket == '(' == isUpper ? text[1..] : (byte[])[.. text.Span[1..], 0]),
         _ => throw new CommandException("ERR min or max not valid string range item"),
     };
 }

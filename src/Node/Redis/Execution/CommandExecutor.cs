@@ -8,6 +8,9 @@ internal sealed record MultiKeyCommand(
     /// <summary>True if the command never works key by key. Its scope is then always a <see cref="KeyTransaction"/>.</summary>
     public bool IsAtomic { get; init; }
 
+    /// <summary>Set if the first argument is a subcommand, whose name and arity <c>MULTI</c> checks in advance.</summary>
+    public Subcommands? Subcommands { get; init; }
+
     /// <summary>Set if the command can wait for a key.</summary>
     public BlockingRule? Blocking { get; init; }
 }

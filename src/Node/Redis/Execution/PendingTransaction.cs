@@ -51,6 +51,8 @@ internal sealed class PendingTransaction
         if (command.Name is "hello" or "auth" || command.Name.EndsWith("subscribe", StringComparison.Ordinal))
             return Reject("ERR Command not allowed inside a transaction");
         if (!_budget.TryAdd(arguments)) return Reject($"ERR The transaction has more than {CommandBudget.Limits}. Split it up.");
+        if ((command as MultiKeyCommand)?.Subcommands?.Run(session, arguments) is { IsError: true } invalid)
+            return TransactionCommands.Reject(this, command, invalid);
         if (QueueError is not null) return _queued;
         (command as ScriptCommand)?.Prepare(session, arguments);
         CanOverlap &= command is not SessionCommand && _budget.Bytes <= OverlappingBytesLimit;

@@ -16,6 +16,9 @@ internal sealed class MemoryKeyspace(int valueBytesLimit = RequestLimits.Default
         ? new KeyState(Now, valueBytesLimit, key.Value, key.ContentType, key.ExpiresAt)
         : new KeyState(Now, valueBytesLimit);
 
+    /// <summary>Null to act as a node without transactions.</summary>
+    public MemoryPages? Pages { get; init; }
+
     /// <summary>Whether the last command wrote its key.</summary>
     public bool HasWritten { get; private set; }
 
@@ -31,6 +34,7 @@ internal sealed class MemoryKeyspace(int valueBytesLimit = RequestLimits.Default
         if (!command.AcceptsCount(arguments.Count)) return RedisErrors.WrongArity(command.Name);
         var name = ReplyText.Escape(arguments[command.Keys.First]);
         var key = this[name];
+        (key.StoredKey, key.PageSource) = (arguments[command.Keys.First], Pages);
         var (shared, original) = (key.Value, key.Value.ToArray());
 
         var reply = command.Apply(key, arguments);
@@ -39,6 +43,13 @@ internal sealed class MemoryKeyspace(int valueBytesLimit = RequestLimits.Default
         Assert.False(key.IsChanged && reply.IsError, "The command failed, but changed the key.");
         Assert.False(key.IsChanged && !command.Traits.HasFlag(CommandTraits.Write), "A read-only command changed the key.");
         Assert.False(key.Value.Length > Math.Max(valueBytesLimit, original.Length), "The value grew beyond the limit.");
+        if (Pages?.LoadRequested() == true)
+        {
+            Assert.False(key.IsChanged, "The command lacked a page, but changed the key.");
+            return Run(arguments);
+        }
+
+        foreach (var (page, value) in key.Pages.Writes) Pages!.Write(page, value);
         (_keys[name], HasWritten) = (key, key.IsChanged);
         return reply;
     }

@@ -19,6 +19,7 @@ internal static class ReplyText
             RespKind.Map => $"{{{string.Join(", ", items)}}}",
             RespKind.Pairs => List(items.Chunk(2).Select(List)),
             RespKind.Array => List(items),
+            RespKind.Set => $"set {List(items)}",
             _ => reply.ToString(),
         };
     }

@@ -14,6 +14,8 @@ internal sealed record ValkeyDifference(string Command, string Ours, string Thei
     [
         new("setrange", "-ERR string exceeds maximum allowed size", "-ERR string exceeds maximum allowed size",
             "The error names the size limit of AkkaKv."),
+        new("", "-ERR Wrong number of args calling Redis command", "-ERR Wrong number of args calling command",
+            "A script gets the arity error of Redis."),
         new("bitcount [^ ]+ [^ ]*$", "-ERR syntax error", "",
             "As in Redis, BITCOUNT needs both ends of a range."),
         new("bitcount", "-ERR value is not an integer", "-ERR syntax error",

@@ -6,7 +6,11 @@ namespace AkkaKv.Node;
 /// <param name="lastNumber">The highest page number that the collection has used.</param>
 internal sealed class PageSet(IPageSource source, Guid id, long lastNumber)
 {
+    /// <summary>The responses to one run's requests must fit in a lane's queue. The next run requests the remaining pages.</summary>
+    private const int LargePagesBytes = 3 * 1024 * 1024;
+
     private readonly long _lastStored = lastNumber;
+    private long _requestedBytes;
 
     public int PageBytes => source.PageBytes;
 
@@ -29,7 +33,8 @@ internal sealed class PageSet(IPageSource source, Guid id, long lastNumber)
     public TreePage? Request(PageLink link)
     {
         if (Find(link) is { } page) return page;
-        source.Request(CollectionKeys.Page(id, link.Number));
+        if (_requestedBytes < LargePagesBytes) source.Request(CollectionKeys.Page(id, link.Number));
+        if (link.Entries == 1) _requestedBytes += link.Bytes;
         HasRequests = true;
         return null;
     }

@@ -141,6 +141,7 @@ internal sealed class PagedTree(TreePage root, PageSet pages)
             return;
         }
 
+        if (count > 1) CheckRead(InnerBytes(page, start, start + count - 1));
         for (var index = page.Find(ref start); count > 0; index++, start = 0)
         {
             var link = page.Link(index);
@@ -157,9 +158,19 @@ internal sealed class PagedTree(TreePage root, PageSet pages)
         }
     }
 
+    /// <summary>The size of the subtrees between those of two positions. It reveals most oversized ranges without a read.</summary>
+    private static long InnerBytes(TreePage branch, long first, long last) =>
+        branch.SumLinks(branch.Find(ref last)).Bytes - branch.SumLinks(branch.Find(ref first) + 1).Bytes;
+
     private void CountRead(long bytes)
     {
-        if ((_readBytes += bytes) <= MaximumReadBytes) return;
+        CheckRead(bytes);
+        _readBytes += bytes;
+    }
+
+    private void CheckRead(long bytes)
+    {
+        if (_readBytes + bytes <= MaximumReadBytes) return;
         throw new CollectionException(
             $"The command reads more than {MaximumReadBytes >> 20} MiB of a collection. Nothing was changed. Read it in parts.");
     }

@@ -45,10 +45,11 @@ internal static class StreamSyntax
         var checks = new Subcommands(
             name.ToUpperInvariant(),
             [.. all.Select(one => new Subcommand(one.Name, one.Arity, one.Usage, one.Summary, (_, _) => default))]);
-        return CollectionCommand.OnKeys(name, -2, traits, new KeyPositions(2, 2), (keys, arguments) =>
+        var command = CollectionCommand.OnKeys(name, -2, traits, new KeyPositions(2, 2), (keys, arguments) =>
             checks.Run(keys.Session, arguments) is { Kind: not RespKind.Null } reply
                 ? reply
                 : Array.Find(all, one => one.Name == arguments.Word(1)).Apply(keys.Read(arguments[2]), arguments));
+        return command with { Subcommands = checks };
     }
 
     public static CommandException InvalidSubcommand(CommandArguments arguments) => new(

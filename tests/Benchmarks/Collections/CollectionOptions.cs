@@ -1,0 +1,48 @@
+using static AkkaKv.Benchmarks.OptionValue;
+
+namespace AkkaKv.Benchmarks;
+
+/// <summary>The command-line options of the collection suite.</summary>
+internal sealed record CollectionOptions
+{
+    public const string Usage = """
+        collections [--rounds N] [--seconds N] [--warm-up N] [--release PATH] [--steady MINUTES] [--rate N] [--json FILE] [--directory DIR]
+          --rounds     Number of rounds; each system runs each workload once per round (default 3)
+          --seconds    Measurement time (default 5)
+          --warm-up    Seconds of each kind of load on AkkaKv before its first round (default 20)
+          --release    Also measure HGET on another build (akkakv.dll or akkakv)
+          --steady     Instead, run BullMQ for this long, with a node down for the third sixth of the time
+          --rate       Jobs per second for --steady (default 500)
+          --json       Also write the results to a JSON file
+          --directory  Data directory (default: the temporary directory)
+        """;
+
+    public int Rounds { get; init; } = 3;
+
+    public int Seconds { get; init; } = 5;
+
+    public int WarmUpSeconds { get; init; } = 20;
+
+    public string? ReleaseProgram { get; init; }
+
+    public int SteadyMinutes { get; init; }
+
+    public int Rate { get; init; } = 500;
+
+    public string? JsonFile { get; init; }
+
+    public string Directory { get; init; } = Path.GetTempPath();
+
+    public static CollectionOptions Parse(IReadOnlyList<string> args) => args.Chunk(2).Aggregate(new CollectionOptions(), (options, pair) => pair switch
+    {
+        ["--rounds", var text] => options with { Rounds = Number(text) },
+        ["--seconds", var text] => options with { Seconds = Number(text) },
+        ["--warm-up", var text] => options with { WarmUpSeconds = Number(text) },
+        ["--release", var path] => options with { ReleaseProgram = ExistingFile(path) },
+        ["--steady", var text] => options with { SteadyMinutes = Number(text) },
+        ["--rate", var text] => options with { Rate = Number(text) },
+        ["--json", var file] => options with { JsonFile = file },
+        ["--directory", var directory] => options with { Directory = directory },
+        _ => throw new ArgumentException($"Unknown or incomplete option {pair[0]}.\n{Usage}"),
+    });
+}

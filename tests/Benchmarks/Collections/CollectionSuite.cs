@@ -1,0 +1,112 @@
+namespace AkkaKv.Benchmarks;
+
+/// <summary>Compares lists, sorted sets, hashes and BullMQ with Valkey and Kvrocks, or checks that BullMQ reaches a steady state.</summary>
+internal sealed class CollectionSuite(CollectionOptions options, Report report, string folder, CancellationToken stop)
+{
+    private const string Table = "Collections", AkkaKv = "AkkaKv", Release = "AkkaKv release", Valkey = "Valkey", Kvrocks = "Kvrocks";
+    private const int Connections = 64, Backlog = 500_000, ReadFields = 5_000;
+
+    /// <summary>The first one is this build.</summary>
+    private readonly List<Target> _targets = [];
+
+    private sealed record Target(string System, int Port);
+
+    public static Task<int> RunAsync(CollectionOptions options)
+    {
+        var isSteady = options.SteadyMinutes > 0;
+        var report = new Report(new ReportHead([Table], isSteady ? [AkkaKv] : [AkkaKv, Release, Valkey, Kvrocks], options.Rounds, options));
+        return SuiteRun.RunAsync(report, options.Directory, options.JsonFile, (folder, stop) =>
+            new CollectionSuite(options, report, folder, stop) is var suite && isSteady ? suite.RunSteadyAsync() : suite.CompareAsync());
+    }
+
+    private static string[] SetField(int size) => ["HSET", $"hash:{size}", "field:__rand_int__", "value:__rand_int__"];
+
+    private static string[] SetScore(int size) => ["ZADD", $"zset:{size}", "__rand_int__", "member:__rand_int__"];
+
+    private async Task CompareAsync()
+    {
+        report.AddNote("Each Valkey write is followed by WAITAOF 1 1, except those of BullMQ. Kvrocks keeps one copy.");
+        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, ""), folder, stop);
+        await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
+        await using var kvrocks = new KvrocksServer();
+        await kvrocks.StartAsync(Path.Combine(folder, Kvrocks), stop);
+        _targets.AddRange(new(AkkaKv, nodes.Nodes[0].RedisPort!.Value), new(Valkey, valkey.Primary.Port), new(Kvrocks, kvrocks.Port));
+
+        await MeasureAsync("BullMQ jobs", RunJobsAsync, warmsUp: true);
+        string[] push = ["LPUSH", "list", "__data__"];
+        await FillAsync(push, Backlog);
+        await MeasureWritesAsync("LPUSH", push, warmsUp: true);
+        await MeasureWritesAsync("RPOP", ["RPOP", "list"]);
+        foreach (var write in new[] { SetField, SetScore })
+        {
+            foreach (var size in new[] { 1_000_000, 1_000 })
+            {
+                await FillAsync(write(size), size);
+                await MeasureWritesAsync($"{write(size)[0]}, {size:N0} elements", write(size), size);
+            }
+        }
+
+        await using var release = options.ReleaseProgram is null ? null
+            : await RespSuite.StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
+        if (release is not null) _targets.Add(new Target(Release, release.Nodes[0].RedisPort!.Value));
+        await FillAsync(SetField(ReadFields), ReadFields);
+        string[] read = ["HGET", .. SetField(ReadFields)[1..3]];
+        await MeasureAsync(
+            $"HGET, {ReadFields:N0} fields, one connection",
+            (target, seconds) => ValkeyBenchmark.RunAsync(target.Port, 1, seconds, read, stop, keys: ReadFields), warmsUp: true);
+    }
+
+    /// <summary>Adds the elements of a command for every number below the size, many at a time.</summary>
+    private async Task FillAsync(string[] command, int size)
+    {
+        foreach (var target in _targets)
+        {
+            await using var connection = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{target.Port},asyncTimeout=60000");
+            foreach (var numbers in Enumerable.Range(0, size).Chunk(1_000))
+            {
+                var words = numbers.SelectMany(number => command[2..].Select(word =>
+                    word == "__data__" ? new string('x', 100) : word.Replace("__rand_int__", $"{number:D12}", StringComparison.Ordinal)));
+                await connection.GetDatabase().ExecuteAsync(command[0], args: (object[])[command[1], .. words]).WaitAsync(stop);
+            }
+        }
+    }
+
+    private async Task<double> RunJobsAsync(Target target, int seconds)
+    {
+        var result = await BullMqLoad.RunAsync(target.Port, seconds, rate: 0, stop);
+        if (result.Failure is { } failure) report.AddFailure(Table, target.System, "BullMQ", failure);
+        return result.PerSecond;
+    }
+
+    private Task MeasureWritesAsync(string name, string[] command, int size = 1, bool warmsUp = false) => MeasureAsync(
+        name,
+        (target, seconds) => ValkeyBenchmark.RunAsync(
+            target.Port, Connections, seconds, target.System == Valkey ? ValkeyBenchmark.Durable(command) : command, stop, keys: size),
+        warmsUp);
+
+    private async Task MeasureAsync(string name, Func<Target, int, Task<double>> run, bool warmsUp)
+    {
+        foreach (var target in _targets.Where(target => warmsUp && target.System is AkkaKv or Release)) await run(target, options.WarmUpSeconds);
+        for (var turn = 0; turn < options.Rounds * _targets.Count; turn++)
+        {
+            var target = _targets[(turn + (turn / _targets.Count)) % _targets.Count];
+            var rate = await run(target, options.Seconds);
+            await Console.Error.WriteLineAsync($"{target.System}, {name}: {Report.Text(rate)} per second");
+            report.Add(Table, target.System, new Figure(name, rate, "ops/s", MoreIsBetter: true));
+        }
+    }
+
+    private async Task RunSteadyAsync()
+    {
+        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, SteadyState.Settings), folder, stop);
+        var steady = new SteadyState(report, Table, AkkaKv, nodes, stop);
+        var (killedAfter, restartedAfter) = (options.SteadyMinutes / 3, options.SteadyMinutes / 2);
+        for (var minute = 1; minute <= options.SteadyMinutes; minute++)
+        {
+            var result = await BullMqLoad.RunAsync(nodes.Nodes[0].RedisPort!.Value, seconds: 60, options.Rate, stop);
+            await steady.RecordAsync(minute, result.P50, result.P99, result.Failure);
+            if (minute == killedAfter) await nodes.KillAsync(nodes.Nodes[^1]);
+            if (minute == restartedAfter && killedAfter > 0) nodes.Start(nodes.Nodes[^1]);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>Stores pages in a dictionary. Like a node, it finds only those that have been loaded.</summary>
+internal sealed class MemoryPages(int pageBytes) : IPageSource
+{
+    private readonly HashSet<ReadOnlyMemory<byte>> _loaded = new(KeyComparer.Instance);
+    private readonly HashSet<ReadOnlyMemory<byte>> _requested = new(KeyComparer.Instance);
+
+    public Dictionary<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Stored { get; } = new(KeyComparer.Instance);
+
+    public int PageBytes => pageBytes;
+
+    public bool CanWrite => true;
+
+    /// <summary>The number of pages that have been loaded or written since the last <see cref="Evict"/>.</summary>
+    public int UsedCount => _loaded.Count;
+
+    public Guid NewId() => Guid.NewGuid();
+
+    public TreePage? Find(byte[] key, ulong checksum)
+    {
+        var page = new TreePage(Stored[key]);
+        Assert.Equal(checksum, page.Checksum);
+        return _loaded.Contains(key) ? page : null;
+    }
+
+    public void Request(byte[] key) => _requested.Add(key);
+
+    /// <summary>Returns false if no page has been requested.</summary>
+    public bool LoadRequested()
+    {
+        var hadRequests = _requested.Count > 0;
+        _loaded.UnionWith(_requested);
+        _requested.Clear();
+        return hadRequests;
+    }
+
+    public void Evict() => _loaded.Clear();
+
+    public void Write(ReadOnlyMemory<byte> key, StoredValue? value)
+    {
+        _loaded.Add(key);
+        if (value is null) Assert.True(Stored.Remove(key), "A page that does not exist was deleted.");
+        else Stored[key] = value.Bytes;
+    }
+}

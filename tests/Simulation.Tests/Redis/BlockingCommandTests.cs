@@ -1,0 +1,64 @@
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>The simulated servers have no watches, so these tests also show that polling replaces a watch that has failed.</summary>
+public sealed class BlockingCommandTests() : RedisScenario(hasTransactions: true)
+{
+    [Fact]
+    public void Command_should_return_nil_at_its_timeout_and_not_before()
+    {
+        var reply = Client.SendAsync("BLPOP q 2.5");
+        Sleep(2_400);
+        Assert.False(reply.IsCompleted);
+        Sleep(200);
+
+        Assert.True(reply.IsCompleted);
+        Assert.Equal(("NullArray", 0), (Client.Wait(reply), Server.Services.Waiters.Count));
+    }
+
+    [Fact]
+    public void Clients_of_one_node_should_be_served_in_the_order_in_which_they_blocked()
+    {
+        var replies = Enumerable.Range(0, 5).Select(_ => Server.Connect().SendAsync("BLPOP q 0")).ToList();
+        Sleep(100);
+
+        Other.Run("RPUSH q 0 1 2 3 4");
+
+        Assert.Equal(Enumerable.Range(0, 5).Select(number => $"Array [Bulk q, Bulk {number}]"), replies.Select(Client.Wait));
+    }
+
+    [Fact]
+    public void Client_that_pushes_and_pops_should_not_overtake_a_blocked_one()
+    {
+        var blocked = Server.Connect().SendAsync("BLPOP q 0");
+        Sleep(100);
+
+        Assert.Equal(("Integer 1; NullArray", "Array [Bulk q, Bulk token]"), (Client.Run("RPUSH q token; BLPOP q 0.1"), Client.Wait(blocked)));
+    }
+
+    [Fact]
+    public void Client_that_has_left_should_take_no_element()
+    {
+        var (abandoned, next) = (Client.SendAsync("BLPOP q 0"), Server.Connect().SendAsync("BLPOP q 0"));
+        Sleep(100);
+        Client.HasClientLeft = true;
+
+        Other.Run("RPUSH q job");
+
+        Assert.Equal(("NullArray", "Array [Bulk q, Bulk job]"), (Client.Wait(abandoned), Client.Wait(next)));
+    }
+
+    [Fact]
+    public void Client_that_waits_for_another_type_should_not_hold_up_the_others()
+    {
+        var (sorted, list) = (Client.SendAsync("BZPOPMIN q 5"), Server.Connect().SendAsync("BLPOP q 4"));
+        Sleep(100);
+
+        Other.Run("RPUSH q job");
+
+        Assert.Equal(("NullArray", "Array [Bulk q, Bulk job]"), (Client.Wait(sorted), Client.Wait(list)));
+    }
+
+    [Fact]
+    public void Command_in_a_transaction_should_not_wait() =>
+        Assert.EndsWith("Array [NullArray, Null]", Client.Run("MULTI; BLPOP q 0; BRPOPLPUSH q r 0; EXEC"), StringComparison.Ordinal);
+}
