@@ -15,7 +15,8 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
     {
         var isSteady = options.SteadyMinutes > 0;
         var report = new Report(new ReportHead([Table], isSteady ? [AkkaKv] : [AkkaKv, Release, Valkey, Kvrocks], options.Rounds, options));
-        return SuiteRun.RunAsync(report, options.Directory, options.JsonFile, (folder, stop) =>
+        var folder = SuiteRun.FolderIn(options.Directory);
+        return SuiteRun.RunAsync(report, folder, options.JsonFile, stop =>
             new CollectionSuite(options, report, folder, stop) is var suite && isSteady ? suite.RunSteadyAsync() : suite.CompareAsync());
     }
 

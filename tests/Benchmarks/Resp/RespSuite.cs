@@ -16,7 +16,8 @@ internal static class RespSuite
         string[] systems = options.ReleaseProgram is null ? [AkkaKv, Unordered, Valkey] : [AkkaKv, Unordered, Release, Valkey];
         var report = new Report(new ReportHead([Throughput, Pipelines, Memory], systems, options.Rounds, options));
         report.AddNote("Each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
-        return SuiteRun.RunAsync(report, options.Directory, options.JsonFile, async (folder, stop) =>
+        var folder = SuiteRun.FolderIn(options.Directory);
+        return SuiteRun.RunAsync(report, folder, options.JsonFile, async stop =>
         {
             if (options.Only is null or "throughput") await CompareAsync(report, options, Path.Combine(folder, "throughput"), stop);
             if (options.Only is null or "pipelines") await ComparePipelinesAsync(report, options, Path.Combine(folder, "pipelines"), stop);

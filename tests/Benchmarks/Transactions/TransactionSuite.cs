@@ -13,7 +13,8 @@ internal static class TransactionSuite
     public static Task<int> RunAsync(TransactionOptions options)
     {
         var report = new Report(new ReportHead([Table], options.ChurnMinutes > 0 ? [AkkaKv] : [AkkaKv, Additions, Etcd], options.Rounds, options));
-        return SuiteRun.RunAsync(report, options.Directory, options.JsonFile, async (folder, stop) =>
+        var folder = SuiteRun.FolderIn(options.Directory);
+        return SuiteRun.RunAsync(report, folder, options.JsonFile, async stop =>
         {
             var settings = $"cluster.consistency.strong = [\"{Prefix}\"]\n{(options.ChurnMinutes > 0 ? SteadyState.Settings : "")}";
             await using var nodes = await AkkaKvServers.StartAsync(new NodeLaunch(null, settings), folder, stop);

@@ -14,7 +14,7 @@ public sealed class ConnectionCommandTests(RedisCluster redis)
     [InlineData("PING a b", "-ERR wrong number of arguments for 'ping' command")]
     [InlineData("ECHO", "-ERR wrong number of arguments for 'echo' command")]
     [InlineData("NOPE a \"b\\r\\n\"", "-ERR unknown command 'NOPE', with args beginning with: 'a' 'b  ' ")]
-    [InlineData("LPUSH k v", "-ERR The command 'lpush' is not supported. AkkaKv has no lists. Only strings and hashes can be stored.")]
+    [InlineData("PFADD k v", "-ERR The command 'pfadd' is not supported. AkkaKv has no HyperLogLogs. It stores strings, hashes, lists, sets, sorted sets and streams.")]
     [InlineData("EXEC now", ExecAborted)]
     [InlineData("MULTI\r\nSET listener:b 1\r\nEXEC now\r\nGET listener:b", $"+OK\r\n+QUEUED\r\n{ExecAborted}\r\n$-1")]
     [InlineData("WATCH listener:c\r\nEXEC now\r\nSET listener:c 1\r\nMULTI\r\nEXEC", $"+OK\r\n{ExecAborted}\r\n+OK\r\n+OK\r\n*0")]
@@ -56,7 +56,7 @@ public sealed class ConnectionCommandTests(RedisCluster redis)
     [InlineData("CONFIG SET notify-keyspace-events Ex", "AkkaKv has no keyspace notifications.")]
     [InlineData("config set maxmemory 0 Notify-Keyspace-Events K", "AkkaKv has no keyspace notifications.")]
     [InlineData("CONFIG SET maxmemory 0", "most Redis settings have no equivalent")]
-    [InlineData("MULTI; LPUSH l 1; GET; EXEC", "previous errors. The first was: The command 'lpush' is not supported.")]
+    [InlineData("MULTI; PFADD l 1; GET; EXEC", "previous errors. The first was: The command 'pfadd' is not supported.")]
     public async Task Last_error_should_name_the_cause(string commands, string cause)
     {
         using var client = await redis.ConnectAsync();

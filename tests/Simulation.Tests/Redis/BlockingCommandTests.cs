@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>The simulated servers have no watches, so these tests also show that polling replaces a watch that has failed.</summary>
@@ -56,6 +58,17 @@ public sealed class BlockingCommandTests() : RedisScenario(hasTransactions: true
         Other.Run("RPUSH q job");
 
         Assert.Equal(("NullArray", "Array [Bulk q, Bulk job]"), (Client.Wait(sorted), Client.Wait(list)));
+    }
+
+    [Fact]
+    public void Outage_should_be_reported_in_the_ways_after_which_workers_reconnect()
+    {
+        Other.Run("RPUSH q a b");
+        Server.Refuse = _ => new NotEnoughReplicas(2, 1);
+        Assert.StartsWith("Error LOADING Not enough replicas", Client.Run("BRPOP q 1"), StringComparison.Ordinal);
+
+        Server.Refuse = request => request is Put ? new RequestTimeout(0, 0) : null;
+        Assert.Equal(SimRedisClient.Disconnected, Client.Run("BRPOP q 1"));
     }
 
     [Fact]

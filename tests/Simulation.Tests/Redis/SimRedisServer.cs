@@ -89,6 +89,9 @@ internal sealed class SimRedisServer : IClusterClient
 /// <summary>A connection that starts its commands by the same rules as the listener.</summary>
 internal sealed class SimRedisClient : IRedisConnection
 {
+    /// <summary>Stands for the reply to a command whose connection was closed instead.</summary>
+    public const string Disconnected = "Error UNCERTAIN The connection was closed.";
+
     private readonly Simulation _simulation;
     private readonly RedisSession _session;
     private readonly Queue<(RedisCommand? Command, CommandArguments Arguments, TaskCompletionSource<string> Reply)> _waiting = new();
@@ -110,7 +113,7 @@ internal sealed class SimRedisClient : IRedisConnection
 
     public bool MayRead(ReadOnlySpan<byte> key) => throw new NotSupportedException();
 
-    public void Close(RespValue? error = null) => throw new NotSupportedException();
+    public void Close(RespValue? error = null) => HasClientLeft = true;
 
     public void Push(RespValue message) => throw new NotSupportedException();
 
@@ -166,7 +169,7 @@ internal sealed class SimRedisClient : IRedisConnection
         await ((Task)run).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (--_running == 0 && _waiting.Count == 0) _session.Pipeline.HasFailed = false;
         if (run.Exception is { } fault) reply.SetException(fault.InnerExceptions);
-        else reply.SetResult(run.Result.ToString());
+        else reply.SetResult(run.Result.Kind == RespKind.Sequence && HasClientLeft ? Disconnected : run.Result.ToString());
         if (!isImmediate) StartCommands();
     }
 }

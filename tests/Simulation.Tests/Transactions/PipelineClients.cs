@@ -43,7 +43,7 @@ internal sealed class PipelineClients(TransactionRun run)
             var outcome = reply.Split(' ') is ["Error", var code, ..] ? code : "answered";
             run.Cover($"pipelined: {outcome}");
             if (outcome != "UNCERTAIN") _unanswered--;
-            if (outcome is "TRYAGAIN" or "NOREPLICAS") continue;
+            if (outcome is "TRYAGAIN" or "NOREPLICAS" or "LOADING") continue;
             var isKnown = outcome != "UNCERTAIN";
             var returned = isKnown ? run.Simulation.Events.Now : default(long?);
             var call = new ObservedCall($"{command.Lines} -> {reply}", invoked, returned, values => command.Apply(values) == reply || !isKnown) { Previous = previous };

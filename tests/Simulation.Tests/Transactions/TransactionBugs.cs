@@ -85,7 +85,7 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
             (TransactionBug.UncertainDecisionIsRolledBack, Put, RequestTimeout) => new PreconditionFailed("", "") { IsRecorded = true },
             (TransactionBug.UnresolvedDecisionKeyIsReused, ResolveIntent, RequestFailure) => new KeyRead(0),
             (TransactionBug.IntentIsNeverRecovered, Get, _) when isDecision => new BadRequest("ignored"),
-            (TransactionBug.SweepOverlooksRename, Get, _) when CollectionKeys.Contains(step.Key.Span) => _listed[(node, Token.Of(step.Key.Span))],
+            (TransactionBug.SweepOverlooksRename, Get, _) when CollectionKeys.Contains(step.Key.Span) => _listed.GetValueOrDefault((node, Token.Of(step.Key.Span))) ?? reply,
             _ => reply,
         };
     }

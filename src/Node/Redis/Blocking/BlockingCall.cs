@@ -43,12 +43,22 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
         if (!await Services.CallEngineAsync(_ => Services.Waiters.TryAddAsync(waiter)).ConfigureAwait(false)) return KeyWaiters.Full;
         try
         {
-            return await RepeatAsync(waiter).ConfigureAwait(false);
+            var reply = await RepeatAsync(waiter).ConfigureAwait(false);
+            return RedisFailures.IsTransient(reply) ? ReportOutage(reply) : reply;
         }
         finally
         {
             await Services.CallEngineAsync<bool>(_ => new(Services.Waiters.Remove(waiter))).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Queue workers reconnect after <c>LOADING</c> or a broken connection. Any other error makes some of them exit.</summary>
+    private RespValue ReportOutage(RespValue error)
+    {
+        var text = error.Bytes.Span;
+        if (!RedisFailures.IsUncertain(error)) return RespValue.Error((byte[])[.. "LOADING"u8, .. text[text.IndexOf((byte)' ')..]]);
+        session.Connection.Close();
+        return RespValue.Sequence();
     }
 
     private async ValueTask<RespValue> RepeatAsync(KeyWaiter waiter)

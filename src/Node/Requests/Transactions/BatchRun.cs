@@ -47,7 +47,8 @@ internal sealed class BatchRun(
         : null;
 
     /// <summary>True if the run would be the same now that the <see cref="Guessed"/> keys are loaded.</summary>
-    public bool HasGuessedRight => !_hasGuessedRevision && RequestedPages.Count == 0 && Guessed.TrueForAll(key => loaded[key].Value is null);
+    public bool HasGuessedRight =>
+        !_hasGuessedRevision && RequestedPages.Count == 0 && Guessed.TrueForAll(key => loaded[key].Value is null);
 
     public async ValueTask RunAsync(Transaction transaction)
     {

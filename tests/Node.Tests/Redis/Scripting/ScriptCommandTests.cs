@@ -121,8 +121,8 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
     [InlineData("pcall(redis.call, 'get', string.rep('k', 2000)) return 1", "Error ERR The key is 2000 bytes", "Bulk old")]
     [InlineData("redis.pcall('get', string.rep('k', 2000)) while true do end", "Error ERR The key is 2000 bytes", "Bulk old")]
     [InlineData("pcall(string.rep, 'a', 1e9) return 1", "Error ERR Script exceeded the memory limit", "Bulk old")]
-    [InlineData("redis.call('zadd', 'z', 1, 'm')", "Error ERR The command 'zadd' is not supported", "Bulk old")]
-    [InlineData("redis.pcall('lpush', KEYS[1], 1) return 1", "Error ERR The command 'lpush' is not supported", "Bulk old")]
+    [InlineData("redis.call('geoadd', 'z', 1, 'm')", "Error ERR The command 'geoadd' is not supported", "Bulk old")]
+    [InlineData("redis.pcall('pfadd', KEYS[1], 1) return 1", "Error ERR The command 'pfadd' is not supported", "Bulk old")]
     [InlineData("redis.call('json.set', KEYS[1], '$', 1)", "Error ERR Unknown Redis command", "Bulk old")]
     [InlineData("redis.call('dbsize')", "Error ERR This Redis command is not allowed from script. The script changed nothing.", "Bulk old")]
     [InlineData("redis.call('object', 'freq', KEYS[1])", "Error ERR The command 'object|freq' is not supported", "Bulk old")]
@@ -144,7 +144,7 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
     [Fact]
     public async Task Script_that_ignores_an_unsupported_command_should_be_able_to_read_but_not_to_write()
     {
-        const string Ignore = "redis.pcall('sadd', KEYS[1], 1) ";
+        const string Ignore = "redis.pcall('pfadd', KEYS[1], 1) ";
         using var client = await cluster.ConnectAsync();
         await client.CallAsync("SET", _key, "old");
 
@@ -200,7 +200,7 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
     }
 
     [Theory]
-    [InlineData("zadd", "Error ERR The command 'zadd' is not supported. AkkaKv has no sorted sets.")]
+    [InlineData("geoadd", "Error ERR The command 'geoadd' is not supported. AkkaKv has no geospatial indexes.")]
     [InlineData("zad", "Error ERR Unknown Redis command")]
     public async Task Script_should_learn_whether_a_command_is_unsupported_or_unknown(string command, string error)
     {
