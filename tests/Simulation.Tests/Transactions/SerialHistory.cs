@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 
 namespace AkkaKv.Simulation.Tests;
 
@@ -15,11 +16,11 @@ internal sealed record ObservedCall(string Text, long Invoked, long? Returned, F
 
 /// <summary>
 /// Checks strict serializability: some order of the requests must respect real time and explain every response. The search is that of Wing
-/// and Gong (1993), with Lowe's memoization, on all keys as one object.
+/// and Gong (1993), with Lowe's memoization, on all keys as one object. It first tries the orders with the fewest unanswered requests.
 /// </summary>
 internal sealed class SerialHistory(int keys)
 {
-    private const int StateLimit = 200_000;
+    private const int StateLimit = 5_000_000;
 
     private readonly List<ObservedCall> _calls = [];
 
@@ -30,24 +31,34 @@ internal sealed class SerialHistory(int keys)
         ImmutableArray<ObservedCall> calls = [.. _calls.OrderBy(call => call.Returned ?? long.MaxValue)];
         Assert.InRange(calls.Length, 0, 128);
         int[] previous = [.. calls.Select(call => call.Previous is null ? -1 : calls.IndexOf(call.Previous, 0, ReferenceEqualityComparer.Instance))];
-        var visited = new HashSet<(UInt128, string)>();
-        return Search(0, new long[keys]);
-
-        bool Search(UInt128 done, long[] values)
+        var answered = calls.Count(call => call.Returned is not null);
+        var visited = new Dictionary<(UInt128, string), List<UInt128>>();
+        var frontier = new PriorityQueue<(UInt128 Done, long[] Values), (int Unanswered, int Remaining)>([((0, new long[keys]), (0, answered))]);
+        while (frontier.TryDequeue(out var state, out var cost))
         {
-            var first = (int)UInt128.TrailingZeroCount(~done);
-            if (first == calls.Length || calls[first].Returned is not { } latest) return true;
-            if (!visited.Add((done, string.Join(' ', values)))) return false;
-            if (visited.Count > StateLimit) throw new InvalidOperationException($"The history has too many orders to check:\n{this}");
-            for (var i = first; i < calls.Length; i++)
+            if (cost.Remaining == 0) return true;
+            var latest = calls[(int)UInt128.TrailingZeroCount(~state.Done)].Returned;
+            for (var i = 0; i < calls.Length; i++)
             {
-                if (((done >> i) & 1) != 0 || calls[i].Invoked > latest || (previous[i] >= 0 && ((done >> previous[i]) & 1) == 0)) continue;
-                long[] next = [.. values];
-                if (!calls[i].Replay(next) || (calls[i].Returned is null && next.SequenceEqual(values))) continue;
-                if (Search(done | (UInt128.One << i), next)) return true;
+                if (Has(state.Done, i) || calls[i].Invoked > latest || (previous[i] >= 0 && !Has(state.Done, previous[i]))) continue;
+                var (done, values) = (state.Done | (UInt128.One << i), state.Values.ToArray());
+                if (!calls[i].Replay(values) || (i >= answered && values.SequenceEqual(state.Values)) || !TryVisit(done, values)) continue;
+                frontier.Enqueue((done, values), i < answered ? (cost.Unanswered, cost.Remaining - 1) : (cost.Unanswered + 1, cost.Remaining));
             }
+        }
 
-            return false;
+        return false;
+
+        static bool Has(UInt128 set, int index) => ((set >> index) & 1) != 0;
+
+        // An unanswered request need not happen, so a state that has used a subset of them can do whatever this one can.
+        bool TryVisit(UInt128 done, long[] values)
+        {
+            var key = (done & (UInt128.MaxValue >> (128 - answered)), string.Join(' ', values));
+            var sets = CollectionsMarshal.GetValueRefOrAddDefault(visited, key, out _) ??= [];
+            if (sets.Exists(earlier => (earlier & ~done) == 0)) return false;
+            sets.Add(done);
+            return visited.Count <= StateLimit ? true : throw new InvalidOperationException($"The history has too many orders to check:\n{this}");
         }
     }
 

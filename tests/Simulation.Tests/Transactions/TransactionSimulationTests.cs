@@ -41,9 +41,9 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.RuleChangeSkipsDrain, "rule", 5)]
     [InlineData(TransactionBug.IntentIsNeverRecovered, "counters", 3)]
     [InlineData(TransactionBug.PipelineIsReordered, "pipelines", 1)]
-    [InlineData(TransactionBug.NoBeforeImage, "collections", 1)]
-    [InlineData(TransactionBug.SweepOverlooksRename, "collections", 1)]
-    [InlineData(TransactionBug.TrimLeavesNoAnchor, "collections", 1)]
+    [InlineData(TransactionBug.NoBeforeImage, "collections", 5)]
+    [InlineData(TransactionBug.SweepOverlooksRename, "collections", 40)]
+    [InlineData(TransactionBug.TrimLeavesNoAnchor, "collections", 6)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;
