@@ -1,0 +1,91 @@
+using System.Collections.Concurrent;
+using Hangfire;
+using Hangfire.Redis.StackExchange;
+using Hangfire.Server;
+using StackExchange.Redis;
+
+namespace AkkaKv.Cluster.Tests;
+
+/// <summary>A Hangfire client and its servers in the test's process, each with its own connection.</summary>
+internal sealed class HangfireQueue : JobActivator, IJobQueue
+{
+    private const int ProducerThreads = 4;
+
+    private readonly ConcurrentQueue<string> _acknowledged = [];
+    private readonly ConcurrentQueue<string> _completed = [];
+    private readonly ConcurrentQueue<string> _errors = [];
+    private readonly List<ConnectionMultiplexer> _connections = [];
+    private readonly List<BackgroundJobServer> _servers = [];
+    private readonly RedisStorage _storage;
+
+    public HangfireQueue(int producerPort) => _storage = Connect(producerPort);
+
+    public IReadOnlyCollection<string> Acknowledged => _acknowledged;
+
+    public IReadOnlyCollection<string> Completed => _completed;
+
+    public string Log => string.Join('\n', _errors);
+
+    public Task EnqueueAsync(IEnumerable<string> jobs)
+    {
+        var remaining = new ConcurrentQueue<string>(jobs);
+        return Task.WhenAll(Enumerable.Range(0, ProducerThreads).Select(_ => OnOwnThreadAsync(() =>
+        {
+            while (remaining.TryDequeue(out var name)) Enqueue(name);
+        })));
+    }
+
+    /// <summary>By default, a server polls for delayed jobs every 15 seconds, and its number of workers depends on the machine.</summary>
+    public void StartWorker(int port) => _servers.Add(new BackgroundJobServer(
+        new BackgroundJobServerOptions { Activator = this, SchedulePollingInterval = TimeSpan.FromSeconds(1), WorkerCount = 10 },
+        Connect(port)));
+
+    public Task<long> CountSucceededAsync() => Task.FromResult(_storage.GetMonitoringApi().GetStatistics().Succeeded);
+
+    public override object ActivateJob(Type jobType) => this;
+
+    [AutomaticRetry(DelaysInSeconds = [1])]
+    public void Run(string name, PerformContext context)
+    {
+        if (name.StartsWith(JobNames.Retried, StringComparison.Ordinal) && context.GetJobParameter<int>("RetryCount") == 0)
+            throw new InvalidOperationException("The first attempt fails.");
+        _completed.Enqueue(name);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_servers.Select(server => OnOwnThreadAsync(server.Dispose)));
+        foreach (var connection in _connections) await connection.DisposeAsync();
+    }
+
+    /// <summary>Hangfire's calls block, and the nodes in this process need the thread pool.</summary>
+    private static Task OnOwnThreadAsync(Action action) =>
+        Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private RedisStorage Connect(int port)
+    {
+        // Other tests share the CPU, so the connection gets more time.
+        var connection = ConnectionMultiplexer.Connect($"127.0.0.1:{port},connectTimeout=60000,syncTimeout=60000");
+        connection.ErrorMessage += (_, error) => _errors.Enqueue(error.Message);
+        _connections.Add(connection);
+        return new RedisStorage(connection);
+    }
+
+    private void Enqueue(string name)
+    {
+        var client = new BackgroundJobClient(_storage);
+        try
+        {
+            // Hangfire supplies the context.
+            if (name.StartsWith(JobNames.Delayed, StringComparison.Ordinal))
+                client.Schedule<HangfireQueue>(queue => queue.Run(name, null!), TimeSpan.FromSeconds(1));
+            else
+                client.Enqueue<HangfireQueue>(queue => queue.Run(name, null!));
+            _acknowledged.Enqueue(name);
+        }
+        catch (BackgroundJobClientException exception)
+        {
+            _errors.Enqueue($"{name}: {exception.GetBaseException().Message}");
+        }
+    }
+}
