@@ -18,7 +18,8 @@ public sealed class RedisInfoTests : IAsyncLifetime
     public async Task Info_should_count_keys_commands_lookups_and_bytes()
     {
         var elements = string.Join(' ', Enumerable.Repeat(new string('x', 100), 200));
-        string[] commands = ["SET a 1", "SET b 1 EX 1000", $"RPUSH paged {elements}", "GET a", "GET missing", "GET", "INCR paged", "LINDEX paged 100"];
+        string[] commands =
+            ["SET a 1", "SET b 1 EX 1000", $"RPUSH paged {elements}", "GET a", "GET missing", "GET", "INCR paged", "LINDEX paged 100"];
         var replyBytes = 0;
         foreach (var command in commands) replyBytes += (await CallAsync(command)).Length;
         await CallAsync("SELECT 3\r\nSADD set member");

@@ -16,9 +16,14 @@ internal sealed class HangfireQueue : JobActivator, IJobQueue
     private readonly ConcurrentQueue<string> _errors = [];
     private readonly List<ConnectionMultiplexer> _connections = [];
     private readonly List<BackgroundJobServer> _servers = [];
+    private readonly string _connectionOptions;
     private readonly RedisStorage _storage;
 
-    public HangfireQueue(int producerPort) => _storage = Connect(producerPort);
+    public HangfireQueue(int producerPort, string connectionOptions = "")
+    {
+        _connectionOptions = connectionOptions;
+        _storage = Connect(producerPort);
+    }
 
     public IReadOnlyCollection<string> Acknowledged => _acknowledged;
 
@@ -64,8 +69,7 @@ internal sealed class HangfireQueue : JobActivator, IJobQueue
 
     private RedisStorage Connect(int port)
     {
-        // Other tests share the CPU, so the connection gets more time.
-        var connection = ConnectionMultiplexer.Connect($"127.0.0.1:{port},connectTimeout=60000,syncTimeout=60000");
+        var connection = ConnectionMultiplexer.Connect($"127.0.0.1:{port},{_connectionOptions}");
         connection.ErrorMessage += (_, error) => _errors.Enqueue(error.Message);
         _connections.Add(connection);
         return new RedisStorage(connection);

@@ -16,7 +16,8 @@ public sealed class JobQueueTests(RedisNodes nodes, ITestOutputHelper output) : 
     [Fact]
     public async Task Hangfire_should_run_every_job_once()
     {
-        await using var queue = new HangfireQueue(ProducerPort);
+        // Other tests share the CPU, so the connections get more time.
+        await using var queue = new HangfireQueue(ProducerPort, "connectTimeout=60000,syncTimeout=60000");
         await CheckAsync(queue, "{hangfire}:queue:default", backlog: 280);
     }
 
