@@ -46,6 +46,9 @@ internal sealed class CliException : Exception
     /// <summary>True if an attempt of a write was not confirmed, and may have taken effect.</summary>
     public bool IsOutcomeUnknown { get; init; }
 
+    /// <summary>The index of a transaction's failed condition; otherwise null.</summary>
+    public int? Condition { get; init; }
+
     /// <summary>The causal context of a read that found no value; otherwise null.</summary>
     public string? Context { get; init; }
 }

@@ -53,6 +53,8 @@ internal static class ErrorReport
                 writer.WriteString("nextStep", nextStep);
             if (exception.Context is not null)
                 writer.WriteString("context", exception.Context);
+            if (exception.Condition is { } condition)
+                writer.WriteNumber("condition", condition);
             writer.WriteNumber("exitCode", (int)exception.ExitCode);
             writer.WriteEndObject();
         });

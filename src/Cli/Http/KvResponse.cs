@@ -121,6 +121,7 @@ internal sealed class KvResponse
         return new CliException(exitCode, message ?? error.Message, error: error.Error)
         {
             Context = exitCode == ExitCode.NotFound ? Context : null,
+            Condition = ReadError()?.Condition,
         };
     }
 

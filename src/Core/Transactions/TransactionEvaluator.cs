@@ -82,7 +82,8 @@ internal static class TransactionEvaluator
                 break;
             case Add add:
                 var (sum, unfit) = NumberText.Add(before.Value?.Bytes, add.By);
-                if (unfit is not null || before.FencingToken != 0) return new UnfitValue(unfit ?? UnfitValueReason.NoNumber);
+                if (unfit is not null || before.FencingToken != 0)
+                    return new UnfitValue(unfit ?? UnfitValueReason.NoNumber) { Subject = Describe(key) };
                 keys.Set(key, (before.Value ?? new(default, "", ExpiryOf(add.TimeToLive, keys))) with { Bytes = NumberText.ToBytes(sum) });
                 break;
         }

@@ -418,6 +418,22 @@ public sealed class KeyCommandTests
         Assert.Equal([ids[0], ids[0] + ";retry"], ids);
     }
 
+    [Fact]
+    public async Task Txn_should_report_an_unknown_outcome()
+    {
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
+        {
+            await FakeServer.Drop(context);
+            return true;
+        };
+
+        var run = await RunAsync(server, "txn", "-", "--timeout", "2s");
+
+        Assert.Equal(ExitCode.Unavailable, run.ExitCode);
+        Assert.Contains("The transaction may have been applied.", run.Error, StringComparison.Ordinal);
+    }
+
     private static Task<CliRun> RunAsync(FakeServer server, params string[] args)
     {
         string[] option = ["--server", server.Address.ToString()];

@@ -30,6 +30,12 @@ public sealed class HttpTransactionTests
 
         Assert.Equal(1, (await PostAsync(1, If, HttpStatusCode.PreconditionFailed)).GetProperty("condition").GetInt32());
 
+        var expired = await PostAsync(0, If, HttpStatusCode.ServiceUnavailable, ("X-AkkaKv-Write-Id", $"{(id with { Number = id.Number - 1 }).AsRetry()}"));
+        Assert.EndsWith("read the keys instead of retrying.", expired.GetProperty("message").GetString(), StringComparison.Ordinal);
+        await cluster.Http.PutAsync("/kv/s/n?timeout=30000", "text");
+        var unfit = await PostAsync(0, """ "if":[]""", HttpStatusCode.Conflict);
+        Assert.StartsWith("Cannot add to the key \"s/n\".", unfit.GetProperty("message").GetString(), StringComparison.Ordinal);
+
         async Task<JsonElement> PostAsync(int node, string conditions, HttpStatusCode expected, params (string Name, string Value)[] headers)
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(cluster[node].Http.Address, "/kv:txn?timeout=30000"));

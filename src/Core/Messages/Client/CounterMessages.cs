@@ -43,8 +43,11 @@ public sealed record Added(long Number, ReadOnlyMemory<byte> Context, string ETa
 /// <param name="Reason">The problem with the value.</param>
 public sealed record UnfitValue(UnfitValueReason Reason) : RequestFailure
 {
+    /// <summary>Names the key, if the request had several; otherwise empty.</summary>
+    internal string Subject { get; init; } = "";
+
     /// <inheritdoc/>
-    public override string Message => Reason switch
+    public override string Message => (Subject.Length > 0 ? $"Cannot add to {Subject}. " : "") + Reason switch
     {
         UnfitValueReason.NoNumber => "The value is not a 64-bit integer. Read the key, then store a number or delete it.",
         UnfitValueReason.Overflow => "The sum would overflow a 64-bit integer. Read the key, then store a number closer to zero.",

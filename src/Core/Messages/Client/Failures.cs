@@ -58,6 +58,9 @@ public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFai
 /// <param name="Required">W or R for the data center with the most missing responses.</param>
 public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
 {
+    /// <summary>The one <see cref="Cause"/> for which every further retry fails in the same way.</summary>
+    internal const string ExpiredWriteId = "The write ID is too old for the cluster to know the result.";
+
     /// <summary>The requested consistency level.</summary>
     public Consistency Level { get; init; }
 
@@ -75,7 +78,8 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
         (Cause.Length > 0 ? Cause
             : Required == 0 ? "The outcome of the request is unknown."
             : Text($"{Acks} of {Required} required replicas{Level.In(DataCenter)} responded in time."))
-        + " A write may have taken effect: resend it with the same write ID, marked as a retry.";
+        + " A write may have taken effect: "
+        + (Cause == ExpiredWriteId ? "read the keys instead of retrying." : "resend it with the same write ID, marked as a retry.");
 }
 
 /// <summary>The node is at its request limit. Nothing was written.</summary>

@@ -20,6 +20,15 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
     /// <summary>The response of the last run.</summary>
     public ClientReply? Reply { get; private set; }
 
+    /// <summary>Rejects a write ID whose receipt may have expired, or has been replaced by that of a later stamp.</summary>
+    public static RequestFailure? ValidateAge(WriteId id, long now, ulong lastStamp = 0) =>
+        lastStamp <= id.Number && now - new HybridTimestamp(id.Number).UnixMilliseconds <= WindowMilliseconds ? null
+        : id.IsRetry ? new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId }
+        : new StaleWrite(Math.Max(lastStamp, HybridTimestamp.Of(now).Value));
+
+    public static long ReceiptExpiryOf(WriteId id, long now) =>
+        Math.Max(new HybridTimestamp(id.Number).UnixMilliseconds, now) + (2 * WindowMilliseconds);
+
     public Transaction ToTransaction()
     {
         ReadOnlyMemory<byte>[] receipt = _receiptKey is null ? [] : [_receiptKey];
@@ -56,14 +65,7 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         // Unlike Get, Read repeats the run if the receipt was not loaded, so the age below is checked after the receipt was read.
         var last = view.Read(receiptKey).Value is { } stored ? Wire.Receipt.Parser.ParseFrom(stored.Bytes.Span) : null;
         if (last?.Stamp == id.Number) return last.RequestHash == Hash() ? ReplyOf(last) : Reused();
-
-        var createdAt = new HybridTimestamp(id.Number).UnixMilliseconds;
-        if (last?.Stamp > id.Number || view.Now - createdAt > WindowMilliseconds)
-        {
-            return id.IsRetry
-                ? new RequestTimeout(0, 0) { Cause = "The write ID is too old for the cluster to know the result. Read the keys." }
-                : new StaleWrite(Math.Max(last?.Stamp ?? 0, HybridTimestamp.Of(view.Now).Value));
-        }
+        if (ValidateAge(id, view.Now, last?.Stamp ?? 0) is { } stale) return stale;
 
         // A retry leaves a receipt even if it changes nothing, because an earlier attempt must not succeed later.
         var reply = Evaluate(view);
@@ -71,7 +73,7 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         var receipt = new Wire.Receipt { Stamp = id.Number, RequestHash = Hash() };
         if (reply is Transacted done) receipt.Transacted = TransactionCodec.ToWire(done);
         else receipt.Failure = FailureCodec.ToWire((RequestFailure)reply);
-        view.Set(receiptKey, new StoredValue(receipt.ToByteArray(), "", Math.Max(createdAt, view.Now) + (2 * WindowMilliseconds)));
+        view.Set(receiptKey, new StoredValue(receipt.ToByteArray(), "", ReceiptExpiryOf(id, view.Now)));
         return reply is Transacted ? reply : ReplyOf(receipt);
     }
 
