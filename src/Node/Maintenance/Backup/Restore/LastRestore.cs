@@ -5,10 +5,16 @@ namespace AkkaKv.Node;
 /// <summary>This node's copy of the cluster's <see cref="RestoreState"/>, for the findings and the metrics. Thread-safe.</summary>
 internal sealed class LastRestore
 {
+    /// <summary>Exceeds the timeout of a restore's write, which may have been sent just before the restore ended.</summary>
+    private const long DrainMilliseconds = 15_000;
+
     private readonly Lock _gate = new();
     private readonly NodeContext _node;
     private readonly ReservedKeyReader _reader;
     private RestoreState? _latest;
+
+    /// <summary>The highest ID of a restore that has ended, and when this node learned of it.</summary>
+    private (uint Id, long At) _ended;
 
     public LastRestore(NodeContext node, SendToReplica send)
     {
@@ -19,8 +25,11 @@ internal sealed class LastRestore
     /// <summary>The oldest restore that is running or was interrupted, as of the last read; null if there is none.</summary>
     public RestoreState? Unfinished => Volatile.Read(ref _latest) is { Unfinished: [var oldest, ..] } ? oldest : null;
 
-    /// <summary>True if a restore is known to have finished, or to have been aborted or replaced.</summary>
-    public bool HasEnded(uint id) => Volatile.Read(ref _latest) is { } latest && (latest.Id > id || (latest.Id == id && latest.HasEnded));
+    /// <summary>True if a restore is known to have finished, or to have been aborted or replaced, and has no write in flight.</summary>
+    public bool HasEnded(uint id)
+    {
+        lock (_gate) return id <= _ended.Id && Monotonic.Milliseconds(_node.Time) - _ended.At >= DrainMilliseconds;
+    }
 
     /// <summary>Reads the state, unless the ring shows that the cluster has never begun a restore.</summary>
     public Task RefreshAsync() =>
@@ -32,6 +41,8 @@ internal sealed class LastRestore
         lock (_gate)
         {
             if (_latest is null || state.Order.CompareTo(_latest.Order) > 0) _latest = state;
+            if (state.Id > _ended.Id && (state.HasEnded ? state.Id : state.Id - 1) is var id && id > _ended.Id)
+                _ended = (id, Monotonic.Milliseconds(_node.Time));
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class RestoreCoordinator
         SendToReplica send, MemberReports reports, LastRestore last)
     {
         (_node, _peers, _router, _changes, _reports) = (node, peers, router, changes, reports);
-        _writer = new ChunkWriter(sender, disk.Directory.Purges, AskAsync, new LeafShape(node.Settings.Repair.LeafBits));
+        _writer = new ChunkWriter(sender, disk.Directory.Purges, SendWriteAsync, new LeafShape(node.Settings.Repair.LeafBits));
         _existing = new ExistingKeys(send, AskAsync);
         _last = last;
     }
@@ -130,8 +130,7 @@ internal sealed class RestoreCoordinator
     public Task<ChunkOutcome> WriteAsync(uint id, Func<Task<ReadOnlyMemory<byte>>> read, CancellationToken cancellation) =>
         AdmitAsync(read, async entries =>
         {
-            var state = await RequireAsync(id).ConfigureAwait(false);
-            if (state.HasEnded) throw RestoreException.Refused($"Restore {id} is already complete.");
+            var state = await RequireRunningAsync(id).ConfigureAwait(false);
             var (ring, now) = (RingWithRules(id), Now);
             var chunk = RestoreChunk.Parse(entries, ring, state.Prefix, now);
             await PrepareForCollectionsAsync(chunk, state, ring, cancellation).ConfigureAwait(false);
@@ -241,6 +240,19 @@ internal sealed class RestoreCoordinator
         { } state when state.Id > id => throw ReplacedBy(state),
         _ => throw RestoreException.Refused($"There is no restore with the ID {id}."),
     };
+
+    private async Task<RestoreState> RequireRunningAsync(uint id) =>
+        await RequireAsync(id).ConfigureAwait(false) is { HasEnded: false } state
+            ? state
+            : throw RestoreException.Refused($"Restore {id} is already complete.");
+
+    /// <summary>Once a restore has ended, its pages without a head are deleted, so a chunk in progress must not add that head.</summary>
+    private async Task<ClientReply> SendWriteAsync(IProtocolMessage request)
+    {
+        if (request is Put put && CollectionHead.RestoreOf(CollectionHead.IdOf(put.Value, put.ContentType)) is not 0 and var id)
+            await RequireRunningAsync(id).ConfigureAwait(false);
+        return await AskAsync(request).ConfigureAwait(false);
+    }
 
     private async Task<(RestoreState? State, ReadOnlyMemory<byte> Context)> ReadStateAsync() =>
         await AskAsync(new Get(RestoreState.Key) { IsFromNode = true, IsStrict = true, R = Consistency.Quorum })
