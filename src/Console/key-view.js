@@ -1,6 +1,7 @@
 // Shows one key: its value, its versions and the state of each replica.
 
 import * as api from './api.js';
+import { elementTable, summaryFacts, summaryOf } from './collection.js';
 import { confirmed, h, patch, announce, show } from './dom.js';
 import { bytes, time } from './format.js';
 import { guardedWrite } from './guard.js';
@@ -77,9 +78,19 @@ export class KeyView {
     const { versions } = this.#found;
     show(this.#error);
     if (versions.length > 1) this.#merge();
+    else if (summaryOf(versions[0])) this.#showCollection();
     else if (!this.#isLock && (drafts.has(api.idOf(this.#key)) || versions.length === 0)) this.#edit();
     else this.#showValue();
     this.#showSide();
+  }
+
+  #showCollection() {
+    const [version] = this.#found.versions;
+    show(this.#actions, guardedWrite(this.#key, h('button', { type: 'button', onclick: () => this.#delete() }, 'Delete')));
+    show(this.#body,
+      elementTable(summaryOf(version)),
+      h('p', { class: 'dim after' }, 'Only the first elements are shown, and long ones are shortened. Use a Redis client to change them.'),
+      this.#facts(version));
   }
 
   #showValue() {
@@ -101,19 +112,20 @@ export class KeyView {
       value,
       text.length > SHOWN && h('button', { class: 'after', type: 'button', onclick: showAll }, `Show all ${bytes(text.length)}`),
       h('p', { class: 'dim after' }, obstacle),
-      h('dl', { class: 'facts' }, this.#facts(version).map(([name, fact]) => [h('dt', {}, name), h('dd', {}, fact)])));
+      this.#facts(version));
   }
 
   #facts(version) {
     const at = writtenAt(version.version, this.#explained);
-    return [
+    const summary = summaryOf(version);
+    const facts = [
       ['Version', h('span', { class: 'mono' }, version.version)],
       this.#explained && ['Consistency', policyLabel(this.#explained.conflicts)],
-      ['Content type', version.contentType || 'not set'],
-      ['Size', bytes(bytesOf(version).length)],
+      ...summary ? summaryFacts(summary) : [['Content type', version.contentType || 'not set'], ['Size', bytes(bytesOf(version).length)]],
       at && ['Written', `${time(at)} UTC`],
       version.expiresAt && ['Expires', `${time(version.expiresAt)} UTC`],
     ].filter(Boolean);
+    return h('dl', { class: 'facts' }, facts.map(([name, fact]) => [h('dt', {}, name), h('dd', {}, fact)]));
   }
 
   /** Opens the editor for an existing or new value. */

@@ -9,6 +9,23 @@ namespace AkkaKv.Browser.Tests;
 public sealed class ConsoleRedisTests(ConsoleInBrowser browser)
 {
     [BrowserFact]
+    public async Task Collection_should_show_its_summary_and_offer_no_editor()
+    {
+        await using var cluster = await OneNode.StartAsync("akkakv { redis.port = 0, request.timeout = 30s }");
+        await using var connection = await ConnectionMultiplexer.ConnectAsync(
+            $"{cluster[0].Running.RedisEndPoint},connectTimeout=60000,asyncTimeout=60000");
+        await connection.GetDatabase().SortedSetAddAsync(
+            "scores", [new(new byte[] { 0xff }, -1), .. Enumerable.Range(0, 1233).Select(n => new SortedSetEntry($"<b>{n}", n))]);
+
+        await using var page = await browser.OpenAsync(cluster[0], "keys?key=redis/0/scores");
+
+        await ConsolePage.SeesAsync(page.Tab.Locator("dl.facts"), "Redis sorted set");
+        await ConsolePage.SeesAsync(page.Tab.Locator("dl.facts"), "1,234");
+        Assert.Equal(["base64:/w==", "-1", "<b>0", "0"], (await page.Tab.Locator("td.element").AllTextContentsAsync()).Take(4));
+        Assert.Equal((0, 1), (await page.Button("Edit").CountAsync(), await page.Button("Delete").CountAsync()));
+    }
+
+    [BrowserFact]
     public async Task Edited_keys_should_keep_their_redis_type_and_expiry()
     {
         await using var cluster = await OneNode.StartAsync("akkakv { redis.port = 0, request.timeout = 30s }");
