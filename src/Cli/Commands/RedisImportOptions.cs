@@ -8,7 +8,7 @@ internal sealed class RedisImportOptions
 {
     private readonly Option<string?> _url = new(RedisAddress.Option)
     {
-        Description = "Copy strings and hashes from a running server: redis://USER@HOST:PORT/DATABASE, or rediss:// for TLS. "
+        Description = "Copy keys from a running server: redis://USER@HOST:PORT/DATABASE, or rediss:// for TLS. "
             + $"Without DATABASE, all are copied. The password is in the URL, ${RedisAddress.PasswordVariable} "
             + $"or ${RedisAddress.PasswordFileVariable}",
         HelpName = "URL",

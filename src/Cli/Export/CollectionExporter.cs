@@ -14,6 +14,9 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
     {
         await foreach (var row in rows.WithCancellation(cancellation))
         {
+            // An import would reject the stored form, which a key shows once it is no longer strong.
+            if (row.Versions.Any(version => CollectionTypes.Of(version.ContentType, CollectionForm.Head) is not null))
+                throw Failure(row, "is a Redis collection, but is not strong.", "Make its prefix strong again, or delete the key.");
             if (row.Versions is not [var summary] || CollectionTypes.Of(summary.ContentType, CollectionForm.Summary) is not { } type)
             {
                 yield return row;
@@ -39,8 +42,8 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
     private static void Check(KvResponse response, KvRow row, string partType)
     {
         if (response.IsSuccess && response.ContentType == partType) return;
-        throw response.IsSuccess || response.Error is ("NotFound" or "PreconditionFailed", _)
-            ? Failure(row, "is a large Redis collection that changed while it was read.", "Pause its writers, or use `akkakv backup`.")
+        throw response.IsSuccess || response.Error is ("NotFound" or "PreconditionFailed" or "UnfitValue", _)
+            ? Failure(row, "is a Redis collection that changed while it was read.", "Pause its writers, or use `akkakv backup`.")
             : response.ToException();
     }
 

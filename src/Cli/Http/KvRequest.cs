@@ -79,13 +79,14 @@ internal sealed record KvRequest
     public static KvRequest ReadElements(ReadOnlySpan<byte> key, string? cursor) =>
         new() { Method = HttpMethod.Get, Target = TargetOf("/kv:elements", key, ("cursor", cursor)), TakesTimeout = true };
 
-    /// <summary>Stores a part of a Redis collection. Repeating it changes nothing, so it needs no write ID.</summary>
+    /// <summary>Stores a part of a Redis collection.</summary>
     public static KvRequest WriteElements(ReadOnlySpan<byte> key, KvVersion part, TimeSpan? timeToLive) => new()
     {
         Method = HttpMethod.Put,
         Target = TargetOf("/kv:elements", key, ("ttl", SecondsOf(timeToLive))),
         Body = part.Value,
         ContentType = part.ContentType,
+        WriteId = WriteIds.NextStamp(),
         TakesTimeout = true,
     };
 

@@ -57,14 +57,14 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     {
         await using var valkey = await ValkeyServer.StartAsync();
         var source = valkey.Database(3);
-        foreach (var number in Enumerable.Range(0, 30)) await source.ListRightPushAsync($"list{number}", "item");
-        await source.SetAddAsync("set\n\u001b", "member");
+        foreach (var number in Enumerable.Range(0, 30)) await source.StringSetAsync($"text{number}", new byte[70_000]);
+        await source.StringSetAsync("text\n\u001b", new byte[70_001]);
         await source.StringSetAsync("large", new byte[5_000_000]);
         await source.StringSetAsync("largest-allowed", new byte[Target.ValueBytes]);
         await source.StringSetAsync(new string('k', 1017), "v");
         await source.StringSetAsync(new string('k', 1016), "v");
         await source.HashSetAsync("large-hash", "field", new byte[5_000_000]);
-        await source.HashSetAsync("wide-hash", [.. Enumerable.Range(0, 20_000).Select(number => new HashEntry(number, ""))]);
+        await source.ListRightPushAsync("large-element", new byte[Target.ValueBytes + 1]);
         await source.HashSetAsync("escaped-hash", "field", new string('"', Target.ValueBytes / 2));
         await valkey.CallAsync("HSETEX expiring-field EX 1000 FIELDS 1 f v", 3);
         await valkey.CallAsync("SET other-database v", 4);
@@ -73,20 +73,20 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
         var text = await Cluster.RunAsync("import", "--redis", valkey.Url + "/3");
 
         Assert.Equal((ExitCode.Failed, ExitCode.Failed), (json.ExitCode, text.ExitCode));
-        Assert.Equal((2, 37), (json.Json.GetProperty("acknowledged").GetInt32(), json.Json.GetProperty("failed").GetInt32()));
+        Assert.Equal((3, 36), (json.Json.GetProperty("acknowledged").GetInt32(), json.Json.GetProperty("failed").GetInt32()));
         var reasons = json.Error.Split('\n').Where(line => line.StartsWith('{')).Select(line => JsonElement.Parse(line))
             .ToDictionary(line => line.GetProperty("key").GetString()!, line => line.GetProperty("reason").GetString()!);
-        Assert.Equal(37, reasons.Count);
-        Assert.Equal(30, reasons.Values.Count(reason => reason == "the type list is not supported"));
-        Assert.Equal("the type set is not supported", reasons["set\n\u001b"]);
+        Assert.Equal(36, reasons.Count);
+        Assert.Equal(30, reasons.Values.Count(reason => reason == "the value has 70,000 bytes; the limit for a value is 65,536 bytes"));
+        Assert.Equal("the value has 70,001 bytes; the limit for a value is 65,536 bytes", reasons["text\n\u001b"]);
         Assert.Equal("the value has 5,000,000 bytes; the limit for a value is 65,536 bytes", reasons["large"]);
         Assert.Equal("the key has 1,017 bytes; the limit is 1,016", reasons[new string('k', 1017)]);
         Assert.StartsWith("the hash uses ", reasons["large-hash"], StringComparison.Ordinal);
-        Assert.StartsWith("the hash has 20,000 fields", reasons["wide-hash"], StringComparison.Ordinal);
-        Assert.StartsWith("the hash is too large as JSON", reasons["escaped-hash"], StringComparison.Ordinal);
+        Assert.StartsWith("element exceeds maximum allowed size", reasons["large-element"], StringComparison.Ordinal);
+        Assert.EndsWith("hash.summary+json", (await GetAsync([.. "redis/3/escaped-hash"u8])).ContentType, StringComparison.Ordinal);
         Assert.StartsWith("the hash has fields with their own expiry", reasons["expiring-field"], StringComparison.Ordinal);
-        Assert.Equal(37, text.Error.Split('\n').Count(line => line.StartsWith("Skipped ", StringComparison.Ordinal)));
-        Assert.Contains("Skipped 'list7' in database 3: the type list is not supported\n", text.Error, StringComparison.Ordinal);
+        Assert.Equal(36, text.Error.Split('\n').Count(line => line.StartsWith("Skipped ", StringComparison.Ordinal)));
+        Assert.Contains("Skipped 'text7' in database 3: the value has 70,000 bytes; the limit for a value is 65,536 bytes\n", text.Error, StringComparison.Ordinal);
         Assert.DoesNotContain('\u001b', text.Error);
         Assert.InRange(await InfoAsync(valkey, "total_net_output_bytes"), Target.ValueBytes, 1_000_000);
         await Cluster.SendAsync<NotFound>(new Get("redis/4/other-database"));

@@ -19,7 +19,7 @@ public sealed class RedisSourceTests
     [InlineData("SET k old EX 1000", "SET k new", "new")]
     [InlineData("SET k old", "DEL k;HSET k f v", """{"f":"v"}""")]
     [InlineData("HSET k f v", "SET k new", "new")]
-    [InlineData("SET k old", "DEL k;RPUSH k item", "the type list is not supported")]
+    [InlineData("SET k old", "DEL k;RPUSH k item", "list")]
     [InlineData("SET k old", "SETRANGE k 19997 end", "20000 bytes")]
     [InlineData("SET k old", "SETRANGE k 19998 end", "the value has 20,001 bytes; the limit for a value is 20,000 bytes")]
     [InlineData("HSET k f v", "HEXPIRE k 1000 FIELDS 1 f", "the hash has fields with their own expiry, which is not supported")]
@@ -39,6 +39,7 @@ public sealed class RedisSourceTests
             RedisKeyState.Fetched({ Value.Length: > 100 } version) => $"{version.Value.Length} bytes",
             RedisKeyState.Fetched(var version) => Encoding.UTF8.GetString(version.Value!) + (version.ExpiresAt is null ? "" : ", expires"),
             RedisKeyState.Skipped(var reason) => reason,
+            RedisKeyState.Collection(var type) => Node.CollectionTypes.Name(type),
             RedisKeyState.Missing => "missing",
             var other => other.ToString(),
         });
@@ -73,7 +74,7 @@ public sealed class RedisSourceTests
         var small = Assert.IsType<RedisKeyState.Fetched>(await reader.RetryAsync(Key));
 
         Assert.Equal("""{"f":"v"}"""u8, small.Version.Value!);
-        Assert.IsType<RedisKeyState.Skipped>(await reader.MeasureAsync("large"u8.ToArray()));
+        Assert.IsType<RedisKeyState.Collection>(await reader.MeasureAsync("large"u8.ToArray()));
         Assert.All(
             await Task.WhenAll(reader.RetryAsync("wide"u8.ToArray()), reader.RetryAsync("wide"u8.ToArray())),
             state => Assert.IsType<RedisKeyState.Fetched>(state));

@@ -84,6 +84,13 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, "POST /kv:add?key=strong/count&by=2");
         await CheckAsync(200, "POST /kv:txn", """{"then":[{"op":"put","key":"strong/t","value":"1","ttl":60},{"op":"get","key":"strong/t"}]}""");
         await CheckAsync(412, "POST /kv:txn", """{"if":[{"key":"strong/count","exists":false}],"then":[]}""");
+        var part = ("Content-Type", CollectionType.List.ContentType(CollectionForm.Part));
+        await CheckAsync(204, "PUT /kv:elements?key=strong/list&ttl=600", """{"offset":0,"elements":[["a"]]}""", part);
+        await CheckAsync(400, "PUT /kv:elements?key=strong/list", "{}", part);
+        await CheckAsync(200, "GET /kv:elements?key=strong/list");
+        await CheckAsync(404, "GET /kv:elements?key=strong/absent");
+        await CheckAsync(409, "GET /kv:elements?key=strong/count");
+        await CheckAsync(412, "GET /kv:elements?key=strong/list&cursor=1.1.0");
         await CheckAsync(200, "GET /cluster/explain?key=strong/count");
         var lease = await CheckAsync(200, "POST /kv:acquire?key=strong/lock&ttl=60&wait=1");
         await CheckAsync(423, "POST /kv:acquire?key=strong/lock&ttl=60");

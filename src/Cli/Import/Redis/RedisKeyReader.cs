@@ -153,6 +153,8 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
 
         // The allocator and spare capacity inflate the figure, so it only rules out a hash that cannot fit. The fetch decides the rest.
         var overhead = GrowthBytes + (fields * FieldOverheadBytes);
+        if (fields > 0 && memory > (4L * valueBytesLimit * fields) + overhead)
+            return TooLarge($"the hash uses {memory / fields:N0} bytes for each field in Redis");
         return memory > (4L * valueBytesLimit) + overhead
             ? LargeHash
             : new RedisKeyState.Measured(IsHash: true, memory + overhead);

@@ -18,6 +18,7 @@ internal sealed class RedisServer : IAsyncDisposable
     [
         "AUTH", "ECHO", "PING", "QUIT", "SELECT", "INFO", "SCAN", "MULTI", "EXEC", "DISCARD",
         "TYPE", "PTTL", "STRLEN", "GETRANGE", "HKEYS", "HLEN", "HSTRLEN", "HGETALL", "HPTTL", "MEMORY",
+        "LRANGE", "SSCAN", "HSCAN", "ZSCAN", "XRANGE", "XINFO", "XPENDING",
     ];
 
     private readonly RedisAddress _address;

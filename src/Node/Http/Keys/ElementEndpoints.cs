@@ -18,11 +18,11 @@ internal static class ElementEndpoints
             "readElements", "Read the elements of a Redis collection", [Key, new("cursor", $"The previous {CursorHeader}."), Deadline],
             [
                 new(200, "One part on each line.", new ApiContent("*/*")) { Headers = [new(CursorHeader, "Absent after the last part.")] },
-                Invalid, ApiResult.Error(404, "The key holds no collection."),
-                ApiResult.Error(412, "The list or stream has changed since the previous response."), Unavailable,
+                Invalid, ApiResult.Error(404, "The key has no value."), ApiResult.Error(409, "The value is not a collection."),
+                ApiResult.Error(412, "The collection has changed since the previous response."), Unavailable,
             ])),
         new($"PUT {Path}", RouteRule.Keys, WriteAsync, () => new(
-            "writeElements", "Store one part of a Redis collection", [Key, Ttl, Deadline],
+            "writeElements", "Store one part of a Redis collection", [Key, Ttl, Deadline, WriteIdHeader],
             [new(204, "The part is stored."), Invalid, TooLarge, Unavailable])
         {
             Body = new ApiContent("*/*"),
@@ -37,13 +37,14 @@ internal static class ElementEndpoints
             .ConfigureAwait(false);
         if (reply is not ExportedElements exported)
         {
-            await HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", "The key holds no collection."))
+            await HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", "The key has no value."))
                 .ConfigureAwait(false);
             return;
         }
 
-        // A scan tolerates changes, as long as the type stays the same.
-        var current = CollectionElements.HasPositions(exported.Type) ? Register.ETagOf(exported.Head.Revision) : exported.Type.Name();
+        // A scan tolerates changes, unless another collection replaces the key.
+        var id = CollectionHead.IdOf(exported.Head.Value!.Bytes, exported.Head.Value.ContentType);
+        var current = CollectionElements.HasPositions(exported.Type) ? Register.ETagOf(exported.Head.Revision) : $"{id:N}";
         if ((version ?? current) != current) throw new BadHttpInput(new PreconditionFailed("", ""));
         if (exported.Next != 0) http.Response.Headers[CursorHeader] = $"{exported.Next}.{offset + exported.Elements.Count}.{current}";
         var body = new ArrayBufferWriter<byte>();

@@ -120,7 +120,13 @@ internal sealed class KvRequest
 
     /// <summary>Reads the key and the expiry of a collection's part.</summary>
     public Put ReadElementWrite() => Condition().Kind == WriteConditionKind.None && HeaderOf(ContextHeader) is null
-        ? new(RequiredKey(), Array.Empty<byte>()) { Timeout = Timeout, TimeToLive = TimeToLive(), ExpiresAtUnixMilliseconds = Expiry() }
+        ? new(RequiredKey(), Array.Empty<byte>())
+        {
+            Timeout = Timeout,
+            TimeToLive = TimeToLive(),
+            ExpiresAtUnixMilliseconds = Expiry(),
+            WriteId = WriteIdOf(),
+        }
         : throw new BadHttpInput("A part of a collection accepts no condition or context header.");
 
     public Delete ReadDelete() => new(RequiredKey())

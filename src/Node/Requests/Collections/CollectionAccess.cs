@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -57,18 +58,31 @@ internal sealed class CollectionAccess(TransactionEngine engine)
         }
     }
 
-    /// <summary>Returns <see cref="ExportedElements"/>, or <see cref="NotFound"/> if the key holds no collection.</summary>
+    /// <summary>Returns <see cref="ExportedElements"/>, <see cref="NotFound"/> or a failure.</summary>
     public Task<ClientReply> ExportAsync(ReadOnlyMemory<byte> key, ulong cursor, TimeSpan timeout) =>
         RunAsync(key, isWrite: false, timeout, (view, pages) =>
         {
-            if (pages.Open(view.Get(key)) is not { } collection) return new NotFound(default);
+            if (view.Get(key) is not { } value) return new NotFound(default);
+            if (pages.Open(value) is not { } collection) return new UnfitValue(UnfitValueReason.Unknown);
             var (elements, next) = CollectionElements.Read(collection, cursor, ExportBytes);
             return new ExportedElements(collection.Type, elements, next, view.Read(key));
         });
 
     /// <summary>Stores a part. Returns <see cref="Written"/> or a failure.</summary>
-    public Task<ClientReply> ImportAsync(Put put, CollectionType type, CollectionPart part, TimeSpan timeout) =>
-        RunAsync(put.Key, isWrite: true, timeout, (view, pages) =>
+    /// <remarks>A retry leaves a receipt. Otherwise, a delayed attempt of the first part could erase the parts that followed it.</remarks>
+    public Task<ClientReply> ImportAsync(Put put, CollectionType type, CollectionPart part, TimeSpan timeout)
+    {
+        var receipt = put.WriteId is { } writeId ? ReceiptKeyOf(writeId) : null;
+        return RunAsync(put.Key, isWrite: true, timeout, (view, pages) =>
+        {
+            if (put.WriteId is not { } id) return Store(view, pages);
+            if (view.Read(receipt).Value is not null) return new Written(default, "", "");
+            var reply = RegisterWriters.ValidateLead(id, Cluster.Time) ?? ClientTransaction.ValidateAge(id, view.Now) ?? Store(view, pages);
+            if (id.IsRetry && reply is Written) view.Set(receipt, new(default, "", ClientTransaction.ReceiptExpiryOf(id, view.Now)));
+            return reply;
+        }, receipt);
+
+        ClientReply Store(TransactionView view, PageFinder pages)
         {
             if (put.TimeToLive is not null && Cluster.ClockFault is { } fault) return fault;
             var collection = part.Offset == 0 ? pages.Open(type, CollectionHead.Empty) : pages.Open(view.Get(put.Key));
@@ -78,7 +92,12 @@ internal sealed class CollectionAccess(TransactionEngine engine)
             var expiresAt = put.ExpiresAtUnixMilliseconds ?? view.Now + (long?)put.TimeToLive?.TotalMilliseconds;
             view.Set(put.Key, collection.Save(put.Key, view.Set)! with { ExpiresAt = expiresAt });
             return new Written(default, "", "");
-        });
+        }
+    }
+
+    /// <summary>An import sends many parts at once under one writer, so each write ID has its own receipt.</summary>
+    private static byte[] ReceiptKeyOf(WriteId id) =>
+        TransactionKeys.Receipt(new Guid(XxHash128.Hash(id.StoredForm.Source.ToByteArray(), seed: unchecked((long)id.Number))));
 
     private static CollectionType? TypeOf(VersionedValue version) => CollectionTypes.Of(version.ContentType, CollectionForm.Head);
 
@@ -104,7 +123,8 @@ internal sealed class CollectionAccess(TransactionEngine engine)
     }
 
     private async Task<ClientReply> RunAsync(
-        ReadOnlyMemory<byte> key, bool isWrite, TimeSpan timeout, Func<TransactionView, PageFinder, ClientReply> run)
+        ReadOnlyMemory<byte> key, bool isWrite, TimeSpan timeout, Func<TransactionView, PageFinder, ClientReply> run,
+        byte[]? receipt = null)
     {
         ClientReply? reply = null;
         var transaction = new Transaction(view =>
@@ -114,7 +134,7 @@ internal sealed class CollectionAccess(TransactionEngine engine)
             return ValueTask.CompletedTask;
         })
         {
-            Reads = [key],
+            Reads = receipt is null ? [key] : [key, receipt],
             Writes = isWrite ? [key] : [],
         };
         return await engine.RunAsync(transaction, timeout).ConfigureAwait(false) switch
