@@ -30,7 +30,7 @@ public sealed class HttpTransactionTests
 
         Assert.Equal(1, (await PostAsync(1, If, HttpStatusCode.PreconditionFailed)).GetProperty("condition").GetInt32());
 
-        var expired = await PostAsync(0, If, HttpStatusCode.ServiceUnavailable, ("X-AkkaKv-Write-Id", $"{(id with { Number = id.Number - 1 }).AsRetry()}"));
+        var expired = await PostAsync(0, If, HttpStatusCode.ServiceUnavailable, ("X-AkkaKv-Write-Id", $"{(id with { Number = id.Number - (600_000UL << 16) }).AsRetry()}"));
         Assert.EndsWith("read the keys instead of retrying.", expired.GetProperty("message").GetString(), StringComparison.Ordinal);
         await cluster.Http.PutAsync("/kv/s/n?timeout=30000", "text");
         var unfit = await PostAsync(0, """ "if":[]""", HttpStatusCode.Conflict);

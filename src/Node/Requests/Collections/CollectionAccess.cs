@@ -95,7 +95,7 @@ internal sealed class CollectionAccess(TransactionEngine engine)
         }
     }
 
-    /// <summary>An import sends many parts at once under one writer, so each write ID has its own receipt.</summary>
+    /// <summary>Distinct for each write ID, and from the receipt of a client's transaction, which has another format.</summary>
     private static byte[] ReceiptKeyOf(WriteId id) =>
         TransactionKeys.Receipt(new Guid(XxHash128.Hash(id.StoredForm.Source.ToByteArray(), seed: unchecked((long)id.Number))));
 
