@@ -30,6 +30,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("815c59c")]
     [InlineData("65b98f7")]
     [InlineData("cbccf86")]
+    [InlineData("f95b1b7")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -72,6 +73,10 @@ public sealed class GoldenDirectoryTests
                 break;
             case "cbccf86":
                 await CheckTransactionsAsync(kv, node);
+                break;
+            case "f95b1b7":
+                await CheckCollectionsAsync(node, "small", 1);
+                await CheckCollectionsAsync(node, "paged", 800);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
@@ -162,6 +167,23 @@ public sealed class GoldenDirectoryTests
         Assert.Equal("after", await kv.GetAsync<string>("strong/committed"));
         Assert.Equal("before", await kv.GetAsync<string>("strong/undecided"));
         Assert.Equal("after", await kv.GetAsync<string>("strong/image"));
+    }
+
+    /// <summary>Lookups by member depend on the hash function and the key encodings of the tree.</summary>
+    private static async Task CheckCollectionsAsync(TestNode node, string name, int size)
+    {
+        using var redis = await node.ConnectRedisAsync();
+        for (var n = 1; n <= size; n += 37)
+        {
+            Assert.Equal($"Bulk member-{n}", await redis.TextAsync("LINDEX", $"{name}:list", n - 1));
+            Assert.Equal("Integer 1", await redis.TextAsync("SISMEMBER", $"{name}:set", $"member-{n}"));
+            Assert.Equal($"Integer {n - 1}", await redis.TextAsync("ZRANK", $"{name}:zset", $"member-{n}"));
+            Assert.Equal($"Bulk value-{n}", await redis.TextAsync("HGET", $"{name}:hash", $"member-{n}"));
+            Assert.Equal("Integer 1", await redis.TextAsync("XDEL", $"{name}:stream", $"{n}-1"));
+        }
+
+        Assert.Equal("Integer 1", await redis.TextAsync("XACK", $"{name}:stream", "workers", "1-1"));
+        Assert.Equal($"Integer {size + 1}", await redis.TextAsync("RPUSH", $"{name}:list", "new"));
     }
 
     private static async Task CheckHashAsync(TestNode node)
