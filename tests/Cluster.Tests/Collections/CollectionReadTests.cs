@@ -71,6 +71,7 @@ public sealed class CollectionReadTests(CollectionNodes nodes) : IDisposable
         Assert.NotNull(await redis.KeyTimeToLiveAsync("hash"));
 
         await redis.HashSetAsync("hash", [new("a", new string('a', 600_000)), new("b", new string('b', 600_000))]);
+        await Assert.ThrowsAsync<AkkaKvException>(() => kv.UpdateAsync<Profile>("redis/2/hash", old => old! with { Visits = 9 }, (_, newer) => newer));
         Assert.Equal(604, SizeOf(await kv.GetAsync<string>("redis/2/hash")));
     }
 
