@@ -31,6 +31,7 @@ internal static class IntentCodec
     {
         var wire = new Wire.StageIntent { Key = ClientCodec.Wrap(stage.Key), WriteId = IdOf(stage), Intent = ToWire(stage.Intent) };
         if (stage.ExpectedTag is { } tag) wire.ExpectedTag = tag;
+        wire.IsFirstLock = stage.IsFirstLock;
         return wire;
     }
 
@@ -38,6 +39,7 @@ internal static class IntentCodec
     {
         WriteId = FromWire(wire.WriteId),
         ExpectedTag = wire.HasExpectedTag ? wire.ExpectedTag : null,
+        IsFirstLock = wire.IsFirstLock,
     };
 
     public static Wire.ResolveIntent ToWire(ResolveIntent resolve) => new()

@@ -5,11 +5,12 @@ const { Queue, Worker } = require('bullmq');
 
 const [port, seconds, rate] = process.argv.slice(2).map(Number);
 const concurrency = 64;
-const connection = { host: '127.0.0.1', port };
+// Kvrocks reports the version of Redis 4.
+const options = { connection: { host: '127.0.0.1', port }, skipVersionCheck: true };
 
 async function main() {
-  const queue = new Queue('load', { connection, defaultJobOptions: { removeOnComplete: true } });
-  const worker = new Worker('load', async () => {}, { connection, concurrency });
+  const queue = new Queue('load', { ...options, defaultJobOptions: { removeOnComplete: true } });
+  const worker = new Worker('load', async () => {}, { ...options, concurrency });
   await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()]);
   const [start, latencies, errors] = [Date.now(), [], []];
   const isRunning = () => Date.now() - start < seconds * 1000;
@@ -44,4 +45,5 @@ async function main() {
   await Promise.all([worker.close(), queue.close()]);
 }
 
+setTimeout(() => process.exit(1), (seconds + 100) * 1000).unref();
 main();

@@ -58,6 +58,9 @@ internal sealed record StageIntent : WriteRequest, ITransactionStep
 
     /// <summary>The <see cref="KeyRead.Tag"/> that the key must have; null for any.</summary>
     public ulong? ExpectedTag { get; init; }
+
+    /// <summary>True if the attempt has no other intent. Nothing waits for it then, so it may wait for an attempt of any age.</summary>
+    public bool IsFirstLock { get; init; }
 }
 
 /// <summary>Applies or discards an attempt's intent, if the key still has it. Idempotent.</summary>

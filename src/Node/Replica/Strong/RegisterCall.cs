@@ -37,6 +37,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     public bool WaitsFor(Intent intent) => Request switch
     {
         ResolveIntent or ReadKey { IsValidation: true } => false,
+        StageIntent { IsFirstLock: true } first => first.Intent.Attempt != intent.Attempt,
         StageIntent stage => stage.Intent.WaitsFor(intent),
         _ => !IsSettling,
     };

@@ -40,6 +40,9 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     /// <summary>False to fail once a step has waited for an intent for <see cref="BlockedCalls.RecheckMilliseconds"/>.</summary>
     public bool WaitsWhenBlocked { get; init; } = true;
 
+    /// <summary>A key that a locking attempt locks before all others, waiting for its turn; empty for none.</summary>
+    public ReadOnlyMemory<byte> FirstLock { get; init; }
+
     /// <summary>Why the attempt has aborted; null if its transactions have their responses.</summary>
     public RequestFailure? Failure { get; private set; }
 
@@ -77,6 +80,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private async ValueTask<bool> PrepareAsync(IReadOnlyList<ReadOnlyMemory<byte>> reads)
     {
         if (isLocking) await RentDecisionAsync().ConfigureAwait(false);
+        if (isLocking && !FirstLock.IsEmpty) await LoadAsync(FirstLock).ConfigureAwait(false);
         await StepSender.ForEachAsync(reads, LoadAsync).ConfigureAwait(false);
         while (Failure is null && Run?.HasGuessedRight != true) await RunBodiesAsync().ConfigureAwait(false);
         if (Failure is not null) return false;
@@ -133,8 +137,10 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private async ValueTask LoadAsync(ReadOnlyMemory<byte> key)
     {
-        if (Failure is not null) return;
-        ClientRequest step = isLocking ? new StageIntent(key, new Intent(_decision!.Attempt) { StartedAt = _startedAt }) : new ReadKey(key);
+        if (Failure is not null || _loaded.ContainsKey(key)) return;
+        ClientRequest step = isLocking
+            ? new StageIntent(key, new Intent(_decision!.Attempt) { StartedAt = _startedAt }) { IsFirstLock = key.Equals(FirstLock) }
+            : new ReadKey(key);
         if (await SendAsync(step).ConfigureAwait(false) is not { } read || Failure is not null) return;
         _loaded[key] = read;
         Hold(ref _readBytes, key.Length + (read.Value?.Bytes.Length ?? 0));

@@ -13,6 +13,8 @@ internal sealed class CommitServices(TransactionEnvironment environment, StepSen
 
     public SnapshotMarker Snapshot { get; } = new(environment, steps);
 
+    public ContendedKeys Contended { get; } = new(environment);
+
     public PageCache Pages { get; } = new(environment.Collections);
 
     /// <summary>The size of the values that running attempts have read or will write.</summary>

@@ -71,7 +71,10 @@ internal sealed class TransactionExecutor(CommitServices services)
         var reads = ReadsOf(batch);
         for (RequestFailure cause = CommitAttempt.Contended; Expire(batch, cause) > 0;)
         {
-            var attempt = new CommitAttempt(services, batch, isLocking) { WaitsWhenBlocked = !IsShared || batch.Count == 1 };
+            var first = services.Contended.FindAmong(reads);
+            isLocking |= !first.IsEmpty && batch.Exists(static member => member.Transaction.Writes.Count > 0);
+            var waits = !IsShared || batch.Count == 1;
+            var attempt = new CommitAttempt(services, batch, isLocking) { WaitsWhenBlocked = waits, FirstLock = first };
             await attempt.RunAsync(reads).ConfigureAwait(false);
             if (attempt.Failure is null) return;
             cause = attempt.Failure;
@@ -80,6 +83,7 @@ internal sealed class TransactionExecutor(CommitServices services)
                 services.Environment.Meters.TransactionConflicts.Add(1);
                 if (attempt.Run is { } run) reads = [.. run.Reads];
                 if (attempt.ConflictingKey.IsEmpty) continue;
+                services.Contended.Add(attempt.ConflictingKey);
                 // An older attempt has the key. Waiting for it is safe now that this one has no intents.
                 if (isLocking) await services.Steps.ReadAsync(attempt.ConflictingKey, batch.Min(one => one.Deadline)).ConfigureAwait(false);
                 isLocking |= ++conflicts >= OptimisticReads || attempt.Run?.Writes.Count > 0;

@@ -1,0 +1,28 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The keys on which this node's transactions have had a conflict in the current period of one second.</summary>
+internal sealed class ContendedKeys(TransactionEnvironment environment)
+{
+    private const int PeriodMilliseconds = 1_000;
+    private const int Limit = 1_024;
+
+    private readonly HashSet<ReadOnlyMemory<byte>> _keys = new(KeyComparer.Instance);
+    private long _periodEnd;
+
+    public void Add(ReadOnlyMemory<byte> key)
+    {
+        if (environment.Now >= _periodEnd || _keys.Count == Limit)
+        {
+            _keys.Clear();
+            _periodEnd = environment.Now + PeriodMilliseconds;
+        }
+
+        _keys.Add(key.ToArray());
+    }
+
+    /// <summary>Returns the lowest, so that competing nodes tend to choose the same; empty if none is contended.</summary>
+    public ReadOnlyMemory<byte> FindAmong(IEnumerable<ReadOnlyMemory<byte>> keys) =>
+        environment.Now >= _periodEnd ? default : keys.Where(_keys.Contains).DefaultIfEmpty().Min(KeyComparer.Instance);
+}
