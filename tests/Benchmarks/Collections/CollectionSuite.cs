@@ -1,3 +1,7 @@
+using System.Text;
+using AkkaKv.Node;
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Benchmarks;
 
 /// <summary>Compares lists, sorted sets, hashes and BullMQ with Valkey and Kvrocks, or checks that BullMQ reaches a steady state.</summary>
@@ -31,9 +35,11 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
         await using var kvrocks = new KvrocksServer();
         await kvrocks.StartAsync(Path.Combine(folder, Kvrocks), stop);
-        _targets.AddRange(new(AkkaKv, nodes.Nodes[0].RedisPort!.Value), new(Valkey, valkey.Primary.Port), new(Kvrocks, kvrocks.Port));
+        _targets.AddRange(new(AkkaKv, nodes.Nodes[0].RedisPort!.Value), new(Valkey, valkey.Primary.Port));
 
         await MeasureAsync("BullMQ jobs", RunJobsAsync, warmsUp: true);
+        // The scripts of BullMQ 6.7 fail on Kvrocks 2.14.
+        _targets.Add(new(Kvrocks, kvrocks.Port));
         string[] push = ["LPUSH", "list", "__data__"];
         await FillAsync(push, Backlog);
         await MeasureWritesAsync("LPUSH", push, warmsUp: true);
@@ -57,19 +63,24 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
             (target, seconds) => ValkeyBenchmark.RunAsync(target.Port, 1, seconds, read, stop, keys: ReadFields), warmsUp: true);
     }
 
-    /// <summary>Adds the elements of a command for every number below the size, many at a time.</summary>
+    /// <summary>Adds the elements of a command for every number below the size. Adding them in the tree's order saves minutes.</summary>
     private async Task FillAsync(string[] command, int size)
     {
+        var member = command[0] == "ZADD" ? command[3] : command[2];
+        var members = Enumerable.Range(0, size).Select(number => Expand(member, number))
+            .OrderBy(text => (ReadOnlyMemory<byte>)MemberIndex.KeyOf(Encoding.UTF8.GetBytes(text)), KeyComparer.Instance).ToList();
         foreach (var target in _targets)
         {
             await using var connection = await StackExchange.Redis.ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{target.Port},asyncTimeout=60000");
-            foreach (var numbers in Enumerable.Range(0, size).Chunk(1_000))
+            foreach (var chunk in members.Index().Chunk(1_000))
             {
-                var words = numbers.SelectMany(number => command[2..].Select(word =>
-                    word == "__data__" ? new string('x', 100) : word.Replace("__rand_int__", $"{number:D12}", StringComparison.Ordinal)));
+                var words = chunk.SelectMany(one => command[2..].Select(word => word == member ? one.Item : Expand(word, one.Index)));
                 await connection.GetDatabase().ExecuteAsync(command[0], args: (object[])[command[1], .. words]).WaitAsync(stop);
             }
         }
+
+        static string Expand(string word, int number) =>
+            word == "__data__" ? new string('x', 100) : word.Replace("__rand_int__", $"{number:D12}", StringComparison.Ordinal);
     }
 
     private async Task<double> RunJobsAsync(Target target, int seconds)

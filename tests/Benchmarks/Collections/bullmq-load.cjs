@@ -5,12 +5,11 @@ const { Queue, Worker } = require('bullmq');
 
 const [port, seconds, rate] = process.argv.slice(2).map(Number);
 const concurrency = 64;
-// Kvrocks reports the version of Redis 4.
-const options = { connection: { host: '127.0.0.1', port }, skipVersionCheck: true };
+const connection = { host: '127.0.0.1', port };
 
 async function main() {
-  const queue = new Queue('load', { ...options, defaultJobOptions: { removeOnComplete: true } });
-  const worker = new Worker('load', async () => {}, { ...options, concurrency });
+  const queue = new Queue('load', { connection, defaultJobOptions: { removeOnComplete: true } });
+  const worker = new Worker('load', async () => {}, { connection, concurrency });
   await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()]);
   const [start, latencies, errors] = [Date.now(), [], []];
   const isRunning = () => Date.now() - start < seconds * 1000;
