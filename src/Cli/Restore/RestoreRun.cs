@@ -94,10 +94,11 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
             chain, options, (entries, token) => api.WriteAsync(id, entries, token), (next, token) => api.CheckpointAsync(id, next, token));
         try
         {
-            if (MayHaveCollections) await LoadPagesAsync(id, cancellation);
+            var pageBytes = MayHaveCollections ? await LoadPagesAsync(id, cancellation) : 0;
             await FollowAsync(upload, "restored", cancellation);
             var finished = await api.FinishAsync(id, cancellation);
-            return report with { Totals = upload.Totals, Finished = finished, Warnings = finished.Warnings };
+            var totals = upload.Totals with { Bytes = upload.Totals.Bytes + pageBytes };
+            return report with { Totals = totals, Finished = finished, Warnings = finished.Warnings };
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -114,15 +115,22 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
     }
 
     /// <summary>In this order, an interrupted restore leaves neither an incomplete collection nor a page that no sweep finds.</summary>
-    private async Task LoadPagesAsync(long id, CancellationToken cancellation)
+    /// <returns>The size of the pages.</returns>
+    private async Task<long> LoadPagesAsync(long id, CancellationToken cancellation)
     {
         var selector = new CollectionSelector(options.Prefix);
         await SendAsync(selector.SelectsAnchor);
-        if (selector.HasAnchors) await SendAsync(selector.SelectsPage);
+        return selector.HasAnchors ? await SendAsync(selector.SelectsPage) : 0;
 
-        Task SendAsync(Func<BackupEntry, bool> selects) => FollowAsync(
-            new(chain, options, (entries, token) => api.WriteAsync(id, entries, token), (_, _) => Task.CompletedTask) { Selects = selects },
-            "of collections restored", cancellation);
+        async Task<long> SendAsync(Func<BackupEntry, bool> selects)
+        {
+            RestoreUpload upload = new(chain, options, (entries, token) => api.WriteAsync(id, entries, token), (_, _) => Task.CompletedTask)
+            {
+                Selects = selects,
+            };
+            await FollowAsync(upload, "of collections restored", cancellation);
+            return upload.Totals.Bytes;
+        }
     }
 
     private async Task RejectCollectionsAsync(CancellationToken cancellation)

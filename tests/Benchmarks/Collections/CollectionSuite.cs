@@ -10,6 +10,9 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
     private const string Table = "Collections", AkkaKv = "AkkaKv", Release = "AkkaKv release", Valkey = "Valkey", Kvrocks = "Kvrocks";
     private const int Connections = 64, Backlog = 500_000, ReadFields = 5_000;
 
+    /// <summary>Each run starts a new worker, which takes a while to reach its rate.</summary>
+    private const int ShortestJobSeconds = 12;
+
     /// <summary>The first one is this build.</summary>
     private readonly List<Target> _targets = [];
 
@@ -85,7 +88,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
 
     private async Task<double> RunJobsAsync(Target target, int seconds)
     {
-        var result = await BullMqLoad.RunAsync(target.Port, seconds, rate: 0, stop);
+        var result = await BullMqLoad.RunAsync(target.Port, Math.Max(seconds, ShortestJobSeconds), rate: 0, stop);
         if (result.Failure is { } failure) report.AddFailure(Table, target.System, "BullMQ", failure);
         return result.PerSecond;
     }

@@ -107,6 +107,17 @@ public sealed class CollectionTransferTests(CollectionNodes nodes) : IDisposable
         Assert.Equal(["a"], await nodes.Database(8).ListRangeAsync("list"));
     }
 
+    [Theory]
+    [InlineData("set", """["a"]""")]
+    [InlineData("zset", """["a","1"]""")]
+    [InlineData("hash", """["a","1"]""")]
+    [InlineData("stream", """["entry","1-1","f","v"]""")]
+    public async Task Part_after_a_gap_should_be_rejected(string type, string element)
+    {
+        Assert.Equal(HttpStatusCode.NoContent, await PutAsync("gap", type, $$"""{"offset":0,"elements":[{{element}}]}"""));
+        Assert.Equal(HttpStatusCode.BadRequest, await PutAsync("gap", type, $$"""{"offset":2,"elements":[{{element}}]}"""));
+    }
+
     [ProgramFact(ValkeyProcess.Program)]
     public async Task Import_from_Redis_should_copy_every_type_with_read_only_rights()
     {

@@ -7,6 +7,9 @@ namespace AkkaKv.Node;
 /// <summary>Converts collections to and from elements that do not depend on the tree, for summaries, exports and imports. Pure.</summary>
 internal static class CollectionElements
 {
+    public const string MissingPart =
+        "An earlier part of the collection is missing, or a client has changed it. Import it again from its first part, without --resume.";
+
     private const int SummaryElements = 10;
     private const int SummaryStrings = 22;
     private const int SummaryStringBytes = 200;
@@ -63,6 +66,7 @@ internal static class CollectionElements
         var width = type is CollectionType.List or CollectionType.Set ? 1 : 2;
         if (type != CollectionType.Stream && elements.Any(element => element.Length != width))
             throw new CollectionException($"Each element of a {type.Name()} must have {(width == 1 ? "one string" : "two strings")}.");
+        if (CountElements(collection) < part.Offset) throw new CollectionException(MissingPart);
         if (!HasPositions(type)) members.Prefetch(elements.Select(element => element[0]));
         switch (type)
         {
@@ -86,6 +90,10 @@ internal static class CollectionElements
         }
     }
 
+    private static long CountElements(StoredCollection collection) => collection.Type == CollectionType.Stream
+        ? new TreeSection(collection.Tree, StreamSection.ConsumerPending).Start
+        : collection.Count;
+
     private static void Append(StoredCollection list, CollectionPart part)
     {
         var values = part.Elements.Select(element => element[0]).ToList();
@@ -93,7 +101,7 @@ internal static class CollectionElements
         if (list.Count == part.Offset)
             list.Tree.Insert(part.Offset, [.. values.Select(value => new TreeEntry(default, value))]);
         else if (!list.Tree.Range(part.Offset, values.Count).Select(entry => entry.Value).SequenceEqual(values, KeyComparer.Instance))
-            throw new CollectionException("An earlier part of the list is missing, or a client has changed it. Import the key again.");
+            throw new CollectionException(MissingPart);
     }
 
     private static ReadOnlyMemory<byte>[] ElementOf(CollectionType type, TreeEntry entry) => type switch

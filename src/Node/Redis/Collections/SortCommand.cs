@@ -57,7 +57,7 @@ internal sealed class SortCommand(KeySet keys, CommandArguments arguments)
         _ => key.Open(CollectionType.List).Tree.Range(0, long.MaxValue).Select(entry => entry.Value),
     };
 
-    private IEnumerable<ReadOnlyMemory<byte>> Sort(IEnumerable<ReadOnlyMemory<byte>> elements)
+    private List<ReadOnlyMemory<byte>> Sort(IEnumerable<ReadOnlyMemory<byte>> elements)
     {
         var items = elements.Select(element => (Element: element, Weight: _by is { } by ? LookUp(by, element) ?? default : element));
         var ordered = _isText

@@ -149,7 +149,8 @@ internal static class SortedSetCommands
 
     private static RespValue Sample(KeyState key, CommandArguments arguments)
     {
-        var ((count, hasScores), set) = (MemberSelection.ParseSample(arguments, "withscores"u8), Open(key));
+        var (count, hasScores) = MemberSelection.ParseSample(arguments, "withscores"u8);
+        var set = Open(key);
         var picked = set.Members.At(MemberSelection.Sample(arguments, set.Count, count)).ConvertAll(SortedSetTree.Decode);
         return arguments.Count > 2 ? ReplyOf(picked, hasScores) : picked is [var only] ? RespValue.Bulk(only.Member) : RespValue.Null;
     }

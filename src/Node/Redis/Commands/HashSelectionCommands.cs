@@ -22,7 +22,8 @@ internal static class HashSelectionCommands
 
     private static RespValue Sample(KeyState key, CommandArguments arguments)
     {
-        var ((count, hasValues), hash) = (MemberSelection.ParseSample(arguments, "withvalues"u8), Open(key));
+        var (count, hasValues) = MemberSelection.ParseSample(arguments, "withvalues"u8);
+        var hash = Open(key);
         var indexes = MemberSelection.Sample(arguments, hash.Count, count);
         var all = hash is PagedHash ? null : hash.Fields.ToArray();
         var picked = hash is PagedHash paged ? paged.Members.At(indexes).Select(PagedHash.Decode) : indexes.Select(index => all![index]);

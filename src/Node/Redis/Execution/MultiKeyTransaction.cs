@@ -72,7 +72,7 @@ internal sealed class MultiKeyTransaction(RedisServices services)
     {
         Invariant.Assert(Count == 1);
         var fits = await CommitAsync().ConfigureAwait(false);
-        return await (fits || fallback is null ? ReplyAsync(0) : fallback()).ConfigureAwait(false);
+        return fits || fallback is null ? await ReplyAsync(0).ConfigureAwait(false) : await fallback().ConfigureAwait(false);
     }
 
     /// <summary>Returns false if the calls exceed a limit or use an ordinary key. They have then changed nothing.</summary>

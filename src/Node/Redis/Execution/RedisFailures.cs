@@ -27,6 +27,7 @@ internal static class RedisFailures
         RequestTimeout when isWrite =>
             "UNCERTAIN The write was not confirmed in time, and may or may not take effect. Read the key before you repeat the command.",
         RequestTimeout => "TRYAGAIN The replicas did not respond in time. Try again, or run `akkakv status` to check the nodes.",
+        NotEnoughReplicas { Cause: RegisterTally.ReadOnlyCause } => $"NOREPLICAS {failure.Message} Nothing was changed.",
         NotEnoughReplicas few =>
             $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. Nothing was changed. "
             + "Use another node, or run `akkakv status` to check the nodes.",

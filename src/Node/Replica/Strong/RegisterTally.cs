@@ -7,6 +7,8 @@ namespace AkkaKv.Node;
 /// <summary>Counts the replicas' responses to one request for a strong key. Reusable.</summary>
 internal sealed class RegisterTally
 {
+    public const string ReadOnlyCause = "A replica is read-only, which usually means that its disk is full.";
+
     private static readonly RegisterRecord _missing = RegisterRecord.Of(null, default);
 
     private readonly List<ReplicaVote> _votes = new(4);
@@ -18,6 +20,7 @@ internal sealed class RegisterTally
     private (ReadOnlyMemory<byte> Bytes, RegisterRecord? Record) _decoded;
     private QuorumRequirement? _majority;
     private bool _isClosed;
+    private bool _hasReadOnlyOwner;
     private int _newKeyVotes;
 
     private enum Vote
@@ -61,7 +64,7 @@ internal sealed class RegisterTally
         get
         {
             var weakest = Majority.Weakest(group => group.Count(owner => VoteOf(owner).Vote != Vote.Absent));
-            if (weakest.Shortfall > 0) return Majority.NotEnough(weakest);
+            if (weakest.Shortfall > 0) return Majority.NotEnough(weakest) with { Cause = _hasReadOnlyOwner ? ReadOnlyCause : "" };
             return _isClosed && !IsMajority(Vote.Yes, Vote.Preempted)
                 ? Majority.TimedOut(Majority.Weakest(group => group.Count(IsGrantedBy)))
                 : null;
@@ -138,7 +141,7 @@ internal sealed class RegisterTally
     {
         _votes.Clear();
         _records.Clear();
-        (_majority, _decoded, _isClosed, _newKeyVotes, HighestRound) = (null, default, false, 0, 0);
+        (_majority, _decoded, _isClosed, _hasReadOnlyOwner, _newKeyVotes, HighestRound) = (null, default, false, false, 0, 0);
     }
 
     /// <summary>True if a replica has granted the request.</summary>
@@ -170,6 +173,7 @@ internal sealed class RegisterTally
             if (cast.Record is not null && reply is RegisterVote { IsNewKey: true }) _newKeyVotes++;
         }
 
+        _hasReadOnlyOwner |= reply is ReplicaRefusal { Reason: RefusalReason.ReadOnly };
         var promised = cast.Record?.Promised ?? (reply as RegisterVote)?.Promised ?? default;
         HighestRound = Math.Max(HighestRound, promised.Round);
     }

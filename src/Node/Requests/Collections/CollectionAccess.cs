@@ -86,8 +86,7 @@ internal sealed class CollectionAccess(TransactionEngine engine)
         {
             if (put.TimeToLive is not null && Cluster.ClockFault is { } fault) return fault;
             var collection = part.Offset == 0 ? pages.Open(type, CollectionHead.Empty) : pages.Open(view.Get(put.Key));
-            if (collection?.Type != type)
-                return new BadRequest($"The key does not hold the first part of the {type.Name()}. Import it again.");
+            if (collection?.Type != type) return new BadRequest(CollectionElements.MissingPart);
             CollectionElements.Add(collection, part);
             var expiresAt = put.ExpiresAtUnixMilliseconds ?? view.Now + (long?)put.TimeToLive?.TotalMilliseconds;
             view.Set(put.Key, collection.Save(put.Key, view.Set)! with { ExpiresAt = expiresAt });

@@ -95,7 +95,8 @@ internal sealed class StrongOperation : Operation
     private ClientReply Explained(ClientReply reply) => reply switch
     {
         Found found when _request is Get { IsStrict: true } => found with { IsAgreed = true },
-        NotEnoughReplicas few => few with { Cause = "The key is strong, so it needs a majority of its owners regardless of w and r." },
+        NotEnoughReplicas { Cause: not RegisterTally.ReadOnlyCause } few =>
+            few with { Cause = "The key is strong, so it needs a majority of its owners regardless of w and r." },
         _ => reply,
     };
 }
