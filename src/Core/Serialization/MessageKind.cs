@@ -268,4 +268,10 @@ public enum MessageKind
 
     /// <summary>The response to a step of a transaction.</summary>
     KeyRead = 185,
+
+    /// <summary>Redis commands for another node to run.</summary>
+    ForwardCommands = 186,
+
+    /// <summary>The replies to forwarded Redis commands.</summary>
+    ForwardedReplies = 187,
 }

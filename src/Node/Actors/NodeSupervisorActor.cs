@@ -99,8 +99,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var clients = Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients");
         OpenListener(clients, streams, Context.GetLogger());
         var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, parts.RingChanges), "ring");
-        _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper) { Channels = parts.Channels };
-        parts.Channels.Lanes.Attach(replicaClient.Within(ChannelLink.Timeout));
+        _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper) { Redis = parts.Redis };
+        parts.Redis.Lanes.Attach(replicaClient.Within(RedisLink.Timeout));
         LivenessActor.Start(Context, node, peers, life, path);
         Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");
         Context.ActorOf(LoadReporterActor.Props(parts), "load");

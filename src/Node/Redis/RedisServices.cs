@@ -18,6 +18,9 @@ internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOn
     /// <summary>The blocked commands. Used only on the router's loop.</summary>
     public KeyWaiters Waiters { get => field ?? throw new InvalidOperationException("There are no watches."); init; }
 
+    /// <summary>Null if all commands run on this node.</summary>
+    public CommandForwarder? Forwarder { get; set; }
+
     public bool HasTransactions => Transactions?.IsSupported == true;
 
     /// <summary>True if a connection's commands on different keys keep their order, which needs transactions.</summary>

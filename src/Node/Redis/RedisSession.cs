@@ -17,6 +17,9 @@ internal interface IRedisConnection
     /// <summary>True if the logged-in user may read a stored key. Nothing is audited.</summary>
     bool MayRead(ReadOnlySpan<byte> key);
 
+    /// <summary>The rights with which another node may run the connection's commands; by default, none.</summary>
+    IReadOnlyList<AccessGrant> DelegateRights() => [];
+
     /// <summary>Records that the client deletes all keys with a prefix. Does nothing for a connection without an audit log.</summary>
     void AuditFlush(ReadOnlySpan<byte> prefix)
     {
@@ -82,7 +85,7 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     public PendingTransaction Transaction { get; } = new();
 
-    public CommandPipeline Pipeline { get; } = new(services);
+    public CommandPipeline Pipeline => field ??= new(this);
 
     /// <summary>The prefix of the selected database's stored keys.</summary>
     public ReadOnlyMemory<byte> Prefix => services.Prefixes[Database];

@@ -51,6 +51,7 @@ public class ProtocolCodecTests
         Reserve=170 NoValue=171
         ChannelPublish=175 ChannelCountQuery=176 ChannelListQuery=177 ChannelCounts=178 ChannelNames=179
         Transact=180 Transacted=181 ReadKey=182 StageIntent=183 ResolveIntent=184 KeyRead=185
+        ForwardCommands=186 ForwardedReplies=187
         """.ReplaceLineEndings(" "),
         string.Join(' ', Enum.GetValues<MessageKind>().Select(kind => $"{kind}={(int)kind}")));
 

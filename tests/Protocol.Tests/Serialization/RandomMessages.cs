@@ -29,6 +29,7 @@ internal static class RandomMessages
         if (type == typeof(TimeSpan)) return TimeSpan.FromMilliseconds(random.Next(120_000));
         if (type == typeof(byte[])) return Bytes(random, random.Next(200));
         if (type == typeof(ReadOnlyMemory<byte>)) return (ReadOnlyMemory<byte>)Bytes(random, random.Next(200));
+        if (type == typeof(Google.Protobuf.ByteString)) return Google.Protobuf.ByteString.CopyFrom(Bytes(random, random.Next(200)));
         if (type == typeof(Consistency)) return new Consistency(random.Next(-4, 6));
         if (type == typeof(WriteRequest)) return Of(OneOf(random, typeof(Put), typeof(Delete)), random);
         if (type == typeof(ClientRequest)) return Of(OneOf(random, typeof(Get), typeof(Put), typeof(Delete), typeof(Add)), random);

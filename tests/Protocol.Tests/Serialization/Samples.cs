@@ -183,6 +183,15 @@ internal static class Samples
         ["channel-publish-v1"] = new ChannelPublish(7, 2, [new ChannelMessage(Bytes("news"), Bytes("hello")) { IsSharded = true }]),
         ["channel-count-query-v1"] = new ChannelCountQuery(SubscriptionKind.ShardChannel, [Bytes("a"), Bytes("b")]),
         ["channel-list-query-v1"] = new ChannelListQuery(SubscriptionKind.Pattern, Bytes("news.*")),
+        ["forward-commands-v1"] = new ForwardCommands(Wire.ForwardCommands.Parser.ParseJson("""
+            {"writer": "AAECAwQFBgcICQoLDA0ODw==", "stamp": 7, "settingsHash": 9, "scripts": ["cmV0dXJu"], "pipelines": [
+              {"database": 1, "grants": [{"prefix": "YQ==", "right": 2}], "calls": [{"commands": [{"words": ["TFBPUA==", "YQ=="]}], "isExec": true}]}]}
+            """)),
+        ["forwarded-replies-v1"] = new ForwardedReplies(Wire.ForwardedReplies.Parser.ParseJson("""
+            {"stamp": 7, "missingScripts": ["ab"], "pipelines": [{"calls": [{
+              "items": [{"kind": 6, "itemCount": 2}, {"kind": 4, "number": -1}, {"kind": 5, "text": "YQ=="}],
+              "deferred": [{"command": {"words": ["UFVCTElTSA==", "YQ==", "Yg=="]}, "place": -1}]}]}]}
+            """)),
         ["channel-counts-v1"] = new ChannelCounts([0, 300]),
         ["channel-names-v1"] = new ChannelNames([Bytes("a"), Bytes("b")], IsTooLarge: true),
         ["replica-record-v1"] = new ReplicaRecord(0x0123_4567_89AB_CDEF, RecordCodec.Encode(Versions.OneSibling())),

@@ -42,7 +42,7 @@ internal static class Structure
                 }
 
                 break;
-            case IFormattable or bool or Enum:
+            case IFormattable or bool or Enum or Google.Protobuf.IMessage:
                 text.Append(Convert.ToString(value, CultureInfo.InvariantCulture));
                 break;
             default:

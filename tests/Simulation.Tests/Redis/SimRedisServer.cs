@@ -23,6 +23,8 @@ internal sealed class SimRedisServer : IClusterClient
 
     public RedisServices Services { get; }
 
+    public SimNode Node => _node;
+
     public bool IsAlive => _node.IsUp && _node.Incarnation == _incarnation;
 
     public bool HasReservations { get; set; } = true;
@@ -108,6 +110,11 @@ internal sealed class SimRedisClient : IRedisConnection
 
     public RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right) =>
         Rights(Encoding.UTF8.GetString(key)) >= right ? null : new Forbidden("denied");
+
+    /// <summary>The rights of forwarded commands.</summary>
+    public AccessGrant Delegated { get; set; } = new([], AccessRight.Write);
+
+    public IReadOnlyList<AccessGrant> DelegateRights() => [Delegated];
 
     public RequestFailure? Check(IProtocolMessage request) => throw new NotSupportedException();
 

@@ -29,8 +29,7 @@ internal sealed class PipelineClients(TransactionRun run)
     {
         var node = run.AnyNode();
         if (!node.IsUp || node.IsPaused) return false;
-        if (!_servers.TryGetValue(node, out var server) || !server.IsAlive)
-            _servers[node] = server = new(node, hasTransactions: true, run.Bugs.Bug != TransactionBug.PipelineIsReordered, hasPrefixes: false);
+        var server = ServerOf(node);
         var (client, invoked) = (server.Connect(), run.Simulation.Events.Now);
         var commands = pipeline.ToList();
         var replies = commands.ConvertAll(command => command.Lines.Split("; ").Select(line => SendLineAsync(client, line)).ToList()[^1]);
@@ -66,6 +65,16 @@ internal sealed class PipelineClients(TransactionRun run)
     }
 
     private static long Swap(long[] values, int key, long value) => Interlocked.Exchange(ref values[key], value);
+
+    private SimRedisServer ServerOf(SimNode node)
+    {
+        if (_servers.TryGetValue(node, out var server) && server.IsAlive) return server;
+        _servers[node] = server = new(node, hasTransactions: true, run.Bugs.Bug != TransactionBug.PipelineIsReordered, hasPrefixes: false);
+        if (!run.Workload.HasCollections) return server;
+        server.Services.Forwarder = new(server.Services, new SimRedisPeers(node, ServerOf, new ForwardingFaults(run).SendAsync));
+        if (Chance.Of(0.5)) server.Services.Forwarder.Keys.Add(System.Text.Encoding.UTF8.GetBytes(Chance.OneOf(run.Keys)));
+        return server;
+    }
 
     private ModeledCommand Draw()
     {

@@ -34,6 +34,8 @@ public enum TransactionBug
     PipelineIsReordered,
     SweepOverlooksRename,
     TrimLeavesNoAnchor,
+    ForwardedRequestIsNotSettled,
+    SettlingLeavesNoReceipt,
 }
 
 /// <summary>Plants a bug by changing the requests and responses of the shipped code.</summary>
@@ -111,8 +113,12 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
             stage with { Intent = stage.Intent with { Value = value with { ExpiresAt = 1 } } },
         (TransactionBug.TrimLeavesNoAnchor, StageIntent stage) when step.Key.Span.StartsWith(CollectionKeys.AnchorPrefix) && CollectionKeys.Parse(step.Key.Span)?.Number > 0 =>
             stage with { Intent = stage.Intent with { Value = null } },
+        (TransactionBug.SettlingLeavesNoReceipt, StageIntent stage) when IsEmptyReceipt(stage) => stage with { Intent = stage.Intent with { Value = null } },
         _ => step,
     };
+
+    private static bool IsEmptyReceipt(StageIntent stage) => stage.Key.Span.StartsWith([.. TransactionKeys.Prefix, .. "receipt/"u8])
+        && stage.Intent.Value is { } value && Protocol.Wire.ForwardedReplies.Parser.ParseFrom(value.Bytes.Span).Pipelines.Count == 0;
 
     private bool LosesIntent(ReadOnlyMemory<byte> key) => bug switch
     {

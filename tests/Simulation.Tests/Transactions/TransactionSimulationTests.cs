@@ -14,7 +14,8 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Collections_should_be_strictly_serializable_and_leave_no_orphaned_page() => Seeds.Run(
         output, "AKKAKV_COLLECTION_SEED", 30, (seed, trace) => TransactionRun.Run(seed, trace, workload: "collections"),
-        "pipelined: answered", "backed up pages", "subtree swept", "anchor deleted", "purged", "partition pulled");
+        "pipelined: answered", "backed up pages", "subtree swept", "anchor deleted", "purged", "partition pulled",
+        "forwarded: ForwardedReplies", "forwarded: delayed", "forwarded: duplicated", "forwarded: response lost");
 
     [Theory]
     [InlineData(TransactionBug.ReadPassesIntent, "skew", 19)]
@@ -44,6 +45,8 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.NoBeforeImage, "collections", 5)]
     [InlineData(TransactionBug.SweepOverlooksRename, "collections", 55)]
     [InlineData(TransactionBug.TrimLeavesNoAnchor, "collections", 12)]
+    [InlineData(TransactionBug.ForwardedRequestIsNotSettled, "collections", 1)]
+    [InlineData(TransactionBug.SettlingLeavesNoReceipt, "collections", 1)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

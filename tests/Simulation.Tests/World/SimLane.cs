@@ -128,7 +128,7 @@ internal sealed class SimLane : ILanePort
         }
     }
 
-    void ILanePort.ToChannels(ulong number, ChannelRequest request) => throw new SimulationFault("Simulated nodes do not publish.");
+    void ILanePort.ToRedis(ulong number, RedisRequest request) => throw new SimulationFault("Simulated nodes do not publish.");
 
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work) =>
         _node.Coordinate(Taken(work.Number, work.Request).Call!, (ClientRequest)work.Request, RemainingOf(work.Deadline), reply => Answer(work.Number, reply, null));

@@ -14,8 +14,8 @@ internal enum SubscriptionKind
     Pattern = 2,
 }
 
-/// <summary>A request for a node's publish/subscribe broker. The receiver must report <see cref="NodeFeature.Channels"/>.</summary>
-internal abstract record ChannelRequest : ReplicaRequest;
+/// <summary>A request for a node's publish/subscribe broker.</summary>
+internal abstract record ChannelRequest : RedisRequest;
 
 /// <summary>A message for the subscribers of a channel.</summary>
 internal sealed record ChannelMessage(ReadOnlyMemory<byte> Channel, ReadOnlyMemory<byte> Payload)

@@ -93,6 +93,10 @@ internal sealed class AccessControl
         return MissingLogin(caller) ?? AccessRules.Denial(caller, right, key);
     }
 
+    /// <summary>Grants that allow exactly what <see cref="CheckKey"/> does, for a request that another node runs.</summary>
+    public AccessGrant[] DelegateRights(Caller caller, IPAddress? source) => _policy is not { Mode: var mode } ? []
+        : [.. (mode == AccessMode.Off || AdmitsAnonymous(mode, caller, source) ? Caller.AdminToken : caller).Grants];
+
     /// <summary>True if a response may mention a key. Nothing is audited or counted.</summary>
     public bool MayRead(Caller caller, ReadOnlySpan<byte> key) =>
         Mode == AccessMode.Off || (Mode == AccessMode.Permissive && caller.IsAnonymousForKeys) || caller.Has(AccessRight.Read, key);

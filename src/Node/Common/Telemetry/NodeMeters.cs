@@ -33,6 +33,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> Transactions => field ??= _meter.CreateCounter<long>(
         "akkakv.transactions", "{transaction}", "Transactions that this node has run, by outcome");
 
+    public Counter<long> ForwardedCommands => field ??= _meter.CreateCounter<long>(
+        "akkakv.transactions.forwarded", "{command}", "Redis commands, scripts and transactions on contended keys that another node ran");
+
     public Counter<long> TransactionConflicts => field ??= _meter.CreateCounter<long>(
         "akkakv.transactions.conflicts", "{attempt}", "Commit attempts that were repeated because of a conflict");
 

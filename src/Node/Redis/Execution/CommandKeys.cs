@@ -20,6 +20,20 @@ internal static class CommandKeys
         return only;
     }
 
+    /// <summary>Creates a transaction that declares the keys of consecutive commands.</summary>
+    public static Transaction Declare(Func<TransactionView, ValueTask> body, List<KeyUse> uses)
+    {
+        List<ReadOnlyMemory<byte>> reads = [], writes = [];
+        var isWritten = new Dictionary<ReadOnlyMemory<byte>, bool>(uses.Count, Protocol.KeyComparer.Instance);
+        foreach (var (key, access) in uses)
+        {
+            if (!isWritten.TryGetValue(key, out var wasWritten) && access != KeyAccess.Overwrite) reads.Add(key);
+            if (!wasWritten && (isWritten[key] = access != KeyAccess.Read)) writes.Add(key);
+        }
+
+        return new Transaction(body) { Reads = reads, Writes = writes };
+    }
+
     /// <summary>The command's keys in the selected database.</summary>
     public static IEnumerable<KeyUse> Of(RedisSession session, RedisCommand command, CommandArguments arguments)
     {

@@ -99,6 +99,16 @@ internal sealed class KeyQueues(IClusterClient cluster)
         _uncertain.Add(key);
     }
 
+    /// <summary>Starts to settle one uncertain write. Returns false if there is none.</summary>
+    public bool StartSettling()
+    {
+        if (_uncertain.Count == 0) return false;
+        var key = _uncertain.First().ToArray();
+        if (cluster.Ring?.Conflicts.IsStrong(key) == false) MarkSettled(key);
+        else if (!_queues.ContainsKey(key)) Add(key, new VersionOperation(ReadLevel.Value));
+        return true;
+    }
+
     public void MarkSettled(byte[] key) => _uncertain.Remove(key);
 
     public void Remove(byte[] key) => _queues.Remove(key);

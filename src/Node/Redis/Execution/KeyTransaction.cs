@@ -17,8 +17,7 @@ internal sealed class KeyTransaction(
     private static readonly RespValue _wrongArity = RespValue.Error("ERR Wrong number of args calling Redis command from script");
     private static readonly RespValue _readOnly = RespValue.Error("ERR Write commands are not allowed from read-only scripts.");
 
-    /// <summary>The commands that run after the commit, each with its place in the reply of <c>EXEC</c>, or with -1.</summary>
-    private List<(SessionCommand Command, CommandArguments Arguments, int Place)>? _deferred;
+    private List<DeferredCommand>? _deferred;
 
     /// <summary>Bounds the messages that scripts publish.</summary>
     private CommandBudget _published;
@@ -30,6 +29,8 @@ internal sealed class KeyTransaction(
     private bool _hasEffects;
 
     public RedisSession Session => plan.Session;
+
+    public IReadOnlyList<DeferredCommand> Deferred => _deferred is null ? Array.Empty<DeferredCommand>() : _deferred;
 
     public int Database { get; private set; } = plan.Database;
 
@@ -127,24 +128,14 @@ internal sealed class KeyTransaction(
     /// <summary>Schedules a command for after the commit, and returns a placeholder for its reply.</summary>
     public RespValue Defer(SessionCommand command, CommandArguments arguments, int place)
     {
-        (_deferred ??= []).Add((command, arguments, place));
+        (_deferred ??= []).Add(new(command, arguments, place));
         _hasEffects = true;
         AbortIfIncomplete();
         return RespValue.Integer(0);
     }
 
-    /// <summary>Runs the deferred commands in order, and puts their replies into the transaction's.</summary>
-    public async ValueTask<RespValue> RunDeferredAsync(RespValue reply)
-    {
-        RespValue[]? replies = null;
-        foreach (var (command, arguments, place) in _deferred ?? [])
-        {
-            var result = await command.Run(Session, arguments).ConfigureAwait(false);
-            if (place >= 0) (replies ??= reply.Items.ToArray())[place] = result;
-        }
-
-        return replies is null ? reply : RespValue.Array(replies);
-    }
+    /// <inheritdoc cref="DeferredCommand.RunAsync"/>
+    public ValueTask<RespValue> RunDeferredAsync(RespValue reply) => DeferredCommand.RunAsync(Deferred, Session, reply);
 
     RespValue? IKeyScope.Check(int database, ReadOnlyMemory<byte> key, KeyAccess access) => Touch(database, key.Span, access);
 

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 /// <summary>Commits one call on several keys, or a batch of a connection's calls, in the <see cref="TransactionEngine"/>.</summary>
 /// <remarks>It bypasses the key queues, so no other call of its connection may be running.</remarks>
-internal sealed class MultiKeyTransaction(RedisServices services)
+internal sealed class MultiKeyTransaction(RedisServices services) : ICallBatch
 {
     /// <summary>A batch leaves out its remaining calls once its replies have this size.</summary>
     private const int BatchReplyBytes = 1024 * 1024;
@@ -27,13 +27,11 @@ internal sealed class MultiKeyTransaction(RedisServices services)
     /// <summary>True if the last run used a key that is not strong.</summary>
     private bool _hasOrdinaryKey;
 
-    /// <summary>The number of calls that have been added.</summary>
     public int Count => _plans.Count;
 
     /// <summary>The number of keys that the calls name, including repetitions.</summary>
     public int KeyCount => _uses.Count;
 
-    /// <summary>The number of calls, from the first, that have a reply. The others have not run.</summary>
     public int AnsweredCount => _results.Count;
 
     /// <summary>Runs a call that must be atomic.</summary>
@@ -75,7 +73,6 @@ internal sealed class MultiKeyTransaction(RedisServices services)
         return fits || fallback is null ? await ReplyAsync(0).ConfigureAwait(false) : await fallback().ConfigureAwait(false);
     }
 
-    /// <summary>Returns false if the calls exceed a limit or use an ordinary key. They have then changed nothing.</summary>
     public async ValueTask<bool> CommitAsync()
     {
         if (await services.CallEngineAsync(CommitAsync).ConfigureAwait(false) is not { } failure) return true;
@@ -83,13 +80,12 @@ internal sealed class MultiKeyTransaction(RedisServices services)
         return failure is RequestTimeout || !(failure is TooManyEntries or RequestTooLarge || _hasOrdinaryKey);
     }
 
-    /// <summary>Runs a call's deferred commands, and returns its reply. Call it once for each answered call, in order.</summary>
     public ValueTask<RespValue> ReplyAsync(int index) =>
         _results[index] is ({ IsAborted: false } run, var reply) ? run.RunDeferredAsync(reply) : new(_results[index].Reply);
 
     private async ValueTask<RequestFailure?> CommitAsync(TransactionEngine engine)
     {
-        var transaction = Describe();
+        var transaction = CommandKeys.Declare(RunBodyAsync, _uses) with { IsBrief = !_plans.Exists(plan => plan.HasScript) };
         while (true)
         {
             var failure = await engine.RunAsync(transaction, services.Cluster.RequestTimeout).ConfigureAwait(false);
@@ -105,19 +101,6 @@ internal sealed class MultiKeyTransaction(RedisServices services)
                 return null;
             }
         }
-    }
-
-    private Transaction Describe()
-    {
-        List<ReadOnlyMemory<byte>> reads = [], writes = [];
-        var isWritten = new Dictionary<ReadOnlyMemory<byte>, bool>(_uses.Count, KeyComparer.Instance);
-        foreach (var (key, access) in _uses)
-        {
-            if (!isWritten.TryGetValue(key, out var wasWritten) && access != KeyAccess.Overwrite) reads.Add(key);
-            if (!wasWritten && (isWritten[key] = access != KeyAccess.Read)) writes.Add(key);
-        }
-
-        return new Transaction(RunBodyAsync) { Reads = reads, Writes = writes, IsBrief = !_plans.Exists(plan => plan.HasScript) };
     }
 
     private async ValueTask RunBodyAsync(TransactionView view)

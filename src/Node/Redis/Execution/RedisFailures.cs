@@ -20,6 +20,10 @@ internal static class RedisFailures
     public static RespValue Skipped { get; } =
         RespValue.Error("TRYAGAIN An earlier command of this connection failed, so this one did not run. Nothing was changed. Try again.");
 
+    public static RespValue Unsettled { get; } = RespValue.Error(
+        "TRYAGAIN An earlier write of the key is still unconfirmed. Nothing was changed. "
+        + "Use another node, or run `akkakv status` to check the nodes.");
+
     /// <param name="failure">The failure.</param>
     /// <param name="isWrite">True if the request was a write, which may take effect despite a timeout.</param>
     public static RespValue ToError(RequestFailure failure, bool isWrite) => RespValue.Error(failure switch

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>The publish/subscribe components of a node. Thread-safe. Its methods complete on the calling event loop.</summary>
 /// <remarks>
 /// <code>
-/// PUBLISH -> Publisher -> PublishQueue -> ChannelLink -> Broker (on every node) -> DeliveryQueue (for each loop) -> connections
+/// PUBLISH -> Publisher -> PublishQueue -> RedisLink -> Broker (on every node) -> DeliveryQueue (for each loop) -> connections
 /// </code>
 /// </remarks>
 internal sealed class PubSub
@@ -14,13 +14,13 @@ internal sealed class PubSub
     private const int ConnectPollMilliseconds = 20;
     private const int ConnectWaitMilliseconds = 2_000;
 
-    private readonly ChannelLink _link;
+    private readonly RedisLink _link;
 
     /// <summary>When subscriptions stop waiting for peers. The first subscription sets it.</summary>
     private readonly Lazy<long> _connectDeadline = new(() => Environment.TickCount64 + ConnectWaitMilliseconds);
     private volatile bool _isConnected;
 
-    public PubSub(EventLoop loop, ChannelLink link, RedisSettings settings, RedisMeters meters)
+    public PubSub(EventLoop loop, RedisLink link, RedisSettings settings, RedisMeters meters)
     {
         _link = link;
         Table = new SubscriptionTable(settings.SubscriptionBytes);

@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// <param name="link">Reaches the brokers.</param>
 /// <param name="publishWait">How long a publisher waits for a peer that does not respond.</param>
 /// <param name="meters">Counts dropped messages.</param>
-internal sealed class Publisher(EventLoop loop, ChannelLink link, TimeSpan publishWait, RedisMeters meters)
+internal sealed class Publisher(EventLoop loop, RedisLink link, TimeSpan publishWait, RedisMeters meters)
 {
     /// <summary>The wait is counted in ticks, so that a pause of this process does not count against a peer.</summary>
     private const int TicksUntilOverdue = 10;

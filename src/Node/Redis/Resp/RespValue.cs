@@ -3,6 +3,7 @@ using System.Text;
 namespace AkkaKv.Node;
 
 /// <summary>The types of a reply. Those that exist only in RESP3 are converted when they are written to a RESP2 connection.</summary>
+/// <remarks>The numeric values are part of the wire format.</remarks>
 internal enum RespKind : byte
 {
     /// <summary>A missing value: the null bulk string in RESP2.</summary>
@@ -108,6 +109,10 @@ internal readonly struct RespValue
     public static RespValue Push(params RespValue[] items) => new(RespKind.Push, items: items);
 
     public static RespValue Sequence(params RespValue[] replies) => new(RespKind.Sequence, items: replies);
+
+    /// <summary>Rebuilds a reply from its properties.</summary>
+    public static RespValue Of(RespKind kind, long number, ReadOnlyMemory<byte> bytes, RespValue[] items) =>
+        new(kind, number, bytes, kind is (>= RespKind.Array and <= RespKind.Push) or RespKind.Sequence ? items : null);
 
     /// <summary>Formats the reply for tests and debugging.</summary>
     public override string ToString() => Kind switch

@@ -18,16 +18,19 @@ internal sealed class Script
     private readonly Lazy<(Prototype? Function, RespValue Error, long Bytes)> _compiled;
     private readonly int _sourceBytes;
 
-    private Script(string hash, string source, bool? declaresWrites)
+    private Script(byte[] source, int shebang, bool? declaresWrites)
     {
-        (Hash, DeclaresWrites, _sourceBytes) = (hash, declaresWrites, ObjectOverheadBytes + (source.Length * sizeof(char)));
-        _compiled = new(() => LuaCompiler.TryCompile(source, Name, out var function, out var error)
+        (Hash, Source, DeclaresWrites) = (HashOf(source), source, declaresWrites);
+        _sourceBytes = ObjectOverheadBytes + (source.Length * (sizeof(byte) + sizeof(char)));
+        _compiled = new(() => LuaCompiler.TryCompile(Encoding.Latin1.GetString(source.AsSpan(shebang)), Name, out var function, out var error)
             ? (function, default, SizeOf(function))
             : (null, RespValue.Error(Encoding.Latin1.GetBytes($"ERR Error compiling script (new function): {error}")), 0));
     }
 
     /// <summary>The SHA-1 of the source, in lowercase.</summary>
     public string Hash { get; }
+
+    public ReadOnlyMemory<byte> Source { get; }
 
     /// <summary>False if the shebang has the flag <c>no-writes</c>; null if there is no shebang.</summary>
     public bool? DeclaresWrites { get; }
@@ -52,7 +55,7 @@ internal sealed class Script
             > 0 => ReadShebang(Encoding.UTF8.GetString(source[..shebang]), out declaresWrites),
             _ => null,
         };
-        script = problem is null ? new Script(HashOf(source), Encoding.Latin1.GetString(source[shebang..]), declaresWrites) : null;
+        script = problem is null ? new Script(source.ToArray(), shebang, declaresWrites) : null;
         error = problem is null ? default : RespValue.Error($"ERR {problem}");
         return script is not null;
     }

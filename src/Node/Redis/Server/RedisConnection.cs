@@ -93,6 +93,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     public bool MayRead(ReadOnlySpan<byte> key) => Access.MayRead(Session.Caller, key);
 
+    public IReadOnlyList<AccessGrant> DelegateRights() => Access.DelegateRights(Session.Caller, Source);
+
     public void AuditFlush(ReadOnlySpan<byte> prefix) => Access.Audit.DeletingPrefix(Session.Caller, Source, prefix);
 
     public void Push(RespValue message)

@@ -36,9 +36,12 @@ internal sealed class RedisServer
             OrdersPipelines = settings.OrdersPipelines,
             Waiters = new KeyWaiters(node.Transactions.Engine.Environment, new WatchSignals(node.Watches, routerLoop).Start),
             Server = this,
-            PubSub = new PubSub(routerLoop, node.Channels, settings, Meters),
+            PubSub = new PubSub(routerLoop, node.Redis, settings, Meters),
             Scripts = new ScriptService(settings.Scripts),
         };
+        Services.Forwarder = settings.ForwardsContendedWrites ? new CommandForwarder(Services, node.Redis) : null;
+        node.Redis.Executor = request =>
+            node.Transactions.CallAsync(_ => new ForwardedRun(Services, request.Body).CommitAsync(), CancellationToken.None);
         Groups = [.. Enumerable.Range(0, loops).Select(index => new ConnectionGroup(this, index, input[index], output[index]))];
     }
 

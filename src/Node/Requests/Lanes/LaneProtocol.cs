@@ -12,8 +12,8 @@ internal interface ILanePort
     /// <summary>An exchange or purge request.</summary>
     void ToRepair(ReplicaWork work);
 
-    /// <summary>A request for the publish/subscribe broker.</summary>
-    void ToChannels(ulong number, ChannelRequest request);
+    /// <summary>A request for the Redis server.</summary>
+    void ToRedis(ulong number, RedisRequest request);
 
     /// <summary>A client request forwarded by the peer's router, for the key's coordinator.</summary>
     void ToCoordinator(Token token, CoordinatorWork work);
@@ -185,7 +185,7 @@ internal sealed class LaneProtocol
             deadline -= delayMilliseconds;
         if (message is WriteRequest forwarded) (forwarded.ReceivedAt, forwarded.DelayMilliseconds) = (now, delayMilliseconds);
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
-        if (message is ReplicaReply or ClientReply or ChannelRequest || ringEpoch <= RingEpoch) Dispatch(request);
+        if (message is ReplicaReply or ClientReply or RedisRequest || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);
         else SendResponse(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
     }
@@ -202,8 +202,8 @@ internal sealed class LaneProtocol
             case RepairRequest request:
                 _port.ToRepair(new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
                 break;
-            case ChannelRequest request:
-                _port.ToChannels(number, request);
+            case RedisRequest request:
+                _port.ToRedis(number, request);
                 break;
             case ReplicaRequest request:
                 _port.ToStore(new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });

@@ -53,9 +53,9 @@ internal static class MessageRules
         MessageKind.ChangeSubscribe or MessageKind.ChangeSubscribed or MessageKind.ChangePoll or MessageKind.ChangeBatch
             or MessageKind.ChangeReplay => MessageRule.NodesOnly,
 
-        // Publish and subscribe
+        // Between Redis servers
         MessageKind.ChannelPublish or MessageKind.ChannelCountQuery or MessageKind.ChannelListQuery or MessageKind.ChannelCounts
-            or MessageKind.ChannelNames => MessageRule.NodesOnly,
+            or MessageKind.ChannelNames or MessageKind.ForwardCommands or MessageKind.ForwardedReplies => MessageRule.NodesOnly,
 
         // Anti-entropy, transfers and purges
         MessageKind.TreeQuery or MessageKind.LeafQuery or MessageKind.RecordQuery or MessageKind.RecordPush or MessageKind.EntryOffer

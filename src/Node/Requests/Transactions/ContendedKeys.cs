@@ -11,8 +11,12 @@ internal sealed class ContendedKeys(TransactionEnvironment environment)
     private readonly HashSet<ReadOnlyMemory<byte>> _keys = new(KeyComparer.Instance);
     private long _periodEnd;
 
+    /// <summary>Raised for each conflict.</summary>
+    public event Action<ReadOnlyMemory<byte>>? Added;
+
     public void Add(ReadOnlyMemory<byte> key)
     {
+        Added?.Invoke(key);
         if (environment.Now >= _periodEnd || _keys.Count == Limit)
         {
             _keys.Clear();

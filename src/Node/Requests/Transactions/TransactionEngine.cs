@@ -54,6 +54,8 @@ internal sealed class TransactionEngine
 
     public PageCache Pages => _services.Pages;
 
+    public ContendedKeys Contended => _services.Contended;
+
     /// <summary>The transactions that wait or run.</summary>
     public int Count { get; private set; }
 

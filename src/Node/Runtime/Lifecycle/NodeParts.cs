@@ -14,7 +14,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Context = context;
         Disk = disk;
         Peers = new PeerTable(context, disk, new PeerProgressFile(files, context.Settings.DataDirectory, context.Time));
-        Channels = new ChannelLink(context, Peers);
+        Redis = new RedisLink(context, Peers);
         Traffic = new Traffic(context, disk);
         Lifecycle = new NodeLifecycle(context, disk, Peers);
         Reports = new MemberReports(context, Peers);
@@ -46,8 +46,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     /// <summary>The other nodes and their reachability.</summary>
     public PeerTable Peers { get; }
 
-    /// <summary>Carries published messages between nodes.</summary>
-    public ChannelLink Channels { get; }
+    /// <summary>Carries published messages and forwarded commands between nodes.</summary>
+    public RedisLink Redis { get; }
 
     /// <summary>The threads, limits and load statistics for client requests.</summary>
     public Traffic Traffic { get; }

@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// <summary>The local actors that receive a peer's messages.</summary>
 internal sealed record LaneReceivers(RequestPath Path, IActorRef Repair, IActorRef Handoff, IActorRef RingKeeper)
 {
-    public ChannelLink? Channels { get; init; }
+    public RedisLink? Redis { get; init; }
 }
 
 /// <summary>
@@ -32,8 +32,8 @@ internal sealed class LaneDelivery(
     public void ToRepair(ReplicaWork work) => receivers.Repair.Tell(work, lane);
 
     /// <inheritdoc/>
-    public void ToChannels(ulong number, ChannelRequest request) =>
-        _ = receivers.Channels?.AskAsync(node.Self, request).PipeTo(lane, lane, reply => new WorkResponse(number, reply));
+    public void ToRedis(ulong number, RedisRequest request) =>
+        _ = receivers.Redis?.AskAsync(node.Self, request).PipeTo(lane, lane, reply => new WorkResponse(number, reply));
 
     /// <inheritdoc/>
     public void ToCoordinator(Token token, CoordinatorWork work) => _toCoordinators.Add(receivers.Path.CoordinatorOf(token), work);

@@ -58,7 +58,7 @@ public sealed class LaneProtocolTests : ILanePort
 
     void ILanePort.ToRepair(ReplicaWork work) => Assert.Fail("Nobody has asked that.");
 
-    void ILanePort.ToChannels(ulong number, ChannelRequest request) => Assert.Fail("No test publishes.");
+    void ILanePort.ToRedis(ulong number, RedisRequest request) => Assert.Fail("No test publishes.");
 
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work) => Assert.Fail("Nobody has asked that.");
 

@@ -5,9 +5,10 @@ namespace AkkaKv.Node;
 /// <summary>Makes a connection's calls take effect in the order in which they were sent. Used only on its event loop.</summary>
 /// <remarks>
 /// A call starts at once if none is running, or if all running calls are in the queue of its only key. Otherwise it waits. When the running
-/// calls have finished, those that wait commit together as one transaction. The connection bounds their number.
+/// calls have finished, those that wait commit together as one transaction. The connection bounds their number. A call that
+/// writes a contended key always waits, and its batch goes to the <see cref="CommandForwarder"/>.
 /// </remarks>
-internal sealed class CommandPipeline(RedisServices services)
+internal sealed class CommandPipeline(RedisSession session)
 {
     /// <summary>A transaction takes about as long as three calls in a row, so a shorter sequence runs one by one.</summary>
     private const int SmallestBatch = 3;
@@ -33,19 +34,29 @@ internal sealed class CommandPipeline(RedisServices services)
     /// </summary>
     public bool HasFailed { get; set; }
 
+    private RedisServices Services => session.Services;
+
     public ValueTask<RespValue> RunAsync(DataCall call)
     {
         if (HasFailed) return new(RedisFailures.Skipped);
-        if (_waiting.Count == 0 && TryAdmit(call)) return RunAloneAsync(call);
-        var waiting = new WaitingCall(call);
+        if (Services.Forwarder?.IsUnsettled(call) == true)
+        {
+            HasFailed = Services.OrdersPipelines;
+            return new(RedisFailures.Unsettled);
+        }
+
+        var isRemote = Services.Forwarder?.RouteOf(call) is not null;
+        if (_waiting.Count == 0 && !isRemote && TryAdmit(call)) return RunAloneAsync(call);
+        var waiting = new WaitingCall(call) { IsRemote = isRemote };
         _waiting.Enqueue(waiting);
+        if (_running == 0) Advance();
         return new(waiting.Task);
     }
 
     private static bool HaveSameKey(DataCall call, DataCall? other) =>
         call.OnlyKey is { } key && other?.OnlyKey is { } otherKey && key.Span.SequenceEqual(otherKey.Span);
 
-    private bool MayReorder(DataCall? call) => !services.OrdersPipelines && call?.IsQueuedAtOnce == true;
+    private bool MayReorder(DataCall? call) => !Services.OrdersPipelines && call?.IsQueuedAtOnce == true;
 
     /// <summary>Counts a call as running, if it may start now.</summary>
     private bool TryAdmit(DataCall call)
@@ -75,13 +86,19 @@ internal sealed class CommandPipeline(RedisServices services)
 
     private void OnFinished(bool hasFailed)
     {
-        HasFailed |= hasFailed && services.OrdersPipelines;
+        HasFailed |= hasFailed && Services.OrdersPipelines;
         while (HasFailed && _waiting.TryDequeue(out var skipped)) skipped.SetResult(RedisFailures.Skipped);
         if (--_running == 0) _last = null;
+        Advance();
+    }
+
+    private void Advance()
+    {
         if (_isAdvancing) return;
         for (_isAdvancing = true; _waiting.TryPeek(out var next);)
         {
-            if (_running == 0 && CollectBatch() is { } batch) _ = RunBatchAsync(batch);
+            if (_running == 0 && ((ICallBatch?)CollectRemoteBatch() ?? CollectBatch()) is { } batch) _ = RunBatchAsync(batch);
+            else if (_running > 0 && next.IsRemote) break;
             else if (TryAdmit(next.Call)) _ = _waiting.Dequeue().CompleteAsync(RunAloneAsync(next.Call));
             else break;
         }
@@ -89,11 +106,25 @@ internal sealed class CommandPipeline(RedisServices services)
         _isAdvancing = false;
     }
 
+    /// <summary>Returns the longest batch at the front of the queue that another node should run, if any.</summary>
+    private ForwardedBatch? CollectRemoteBatch()
+    {
+        if (Services.Forwarder is not { Keys.IsEmpty: false } || _waiting.Peek().WasDeclined) return null;
+        if (!_waiting.Take(_batchLimit + 1).Any(waiting => waiting.IsRemote)) return null;
+        var batch = new ForwardedBatch(session);
+        foreach (var waiting in _waiting)
+        {
+            if (!batch.TryAdd(waiting.Call)) break;
+        }
+
+        return batch.Route is null ? null : batch;
+    }
+
     /// <summary>Returns the longest batch at the front of the queue; null if the first call should run alone.</summary>
     private MultiKeyTransaction? CollectBatch()
     {
-        if (_waiting.Count < SmallestBatch || !services.HasTransactions || MayReorder(_waiting.Peek().Call)) return null;
-        var (batch, steps, previous) = (new MultiKeyTransaction(services), 0, default(DataCall));
+        if (_waiting.Count < SmallestBatch || !Services.HasTransactions || MayReorder(_waiting.Peek().Call)) return null;
+        var (batch, steps, previous) = (new MultiKeyTransaction(Services), 0, default(DataCall));
         foreach (var waiting in _waiting)
         {
             var isFull = batch.Count >= _batchLimit || batch.KeyCount >= LargestBatch;
@@ -107,21 +138,23 @@ internal sealed class CommandPipeline(RedisServices services)
     }
 
     /// <summary>The calls stay in the queue until they have a reply.</summary>
-    private async Task RunBatchAsync(MultiKeyTransaction batch)
+    private async Task RunBatchAsync(ICallBatch batch)
     {
         var replied = 0;
         _running++;
         try
         {
             var answered = await batch.CommitAsync().ConfigureAwait(false) ? batch.AnsweredCount : 0;
-            _batchLimit = answered == 0 ? batch.Count / 4
+            if (answered == 0) _waiting.Peek().WasDeclined = true;
+            _batchLimit = batch is ForwardedBatch ? _batchLimit
+                : answered == 0 ? batch.Count / 4
                 : answered < batch.Count ? answered
                 : Math.Min(_batchLimit + answered, LargestBatch);
             while (replied < answered)
             {
                 var reply = await batch.ReplyAsync(replied).ConfigureAwait(false);
                 replied++;
-                HasFailed |= RedisFailures.IsTransient(reply) && services.OrdersPipelines;
+                HasFailed |= RedisFailures.IsTransient(reply) && Services.OrdersPipelines;
                 _waiting.Dequeue().SetResult(reply);
             }
         }
@@ -137,6 +170,11 @@ internal sealed class CommandPipeline(RedisServices services)
     private sealed class WaitingCall(DataCall call) : TaskCompletionSource<RespValue>
     {
         public DataCall Call => call;
+
+        public bool IsRemote { get; init; }
+
+        /// <summary>True once a batch that began with this call has run nothing. The call is then not forwarded.</summary>
+        public bool WasDeclined { get; set; }
 
         public async Task CompleteAsync(ValueTask<RespValue> running)
         {

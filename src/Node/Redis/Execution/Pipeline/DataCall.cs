@@ -14,6 +14,8 @@ internal abstract class DataCall
     /// <summary>The stored keys that the call names. A script may use others.</summary>
     public abstract IEnumerable<KeyUse> Keys { get; }
 
+    public abstract IReadOnlyList<QueuedCommand> Commands { get; }
+
     /// <summary>Describes the call as the body of a transaction.</summary>
     public abstract TransactionPlan ToPlan();
 
@@ -26,6 +28,8 @@ internal sealed class KeyCall(RedisSession session, KeyCommand command, CommandA
     public override ReadOnlyMemory<byte>? OnlyKey => arguments[command.Keys.First];
 
     public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, command, arguments);
+
+    public override IReadOnlyList<QueuedCommand> Commands => [new(command, arguments)];
 
     public override TransactionPlan ToPlan() => new(session, session.Database, command.MayWrite, run => new(run.Run(command, arguments)));
 
@@ -42,6 +46,8 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
         !IsAtomic && command.Traits.HasFlag(CommandTraits.Concurrent) && arguments.Count <= KeyByKey.Concurrency;
 
     public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, command, arguments);
+
+    public override IReadOnlyList<QueuedCommand> Commands => [new(command, arguments)];
 
     private bool IsAtomic => OnlyKey is null && session.Services.HasTransactions;
 
@@ -68,6 +74,8 @@ internal sealed class ScriptCall(RedisSession session, ScriptCommand script, Com
     public override bool IsQueuedAtOnce => ScriptCommand.DeclaredKeys(arguments) == 1;
 
     public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, script, arguments);
+
+    public override IReadOnlyList<QueuedCommand> Commands => [new(script, arguments)];
 
     public override TransactionPlan ToPlan() =>
         new(session, session.Database, script.MayWrite, run => run.RunScriptAsync(script, arguments)) { HasScript = true };

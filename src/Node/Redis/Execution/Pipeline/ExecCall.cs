@@ -12,6 +12,8 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
 
     public override IEnumerable<KeyUse> Keys => commands.SelectMany(KeysOf);
 
+    public override IReadOnlyList<QueuedCommand> Commands => commands;
+
     public override TransactionPlan ToPlan()
     {
         var mayWrite = commands.Exists(item => item.Command is not SessionCommand and { MayWrite: true });

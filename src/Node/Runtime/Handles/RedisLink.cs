@@ -2,10 +2,8 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// Connects a node's publish/subscribe broker to those of its peers, over the lanes of the current actor system. Thread-safe.
-/// </summary>
-internal sealed class ChannelLink(NodeContext node, PeerTable peers)
+/// <summary>Connects a node's Redis server to those of its peers, over the lanes of the current actor system. Thread-safe.</summary>
+internal sealed class RedisLink(NodeContext node, PeerTable peers) : IRedisPeers
 {
     /// <summary>How long a request to a peer may take.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -15,6 +13,9 @@ internal sealed class ChannelLink(NodeContext node, PeerTable peers)
 
     /// <summary>Handles a request. It is called in the order of arrival, and must not block or throw. Set by the broker.</summary>
     public Func<ChannelRequest, Task<ReplicaReply>>? Broker { get; set; }
+
+    /// <summary>Runs the commands that peers forward. It must not block or throw.</summary>
+    public Func<ForwardCommands, Task<ReplicaReply>>? Executor { get; set; }
 
     /// <summary>Sends requests to peers, with this type's timeout.</summary>
     public ReplicaLink Lanes { get; } = new();
@@ -39,7 +40,21 @@ internal sealed class ChannelLink(NodeContext node, PeerTable peers)
         return brokers;
     }
 
-    /// <summary>Sends a request to the broker of any node. Completes on any thread, with the response or a rejection.</summary>
-    public Task<ReplicaReply> AskAsync(ReplicaId broker, ChannelRequest request) =>
-        broker == Self ? Broker?.Invoke(request) ?? _unavailable : Lanes.AskAsync(broker, request, CancellationToken.None);
+    public bool IsServing(ReplicaId peer) => peers.IsReachable(peer) && peers.Features.Knows(peer, NodeFeature.Channels);
+
+    public async Task<ReplicaReply> ForwardAsync(ReplicaId peer, ForwardCommands request)
+    {
+        var caller = LoopAwaiters.CallingLoop;
+        var reply = await AskAsync(peer, request).ConfigureAwait(false);
+        await caller.Resume();
+        return reply;
+    }
+
+    /// <summary>Sends a request to the server of any node. Completes on any thread, with the response or a rejection.</summary>
+    public Task<ReplicaReply> AskAsync(ReplicaId server, RedisRequest request) => request switch
+    {
+        _ when server != Self => Lanes.AskAsync(server, request, CancellationToken.None),
+        ForwardCommands commands => Executor?.Invoke(commands) ?? _unavailable,
+        _ => Broker?.Invoke((ChannelRequest)request) ?? _unavailable,
+    };
 }

@@ -1,0 +1,116 @@
+using AkkaKv.Protocol;
+using Google.Protobuf;
+using Wire = AkkaKv.Protocol.Wire;
+
+namespace AkkaKv.Node;
+
+/// <summary>Commits a forwarded request and its receipt in one transaction. Used on the router's event loop.</summary>
+/// <remarks>
+/// A pipeline ends before a call that is aborted, denied, or has a large reply. Its own node runs that call, and reports the error.
+/// </remarks>
+internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands request)
+{
+    /// <summary>The run takes no further calls after this time.</summary>
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMilliseconds(100);
+
+    private static readonly ReplicaRefusal _unknown = new(RefusalReason.Overloaded, "the commands were not confirmed");
+
+    private readonly List<(DelegatedConnection Connection, List<DataCall> Calls)> _pipelines = [];
+    private readonly HashSet<string> _missingScripts = [];
+
+    /// <summary>The outcome of the last run; null if the receipt no longer tells.</summary>
+    private Wire.ForwardedReplies? _replies;
+
+    private WriteId Id => new(new Guid(request.Writer.Span), request.Stamp);
+
+    /// <summary>Never throws.</summary>
+    public async Task<ReplicaReply> CommitAsync()
+    {
+        var engine = services.Transactions!;
+        try
+        {
+            if (request.SettingsHash == ForwardingCodec.HashSettings(services)) Decode();
+            var uses = _pipelines.SelectMany(pipeline => pipeline.Calls).SelectMany(call => call.Keys)
+                .Append(new KeyUse(TransactionKeys.Receipt(Id.Source), KeyAccess.Update));
+            var transaction = CommandKeys.Declare(RunAsync, [.. uses]);
+            var failure = await engine.RunAsync(transaction, services.Cluster.RequestTimeout / 2).ConfigureAwait(false);
+            return failure is null && _replies is not null ? new ForwardedReplies(_replies) : _unknown;
+        }
+        catch (Exception e)
+        {
+            engine.Environment.Report(e);
+            return _unknown;
+        }
+    }
+
+    private void Decode()
+    {
+        foreach (var source in request.Scripts) services.Scripts.TryAdd(source.Span, out _, out _);
+        foreach (var pipeline in request.Pipelines)
+        {
+            var connection = new DelegatedConnection(pipeline.Grants);
+            var session = new RedisSession(services, connection) { Database = (int)pipeline.Database };
+            var calls = pipeline.Calls.Select(call => ForwardingCodec.FromWire(call, session))
+                .TakeWhile(call => call?.Commands.All(command => IsPrepared(session, command)) == true);
+            _pipelines.Add((connection, [.. calls.OfType<DataCall>()]));
+        }
+    }
+
+    private bool IsPrepared(RedisSession session, QueuedCommand queued)
+    {
+        if ((queued.Command as ScriptCommand)?.Prepare(session, queued.Arguments) is null) return true;
+        _missingScripts.Add(queued.Arguments.Excerpt(1));
+        return false;
+    }
+
+    private async ValueTask RunAsync(TransactionView view)
+    {
+        var receiptKey = TransactionKeys.Receipt(Id.Source);
+        var last = view.Read(receiptKey).Value is { } stored ? Wire.ForwardedReplies.Parser.ParseFrom(stored.Bytes.Span) : null;
+        _replies = last?.Stamp == Id.Number ? last : null;
+        if (_replies is not null || services.Cluster.ClockFault is not null) return;
+        if (ClientTransaction.ValidateAge(Id, view.Now, last?.Stamp ?? 0) is not null) return;
+
+        var replies = new Wire.ForwardedReplies { Stamp = Id.Number, MissingScripts = { _missingScripts } };
+        // The sender of an older request may be about to report it as uncertain.
+        var age = view.Now - new HybridTimestamp(Id.Number).UnixMilliseconds;
+        if (age < services.Cluster.RequestTimeout.TotalMilliseconds) await RunPipelinesAsync(view, replies).ConfigureAwait(false);
+        view.Set(receiptKey, new StoredValue(replies.ToByteArray(), "", ClientTransaction.ReceiptExpiryOf(Id, view.Now)));
+        _replies = replies;
+    }
+
+    private async ValueTask RunPipelinesAsync(TransactionView view, Wire.ForwardedReplies replies)
+    {
+        var (keys, pacer, time) = (new ViewKeys(view, services.Keys), new LoopPacer(services.Cluster), services.Cluster.Time);
+        var (startedAt, bytes) = (time.GetTimestamp(), 0);
+        foreach (var (connection, calls) in _pipelines)
+        {
+            replies.Pipelines.Add(new Wire.PipelineReplies());
+            connection.WasDenied = false;
+            foreach (var call in calls)
+            {
+                var reply = await RunCallAsync(call.ToPlan(), keys, connection).ConfigureAwait(false);
+                keys.EndCall(isKept: reply?.IsKept == true);
+                if (reply is not var (wire, _)) break;
+                replies.Pipelines[^1].Calls.Add(wire);
+                await pacer.YieldIfDueAsync().ConfigureAwait(false);
+                var isFull = (bytes += wire.CalculateSize()) >= ForwardedSize.BytesLimit || view.Keys.Count > ForwardedSize.KeyLimit;
+                if (isFull || time.GetElapsedTime(startedAt) >= TimeLimit) return;
+            }
+        }
+    }
+
+    /// <summary>Returns null if the call must run on its own node.</summary>
+    private static async ValueTask<(Wire.CallReply Reply, bool IsKept)?> RunCallAsync(
+        TransactionPlan plan, ViewKeys keys, DelegatedConnection connection)
+    {
+        var (run, size) = (new KeyTransaction(plan) { View = keys, Pages = keys.Pages }, default(ReplyBudget));
+        var reply = await plan.Body(run).ConfigureAwait(false);
+        // The later calls still run, so that their pages are loaded together.
+        if (keys.Pages.SubmitRequests()) return (ForwardingCodec.ToWire(CollectionCommand.MissingPage, []), false);
+        size.TryAdd(reply);
+        if (run.IsAborted || connection.WasDenied || RedisFailures.IsTransient(reply) || size.Bytes > ForwardedSize.BytesLimit) return null;
+        var wire = ForwardingCodec.ToWire(reply, run.Deferred);
+        return wire.CalculateSize() <= ForwardedSize.BytesLimit ? (wire, true) : null;
+    }
+}

@@ -1,0 +1,15 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The Redis servers of the other nodes.</summary>
+internal interface IRedisPeers
+{
+    ReplicaId Self { get; }
+
+    /// <summary>True if a peer has a Redis server and is reachable.</summary>
+    bool IsServing(ReplicaId peer);
+
+    /// <summary>Completes on the calling event loop, with the response or a rejection.</summary>
+    Task<ReplicaReply> ForwardAsync(ReplicaId peer, ForwardCommands request);
+}
