@@ -6,10 +6,10 @@ namespace AkkaKv.Benchmarks;
 internal sealed record BullMqLoad(double PerSecond, double P50, double P99, string? Failure)
 {
     /// <summary>A rate of 0 runs as many jobs as possible. The program comes from <c>.ci/install</c>.</summary>
-    public static async Task<BullMqLoad> RunAsync(int port, int seconds, int rate, CancellationToken stop)
+    public static async Task<BullMqLoad> RunAsync(int[] ports, int seconds, int rate, CancellationToken stop)
     {
         var script = Path.Combine(AppContext.BaseDirectory, "Collections", "bullmq-load.cjs");
-        var output = await LoadProgram.RunAsync("node-with-redis", [script, $"{port}", $"{seconds}", $"{rate}"], stop);
+        var output = await LoadProgram.RunAsync("node-with-redis", [script, $"{seconds}", $"{rate}", .. ports.Select(port => $"{port}")], stop);
         return JsonSerializer.Deserialize<BullMqLoad>(output.Split('\n')[^1], JsonSerializerOptions.Web)!;
     }
 }

@@ -8,6 +8,7 @@ namespace AkkaKv.Benchmarks;
 internal sealed class CollectionSuite(CollectionOptions options, Report report, string folder, CancellationToken stop)
 {
     private const string Table = "Collections", AkkaKv = "AkkaKv", Release = "AkkaKv release", Valkey = "Valkey", Kvrocks = "Kvrocks";
+    private const string Local = "AkkaKv without forwarding";
     private const int Connections = 64, Backlog = 500_000, ReadFields = 5_000;
 
     /// <summary>Each run starts a new worker, which takes a while to reach its rate.</summary>
@@ -16,16 +17,23 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
     /// <summary>The first one is this build.</summary>
     private readonly List<Target> _targets = [];
 
-    private sealed record Target(string System, int Port);
+    private sealed record Target(string System, params int[] Ports)
+    {
+        public int Port => Ports[0];
+    }
 
     public static Task<int> RunAsync(CollectionOptions options)
     {
         var isSteady = options.SteadyMinutes > 0;
-        var report = new Report(new ReportHead([Table], isSteady ? [AkkaKv] : [AkkaKv, Release, Valkey, Kvrocks], options.Rounds, options));
+        var report = new Report(new ReportHead([Table], isSteady ? [AkkaKv] : [AkkaKv, Local, Release, Valkey, Kvrocks], options.Rounds, options));
         var folder = SuiteRun.FolderIn(options.Directory);
         return SuiteRun.RunAsync(report, folder, options.JsonFile, stop =>
             new CollectionSuite(options, report, folder, stop) is var suite && isSteady ? suite.RunSteadyAsync() : suite.CompareAsync());
     }
+
+    private static int[] PortsOf(AkkaKvServers servers) => [.. servers.Nodes.Select(node => node.RedisPort!.Value)];
+
+    private static string[] Push(string key) => ["LPUSH", key, "__data__"];
 
     private static string[] SetField(int size) => ["HSET", $"hash:{size}", "field:__rand_int__", "value:__rand_int__"];
 
@@ -35,6 +43,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
     {
         report.AddNote("Each Valkey write is followed by WAITAOF 1 1, except those of BullMQ. Kvrocks keeps one copy.");
         await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, ""), folder, stop);
+        await MeasureThroughAllNodesAsync(nodes);
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
         await using var kvrocks = new KvrocksServer();
         await kvrocks.StartAsync(Path.Combine(folder, Kvrocks), stop);
@@ -43,9 +52,8 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
         await MeasureAsync("BullMQ jobs", RunJobsAsync, warmsUp: true);
         // The scripts of BullMQ 6.7 fail on Kvrocks 2.14.
         _targets.Add(new(Kvrocks, kvrocks.Port));
-        string[] push = ["LPUSH", "list", "__data__"];
-        await FillAsync(push, Backlog);
-        await MeasureWritesAsync("LPUSH", push, warmsUp: true);
+        await FillAsync(Push("list"), Backlog);
+        await MeasureWritesAsync("LPUSH", Push("list"), warmsUp: true);
         await MeasureWritesAsync("RPOP", ["RPOP", "list"]);
         foreach (var write in new[] { SetField, SetScore })
         {
@@ -64,6 +72,19 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
         await MeasureAsync(
             $"HGET, {ReadFields:N0} fields, one connection",
             (target, seconds) => ValkeyBenchmark.RunAsync(target.Port, 1, seconds, read, stop, keys: ReadFields), warmsUp: true);
+    }
+
+    private async Task MeasureThroughAllNodesAsync(AkkaKvServers nodes)
+    {
+        var launch = new NodeLaunch(null, "redis.forward-contended-writes = off");
+        await using var local = await RespSuite.StartNodesAsync(launch, Path.Combine(folder, "local"), stop);
+        _targets.AddRange(new(AkkaKv, PortsOf(nodes)), new(Local, PortsOf(local)));
+        await MeasureAsync("BullMQ jobs through three nodes", RunJobsAsync, warmsUp: true);
+        await MeasureAsync("LPUSH through three nodes", PushAsync, warmsUp: true);
+        _targets.Clear();
+
+        async Task<double> PushAsync(Target target, int seconds) => (await Task.WhenAll(
+            target.Ports.Select(port => ValkeyBenchmark.RunAsync(port, Connections / target.Ports.Length, seconds, Push("shared"), stop)))).Sum();
     }
 
     /// <summary>Adds the elements of a command for every number below the size. Adding them in the tree's order saves minutes.</summary>
@@ -88,7 +109,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
 
     private async Task<double> RunJobsAsync(Target target, int seconds)
     {
-        var result = await BullMqLoad.RunAsync(target.Port, Math.Max(seconds, ShortestJobSeconds), rate: 0, stop);
+        var result = await BullMqLoad.RunAsync(target.Ports, Math.Max(seconds, ShortestJobSeconds), rate: 0, stop);
         if (result.Failure is { } failure) report.AddFailure(Table, target.System, "BullMQ", failure);
         return result.PerSecond;
     }
@@ -101,7 +122,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
 
     private async Task MeasureAsync(string name, Func<Target, int, Task<double>> run, bool warmsUp)
     {
-        foreach (var target in _targets.Where(target => warmsUp && target.System is AkkaKv or Release)) await run(target, options.WarmUpSeconds);
+        foreach (var target in _targets.Where(target => warmsUp && target.System is AkkaKv or Local or Release)) await run(target, options.WarmUpSeconds);
         for (var turn = 0; turn < options.Rounds * _targets.Count; turn++)
         {
             var target = _targets[(turn + (turn / _targets.Count)) % _targets.Count];
@@ -118,7 +139,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
         var (killedAfter, restartedAfter) = (options.SteadyMinutes / 3, options.SteadyMinutes / 2);
         for (var minute = 1; minute <= options.SteadyMinutes; minute++)
         {
-            var result = await BullMqLoad.RunAsync(nodes.Nodes[0].RedisPort!.Value, seconds: 60, options.Rate, stop);
+            var result = await BullMqLoad.RunAsync(PortsOf(nodes)[..^1], seconds: 60, options.Rate, stop);
             await steady.RecordAsync(minute, result.P50, result.P99, result.Failure);
             if (minute == killedAfter) await nodes.KillAsync(nodes.Nodes[^1]);
             if (minute == restartedAfter && killedAfter > 0) nodes.Start(nodes.Nodes[^1]);

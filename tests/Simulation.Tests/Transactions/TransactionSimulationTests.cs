@@ -42,11 +42,11 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.RuleChangeSkipsDrain, "rule", 5)]
     [InlineData(TransactionBug.IntentIsNeverRecovered, "counters", 3)]
     [InlineData(TransactionBug.PipelineIsReordered, "pipelines", 2)]
-    [InlineData(TransactionBug.NoBeforeImage, "collections", 5)]
-    [InlineData(TransactionBug.SweepOverlooksRename, "collections", 55)]
-    [InlineData(TransactionBug.TrimLeavesNoAnchor, "collections", 12)]
-    [InlineData(TransactionBug.ForwardedRequestIsNotSettled, "collections", 1)]
-    [InlineData(TransactionBug.SettlingLeavesNoReceipt, "collections", 1)]
+    [InlineData(TransactionBug.NoBeforeImage, "collections", 12)]
+    [InlineData(TransactionBug.SweepOverlooksRename, "collections", 60)]
+    [InlineData(TransactionBug.TrimLeavesNoAnchor, "collections", 16)]
+    [InlineData(TransactionBug.ForwardedRequestIsNotSettled, "collections", 15)]
+    [InlineData(TransactionBug.SettlingLeavesNoReceipt, "collections", 15)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

@@ -22,9 +22,11 @@ internal sealed class Script
     {
         (Hash, Source, DeclaresWrites) = (HashOf(source), source, declaresWrites);
         _sourceBytes = ObjectOverheadBytes + (source.Length * (sizeof(byte) + sizeof(char)));
-        _compiled = new(() => LuaCompiler.TryCompile(Encoding.Latin1.GetString(source.AsSpan(shebang)), Name, out var function, out var error)
+        _compiled = new(() => LuaCompiler.TryCompile(Text(), Name, out var function, out var error)
             ? (function, default, SizeOf(function))
             : (null, RespValue.Error(Encoding.Latin1.GetBytes($"ERR Error compiling script (new function): {error}")), 0));
+
+        string Text() => Encoding.Latin1.GetString(source.AsSpan(shebang));
     }
 
     /// <summary>The SHA-1 of the source, in lowercase.</summary>

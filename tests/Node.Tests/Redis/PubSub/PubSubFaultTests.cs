@@ -11,11 +11,11 @@ public sealed class PubSubFaultTests
         await using var silent = new TestNode("n3", cluster[2].DataDirectory, cluster[2].Port, seeds, RedisCluster.Hocon + "akkakv.redis.port = off");
         await Task.WhenAll(cluster[0].StartAndServeAsync(), cluster[1].StartAndServeAsync(), silent.StartAndServeAsync());
         await Eventually.HoldsAsync(async () => await TestCluster.UpAsync(cluster[0]) == 3, "n1 reaches all nodes");
-        await Eventually.HoldsAsync(() => cluster[1].Running.Parts.Channels.IsReachedByAll, "n2 can respond to n1");
+        await Eventually.HoldsAsync(() => cluster[1].Running.Parts.Redis.IsReachedByAll, "n2 can respond to n1");
         using var publisher = await cluster[0].ConnectRedisAsync();
         using var local = await SubscribeAsync(cluster[0]);
         using var remote = await SubscribeAsync(cluster[1]);
-        Assert.Equal(2, cluster[0].Running.Parts.Channels.Brokers().Count);
+        Assert.Equal(2, cluster[0].Running.Parts.Redis.Brokers().Count);
         Assert.Equal("Integer 2", await publisher.TextAsync("PUBLISH", "news", "1"));
 
         await cluster[1].StopAsync();
@@ -23,7 +23,7 @@ public sealed class PubSubFaultTests
         Assert.Equal("Array [Bulk news, Integer 1]", await publisher.TextAsync("PUBSUB", "NUMSUB", "news"));
 
         await cluster[1].StartAndServeAsync();
-        await Eventually.HoldsAsync(() => cluster[1].Running.Parts.Channels.IsReachedByAll, "n1 reaches n2 again");
+        await Eventually.HoldsAsync(() => cluster[1].Running.Parts.Redis.IsReachedByAll, "n1 reaches n2 again");
         using var returned = await SubscribeAsync(cluster[1]);
         Assert.Equal("Integer 2", await publisher.TextAsync("PUBLISH", "news", "3"));
         Assert.Equal(["Bulk 1", "Bulk 2", "Bulk 3"], await PayloadsAsync(local, 3));

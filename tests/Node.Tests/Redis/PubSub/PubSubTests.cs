@@ -140,7 +140,7 @@ public sealed class PubSubTests(RedisCluster redis)
     {
         using var subscriber = await redis.ConnectAsync(1);
         await subscriber.CallAsync("SUBSCRIBE", "late");
-        var (link, target) = (redis.Cluster[0].Running.Parts.Channels, redis.Cluster[1].Running.Parts.Context.Self);
+        var (link, target) = (redis.Cluster[0].Running.Parts.Redis, redis.Cluster[1].Running.Parts.Context.Self);
         Task<ReplicaReply> SendAsync(ulong sequence, string text) => link.AskAsync(target, new ChannelPublish(
             Stream: 7, sequence, [new ChannelMessage("late"u8.ToArray(), Encoding.UTF8.GetBytes(text))]));
 
