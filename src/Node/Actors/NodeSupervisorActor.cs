@@ -138,7 +138,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicas, settler, _parts.RingChanges), "disks");
         var restores = new RestoreCoordinator(
             node, disk, peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
-            replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore);
+            replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore, _parts.Transactions.InstallHeadAsync);
         var export = new RangeExport(new NodeExportSource(_parts, _path, streams, replicas)) { Scheduler = _parts.Background };
         _parts.Backups.Attach(export, restores);
         _ringSubscribers = [antiEntropy, changes, transfers];

@@ -86,6 +86,42 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
     }
 
     [Fact]
+    public async Task Repeated_chunks_should_not_damage_collections_that_clients_have_changed()
+    {
+        RedisValue[] jobs = [.. Enumerable.Range(100, 40).Select(n => (RedisValue)$"job-{n}")];
+        string[] keys = ["extended", "shortened", "renamed"];
+        foreach (var key in keys) await Source.ListRightPushAsync(key, jobs);
+        var backup = await BackUpAsync();
+        using var folder = new DirectoryTarget(_folder["backups"]);
+        var chain = await new BackupRepository(folder).OpenAsync(backup, CancellationToken.None);
+        using var client = new KvClient(new ServerSet([new Uri(_target.Address)], TimeProvider.System), RetryPolicy.Default, TimeProvider.System);
+        var (options, selector) = (new RestoreOptions([], ChunkEntries: 1000) { Overwrite = true }, new CollectionSelector([]));
+        var api = new RestoreApi(client, chain.Manifest, options, new(), TimeSpan.FromMinutes(1));
+        var id = await api.BeginAsync(CancellationToken.None);
+        await SendChunksAsync();
+
+        await Restored.ListRightPushAsync("extended", "later");
+        await Restored.ListTrimAsync("shortened", 0, 0);
+        await Restored.KeyRenameAsync("renamed", "moved");
+        await ForgetWriteIdsAsync("shortened");
+        var expected = await DescribeAsync(Restored);
+        await SendChunksAsync();
+
+        Assert.Equal(expected, await DescribeAsync(Restored));
+
+        async Task SendChunksAsync()
+        {
+            foreach (var selects in new[] { selector.SelectsAnchor, selector.SelectsPage, options.Selects })
+            {
+                await new RestoreUpload(chain, options, (entries, token) => api.WriteAsync(id, entries, token), (_, _) => Task.CompletedTask)
+                {
+                    Selects = selects,
+                }.RunAsync(CancellationToken.None);
+            }
+        }
+    }
+
+    [Fact]
     public async Task Backups_should_be_consistent_while_clients_write()
     {
         RedisValue[] jobs = [.. Enumerable.Range(100, 80).Select(n => (RedisValue)$"job-{n}")];
@@ -140,6 +176,20 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
         (await nodes.Cluster.JsonAsync("backup", "create", _folder["backups"])).GetProperty("id").GetString()!;
 
     private async Task RestoreAsync(params string[] options) => await _target.JsonAsync(["backup", "restore", _folder["backups"], .. options]);
+
+    /// <summary>A key remembers at most 1,024 writers, including those whose retried write it has rejected.</summary>
+    private async Task ForgetWriteIdsAsync(string key)
+    {
+        using var http = new HttpClient { BaseAddress = new Uri(_target.Address) };
+        await Parallel.ForAsync(0, 1024, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (_, cancellation) =>
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Delete, $"/kv/redis/0/{key}");
+            request.Headers.Add("If-Match", "\"1\"");
+            request.Headers.Add("X-AkkaKv-Write-Id", $"{new Protocol.WriteIdSource().NextStamp().AsRetry()}");
+            using var response = await http.SendAsync(request, cancellation);
+            Assert.Equal(System.Net.HttpStatusCode.PreconditionFailed, response.StatusCode);
+        });
+    }
 
     /// <summary>Only a backup shows the hidden keys.</summary>
     private async Task<int> CountCollectionsWithHiddenKeysAsync()

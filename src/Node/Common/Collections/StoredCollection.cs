@@ -57,7 +57,9 @@ internal sealed class StoredCollection
             foreach (var (number, page) in _pages.Changed)
                 writeHidden(CollectionKeys.Page(id, number), page is null ? null : new StoredValue(page.Value.Bytes));
             foreach (var number in _pages.Discarded) writeHidden(CollectionKeys.Anchor(id, number), new StoredValue(key));
-            if (isPaged != _head.IsPaged) writeHidden(CollectionKeys.Anchor(id), isPaged ? new StoredValue(key) : null);
+            // A restored anchor is left to the sweep, because a repeated request could otherwise create it again (RestoredHead).
+            if (isPaged != _head.IsPaged && CollectionHead.RestoreOf(id) == 0)
+                writeHidden(CollectionKeys.Anchor(id), isPaged ? new StoredValue(key) : null);
         }
 
         // As in Redis, only a stream can be empty.

@@ -18,6 +18,9 @@ internal static class TransactionKeys
     /// <summary>Written before the first intent, and never deleted. Unlike the ring, it can be read linearizably.</summary>
     public static ReadOnlyMemory<byte> Enabled { get; } = (byte[])[.. Prefix, .. "enabled"u8];
 
+    /// <summary>The highest ID of a restore that can no longer add collections, in four little-endian bytes. It is never deleted.</summary>
+    public static ReadOnlyMemory<byte> RestoreFence { get; } = (byte[])[.. Prefix, .. "restore-fence"u8];
+
     public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
 
     /// <summary>Moves the start of a listing past the hidden keys, of which large collections have millions.</summary>

@@ -94,6 +94,22 @@ internal sealed class CollectionAccess(TransactionEngine engine)
         }
     }
 
+    /// <summary>Runs <see cref="RestoredHead.Install"/>. Returns null if it has succeeded.</summary>
+    public async Task<RequestFailure?> RestoreAsync(Put head, bool overwrite, TimeSpan timeout)
+    {
+        RequestFailure? refusal = null;
+        var transaction = new Transaction(view =>
+        {
+            refusal = RestoredHead.Install(view, head, overwrite);
+            return ValueTask.CompletedTask;
+        })
+        {
+            // All heads read the fence. Declaring it makes them share batches instead of competing for its lock after a conflict.
+            Writes = [TransactionKeys.RestoreFence, head.Key],
+        };
+        return await engine.RunAsync(transaction, timeout).ConfigureAwait(false) ?? refusal;
+    }
+
     /// <summary>Distinct for each write ID, and from the receipt of a client's transaction, which has another format.</summary>
     private static byte[] ReceiptKeyOf(WriteId id) =>
         TransactionKeys.Receipt(new Guid(XxHash128.Hash(id.StoredForm.Source.ToByteArray(), seed: unchecked((long)id.Number))));

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>Deletes the pages of collections that no key refers to anymore, and the subtrees that were trimmed away.</summary>
 /// <remarks>It deletes in transactions, so that a running backup keeps the pages of the heads that it copies.</remarks>
 /// <param name="engine">The node's transactions.</param>
-/// <param name="hasRestoreEnded">True if the restore with this ID is known to write no more keys.</param>
+/// <param name="hasRestoreEnded">True if the restore with this ID is known to have ended.</param>
 internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> hasRestoreEnded)
 {
     private const int KeysPerStep = 256;
@@ -14,6 +14,9 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
     /// <summary>The anchor at which the current pass continues.</summary>
     private ReadOnlyMemory<byte> _next;
     private long _dueAt;
+
+    /// <summary>The highest restore that is known to be fenced.</summary>
+    private uint _fenced;
 
     /// <summary>The pause between two passes over all anchors.</summary>
     public int IntervalMilliseconds { get; init; } = 10_000;
@@ -78,11 +81,20 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
     {
         if (CollectionKeys.Parse(anchor.Key.Span) is not var (id, number)) return false;
         // A restore writes anchors first, then pages, and heads last.
-        if (CollectionHead.RestoreOf(id) is not 0 and var restore && !hasRestoreEnded(restore)) return false;
+        if (CollectionHead.RestoreOf(id) is var restore && restore > _fenced && !await TryFenceAsync(restore).ConfigureAwait(false))
+            return false;
         var isEmpty = number > 0
             ? await TryDeleteSubtreeAsync(id, number).ConfigureAwait(false)
             : await HasLostHeadAsync(engine, anchor).ConfigureAwait(false) && await TryDeletePagesAsync(id).ConfigureAwait(false);
         return isEmpty && await TryDeleteAsync([anchor.Key]).ConfigureAwait(false);
+    }
+
+    private async Task<bool> TryFenceAsync(uint restore)
+    {
+        if (!hasRestoreEnded(restore) || !await TryCommitAsync(view => RestoredHead.Fence(view, restore)).ConfigureAwait(false))
+            return false;
+        _fenced = Math.Max(_fenced, restore);
+        return true;
     }
 
     private async Task<bool> TryDeletePagesAsync(Guid id)
@@ -114,11 +126,13 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
         return await TryDeleteAsync(keys).ConfigureAwait(false);
     }
 
-    private async Task<bool> TryDeleteAsync(List<ReadOnlyMemory<byte>> keys)
+    private Task<bool> TryDeleteAsync(List<ReadOnlyMemory<byte>> keys) => TryCommitAsync(view => keys.ForEach(key => view.Set(key, null)));
+
+    private async Task<bool> TryCommitAsync(Action<TransactionView> body)
     {
         var transaction = new Transaction(view =>
         {
-            foreach (var key in keys) view.Set(key, null);
+            body(view);
             return ValueTask.CompletedTask;
         });
         return await engine.RunAsync(transaction, Cluster.RequestTimeout).ConfigureAwait(false) is null;

@@ -8,6 +8,8 @@ internal sealed class TransactionsHandle
     private const long ReadBytesInFlight = 32 * 1024 * 1024;
     private const int SweepMilliseconds = 1_000;
 
+    private static readonly TimeSpan RestoreTimeout = TimeSpan.FromSeconds(10);
+
     private readonly NodeParts _node;
     private readonly TransactHandler _handler;
     private bool _isSweeping;
@@ -63,6 +65,10 @@ internal sealed class TransactionsHandle
     /// <summary>Runs a step of a backup's snapshot on <see cref="Loop"/>, and completes on the thread pool.</summary>
     public Task<T> SnapshotAsync<T>(Func<BackupSnapshots, Task<T>> step, CancellationToken cancellation) =>
         CallAsync(engine => step(new(engine.Environment, engine.Steps)), cancellation);
+
+    /// <inheritdoc cref="InstallHead"/>
+    public Task<RequestFailure?> InstallHeadAsync(Put head, bool overwrite, CancellationToken cancellation) =>
+        CallAsync(engine => new CollectionAccess(engine).RestoreAsync(head, overwrite, RestoreTimeout), cancellation);
 
     /// <summary>Runs a function on <see cref="Loop"/>, and completes on the thread pool.</summary>
     public Task<T> CallAsync<T>(Func<TransactionEngine, Task<T>> function, CancellationToken cancellation)

@@ -11,17 +11,21 @@ internal interface IRestoreSender
     Task SendAsync(ReplicaId owner, RestoreLoad load, IReadOnlyList<ReplicaRows> frames, CancellationToken cancellation);
 }
 
+/// <summary>Runs <see cref="RestoredHead.Install"/> in a transaction. Returns null if it has succeeded.</summary>
+internal delegate Task<RequestFailure?> InstallHead(Put head, bool overwrite, CancellationToken cancellation);
+
 /// <summary>Writes a chunk of a restore to the cluster. Thread-safe.</summary>
 /// <remarks>
 /// Bulk loads leave no hints, so every owner must store its rows. A chunk is not atomic, but writing it again is harmless: owners skip the
-/// keys that they have restored already, and strong keys recognize the restore's write ID.
+/// keys that they have restored already, strong keys recognize the restore's write ID, and a head that has pages is written once.
 /// </remarks>
 /// <param name="sender">Reaches the owners.</param>
 /// <param name="purges">This node's purge numbers.</param>
 /// <param name="ask">Sends a client request to this node's router.</param>
+/// <param name="installHead">Writes the head of a collection that has pages.</param>
 /// <param name="shape">The Merkle tree leaves, by which nodes refer to a partition.</param>
 internal sealed class ChunkWriter(
-    IRestoreSender sender, PurgeTable purges, Func<IProtocolMessage, Task<ClientReply>> ask, LeafShape shape)
+    IRestoreSender sender, PurgeTable purges, Func<IProtocolMessage, Task<ClientReply>> ask, InstallHead installHead, LeafShape shape)
 {
     /// <summary>A chunk spans many partitions only if each has few rows, whose load mostly waits for syncs.</summary>
     private const int ConcurrentPartitions = 4;
@@ -74,7 +78,7 @@ internal sealed class ChunkWriter(
         await Parallel.ForEachAsync(
             chunk.StrongWrites,
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentStrongWrites, CancellationToken = cancellation },
-            (put, _) => PutAsync(put, restore)).ConfigureAwait(false);
+            (put, token) => PutAsync(put, restore, token)).ConfigureAwait(false);
     }
 
     private Task LoadAsync(int partition, List<ReplicaRow> rows, RestoreState restore, Ring ring, CancellationToken cancellation)
@@ -108,9 +112,16 @@ internal sealed class ChunkWriter(
         }
     }
 
-    private async ValueTask PutAsync(Put put, RestoreState restore)
+    private async ValueTask PutAsync(Put put, RestoreState restore, CancellationToken cancellation)
     {
         put = RestoredCollections.WithNewId(put, restore.Id);
+        if (CollectionHead.IdOf(put.Value, put.ContentType) != Guid.Empty)
+        {
+            if (await installHead(put, restore.Overwrite, cancellation).ConfigureAwait(false) is { } refusal)
+                throw RestoreException.Of("A Redis collection was not restored", refusal);
+            return;
+        }
+
         // The condition fails if the key is already restored, or if a client has written it since it was compared with the backup.
         if (!restore.Overwrite || CollectionKeys.Contains(put.Key.Span))
             put = put with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };

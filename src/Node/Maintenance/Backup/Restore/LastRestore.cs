@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>This node's copy of the cluster's <see cref="RestoreState"/>, for the findings and the metrics. Thread-safe.</summary>
 internal sealed class LastRestore
 {
-    /// <summary>Exceeds the timeout of a restore's write, which may have been sent just before the restore ended.</summary>
+    /// <summary>Lets the pages in flight arrive before the sweep looks for them. A later page only wastes space.</summary>
     private const long DrainMilliseconds = 15_000;
 
     private readonly Lock _gate = new();
@@ -25,7 +25,7 @@ internal sealed class LastRestore
     /// <summary>The oldest restore that is running or was interrupted, as of the last read; null if there is none.</summary>
     public RestoreState? Unfinished => Volatile.Read(ref _latest) is { Unfinished: [var oldest, ..] } ? oldest : null;
 
-    /// <summary>True if a restore is known to have finished, or to have been aborted or replaced, and has no write in flight.</summary>
+    /// <summary>True shortly after a restore is known to have finished, or to have been aborted or replaced.</summary>
     public bool HasEnded(uint id)
     {
         lock (_gate) return id <= _ended.Id && Monotonic.Milliseconds(_node.Time) - _ended.At >= DrainMilliseconds;

@@ -41,10 +41,10 @@ internal sealed class RestoreCoordinator
 
     public RestoreCoordinator(
         NodeContext node, NodeDisk disk, PeerTable peers, SendToRouter router, RingChanges changes, IRestoreSender sender,
-        SendToReplica send, MemberReports reports, LastRestore last)
+        SendToReplica send, MemberReports reports, LastRestore last, InstallHead installHead)
     {
         (_node, _peers, _router, _changes, _reports) = (node, peers, router, changes, reports);
-        _writer = new ChunkWriter(sender, disk.Directory.Purges, SendWriteAsync, new LeafShape(node.Settings.Repair.LeafBits));
+        _writer = new ChunkWriter(sender, disk.Directory.Purges, AskAsync, installHead, new LeafShape(node.Settings.Repair.LeafBits));
         _existing = new ExistingKeys(send, AskAsync);
         _last = last;
     }
@@ -245,14 +245,6 @@ internal sealed class RestoreCoordinator
         await RequireAsync(id).ConfigureAwait(false) is { HasEnded: false } state
             ? state
             : throw RestoreException.Refused($"Restore {id} is already complete.");
-
-    /// <summary>Once a restore has ended, its pages without a head are deleted, so a chunk in progress must not add that head.</summary>
-    private async Task<ClientReply> SendWriteAsync(IProtocolMessage request)
-    {
-        if (request is Put put && CollectionHead.RestoreOf(CollectionHead.IdOf(put.Value, put.ContentType)) is not 0 and var id)
-            await RequireRunningAsync(id).ConfigureAwait(false);
-        return await AskAsync(request).ConfigureAwait(false);
-    }
 
     private async Task<(RestoreState? State, ReadOnlyMemory<byte> Context)> ReadStateAsync() =>
         await AskAsync(new Get(RestoreState.Key) { IsFromNode = true, IsStrict = true, R = Consistency.Quorum })

@@ -14,7 +14,11 @@ internal static class RestoredCollections
         if (CollectionKeys.Parse(put.Key.Span) is var (old, number))
         {
             var (id, isPage) = (CollectionHead.DeriveId(old, restore), put.Key.Span.StartsWith(CollectionKeys.PagePrefix));
-            return put with { Key = isPage ? CollectionKeys.Page(id, number) : CollectionKeys.Anchor(id, number) };
+            return put with
+            {
+                Key = isPage ? CollectionKeys.Page(id, number) : CollectionKeys.Anchor(id, number),
+                ContentType = !isPage && number == 0 ? RestoredHead.PendingAnchorType : put.ContentType,
+            };
         }
 
         var source = CollectionHead.IdOf(put.Value, put.ContentType);

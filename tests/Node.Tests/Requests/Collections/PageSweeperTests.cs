@@ -1,0 +1,36 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node.Tests;
+
+[Collection(SmallPageCluster.Name)]
+public sealed class PageSweeperTests(SmallPageCluster cluster)
+{
+    private NodeParts Parts => cluster.Cluster[0].Running.Parts;
+
+    [Fact]
+    public async Task Delayed_requests_of_a_restore_should_not_install_a_head_whose_pages_were_swept()
+    {
+        var (key, id) = ("redis/0/restored-late"u8.ToArray(), CollectionHead.DeriveId(Guid.NewGuid(), restore: 7));
+        var anchor = new Put(CollectionKeys.Anchor(id), key) { IsFromNode = true, ContentType = RestoredHead.PendingAnchorType };
+        var head = new Put(key, (CollectionHead.Empty with { Id = id }).Encode()) { ContentType = CollectionType.List.ContentType(CollectionForm.Head) };
+        Assert.Null(await Parts.Transactions.CallAsync(_ => Parts.Transactions.EnableAsync(), CancellationToken.None));
+        Assert.Contains("have not been restored", await InstallAsync(head), StringComparison.Ordinal);
+        Assert.IsType<Written>(await SendAsync(anchor));
+
+        var sweeper = new PageSweeper(Parts.Transactions.Engine, hasRestoreEnded: _ => true) { IntervalMilliseconds = 0 };
+        await Eventually.HoldsAsync(async () =>
+        {
+            await await Parts.Transactions.CallAsync(_ => Task.FromResult(sweeper.RunAsync()), CancellationToken.None);
+            return await SendAsync(new Get(anchor.Key) { IsFromNode = true }) is NotFound;
+        }, "the anchor is swept");
+        Assert.IsType<Written>(await SendAsync(anchor));
+
+        Assert.Equal("The restore has already ended.", await InstallAsync(head));
+        Assert.IsType<NotFound>(await SendAsync(new Get(key)));
+    }
+
+    private async Task<string?> InstallAsync(Put head) =>
+        (await Parts.Transactions.InstallHeadAsync(head, overwrite: true, CancellationToken.None))?.Message;
+
+    private Task<ClientReply> SendAsync(ClientRequest request) => Parts.Traffic.Router.AskAsync(request, TimeSpan.FromSeconds(30));
+}
