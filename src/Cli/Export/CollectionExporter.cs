@@ -24,7 +24,7 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
             }
 
             if (!keepsContentTypes) throw Failure(row, "is a Redis collection, which this format cannot hold.", "Export to JSON Lines.");
-            var (partType, cursor) = (type.ContentType(CollectionForm.Part), (string?)null);
+            var (partType, cursor, parts) = (type.ContentType(CollectionForm.Part), (string?)null, 0L);
             do
             {
                 var response = await client.SendAsync(KvRequest.ReadElements(row.Key, cursor), timeout, cancellation);
@@ -32,7 +32,11 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
                 if (!response.IsSuccess && response.Error is ("NotFound", _) && cursor is null) break;
                 Check(response, row, partType);
                 foreach (var part in Exporter.SplitLines(response.Body))
-                    yield return new KvRow(row.Key, [new KvVersion(part.ToArray(), null, partType, summary.ExpiresAt)]);
+                {
+                    var version = new KvVersion(part.ToArray(), null, partType, summary.ExpiresAt);
+                    yield return new KvRow(row.Key, [version]) { IsContinuation = parts++ > 0 };
+                }
+
                 cursor = response.Cursor;
             }
             while (cursor is not null);

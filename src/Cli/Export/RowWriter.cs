@@ -24,7 +24,7 @@ internal abstract class RowWriter
     public void Write(KvRow row)
     {
         WriteRow(_takeFirst ? TakeFirst(row) : row);
-        Rows++;
+        if (!row.IsContinuation) Rows++;
     }
 
     /// <summary>Flushes buffered rows.</summary>

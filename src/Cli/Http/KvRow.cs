@@ -21,6 +21,9 @@ internal sealed record KvRow(byte[] Key, IReadOnlyList<KvVersion> Versions)
 {
     public bool HasSiblings => Versions.Count > 1;
 
+    /// <summary>True in an export for a collection's parts after the first, which do not count as records.</summary>
+    public bool IsContinuation { get; init; }
+
     /// <summary>The ETag, without quotes. Only listings in key order have one.</summary>
     public string? ETag { get; init; }
 

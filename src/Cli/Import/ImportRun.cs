@@ -10,6 +10,9 @@ internal sealed class ImportRun
     private readonly ImportPosition _start;
     private ImportState? _state;
 
+    /// <summary>Set while the file may hold the position of an earlier import that this one does not continue.</summary>
+    private ImportState? _outdatedState;
+
     /// <param name="terminal">The streams of the process.</param>
     /// <param name="source">The records.</param>
     /// <param name="state">Stores the position; null if the import cannot be resumed.</param>
@@ -21,6 +24,7 @@ internal sealed class ImportRun
         _source = source;
         _state = state;
         var earlier = state?.Load() ?? default;
+        _outdatedState = resume || earlier == default ? null : state;
         if (resume)
             _start = earlier;
         else if (earlier.Lines > 0)
@@ -34,7 +38,7 @@ internal sealed class ImportRun
         KvClient client, int writers, TimeSpan timeout, bool isJson, CancellationToken cancellationToken)
     {
         var started = _terminal.Time.GetTimestamp();
-        using var importer = new Importer(client, writers, timeout, _start, _terminal.Time);
+        using var importer = new Importer(client, writers, timeout, _start, _terminal.Time) { OnPartialWrite = DeleteOutdatedState };
         var isRead = false;
         try
         {
@@ -58,6 +62,21 @@ internal sealed class ImportRun
         }
 
         return importer.Failures.Count == 0 ? ExitCode.Success : ExitCode.Failed;
+    }
+
+    /// <summary>The earlier position may be past a collection that this import replaces, and then fails to complete.</summary>
+    private void DeleteOutdatedState()
+    {
+        try
+        {
+            _outdatedState?.Delete();
+            _outdatedState = null;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(
+                ExitCode.Failed, $"{_outdatedState!.Path} cannot be deleted.", "Delete it, or use --state FILE.", "BadState");
+        }
     }
 
     private async Task KeepPositionAsync(Importer importer, Task import)

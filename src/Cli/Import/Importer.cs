@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using AkkaKv.Node;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
@@ -18,6 +19,12 @@ internal sealed class Importer : IDisposable
     private readonly Channel<Entry>[] _queues;
     private readonly CancellationTokenSource _abort = new();
     private CliException? _outage;
+
+    /// <summary>The last part that was read, while more must follow. Only the reader uses it.</summary>
+    private Entry? _openPart;
+
+    /// <summary>Unlike <see cref="Acknowledged"/>, this counts each part of a collection.</summary>
+    private long _writes;
     private long _acknowledged;
     private long _expired;
     private long _skipped;
@@ -38,6 +45,10 @@ internal sealed class Importer : IDisposable
             new BoundedChannelOptions(QueueLength) { SingleReader = true, SingleWriter = true }))];
     }
 
+    /// <summary>Called before a key is replaced with the first of several parts.</summary>
+    public Action? OnPartialWrite { get; init; }
+
+    /// <summary>The number of stored records. All parts of a collection count as one.</summary>
     public long Acknowledged => Interlocked.Read(ref _acknowledged);
 
     /// <summary>The number of records that were not written because all their values have expired.</summary>
@@ -66,6 +77,11 @@ internal sealed class Importer : IDisposable
         {
             await ReadAllAsync(source, either.Token);
         }
+        catch (CliException)
+        {
+            FailOpenCollection();
+            throw;
+        }
         catch (OperationCanceledException) when (_outage is not null)
         {
             throw _outage;
@@ -87,7 +103,7 @@ internal sealed class Importer : IDisposable
     private async Task ReadAllAsync(IRecordSource source, CancellationToken cancellationToken)
     {
         var number = 0;
-        var skipped = default(ImportPosition);
+        var (skipped, previous) = (default(ImportPosition), _start);
         await foreach (var item in source.ReadAsync(cancellationToken))
         {
             if (item.End.IsUpTo(_start))
@@ -98,10 +114,12 @@ internal sealed class Importer : IDisposable
 
             CheckSame(skipped);
             Interlocked.Exchange(ref _linesRead, item.End.Lines);
-            await TakeAsync(item, ++number, cancellationToken);
+            await TakeAsync(item, ++number, previous, cancellationToken);
+            previous = item.End;
         }
 
         CheckSame(skipped);
+        FailOpenCollection();
     }
 
     /// <summary>Checks that a record still ends where the earlier import stopped.</summary>
@@ -116,23 +134,29 @@ internal sealed class Importer : IDisposable
             "InputChanged");
     }
 
-    private async Task TakeAsync(SourceItem item, int number, CancellationToken cancellationToken)
+    private async Task TakeAsync(SourceItem item, int number, ImportPosition start, CancellationToken cancellationToken)
     {
         if (item.Parse is null)
         {
-            _progress.Done(number, item.End);
+            _progress.Done(number, _openPart?.End ?? item.End);
             return;
         }
 
         try
         {
             var (row, remark) = item.Parse();
+            var part = ImportedCollection.PartOf(row);
+            var isContinuation = part is { Offset: > 0 } && _openPart?.Row.Key.AsSpan().SequenceEqual(row.Key) == true;
+            if (!isContinuation)
+                FailOpenCollection();
             if (remark is not null)
                 Remarks.Add(item.Line, remark);
             if (!ReservedKeys.IsInternal(row.Key) && row.Versions is not [{ ContentType: Acquire.ListedContentType }])
             {
-                if (row.Versions is not [{ IsPart: true }]) Duplicates.Observe(item.Line, row.Key);
-                await QueueOf(row.Key).WriteAsync(new Entry(number, item.Line, item.End, row, item.OnFailure), cancellationToken);
+                if (part is not { Offset: > 0 })
+                    Duplicates.Observe(item.Line, row.Key);
+                var entry = new Entry(number, item.Line, item.End, row, item.OnFailure);
+                await QueueOf(row.Key).WriteAsync(part is null ? entry : AddPart(entry, part, start), cancellationToken);
                 return;
             }
 
@@ -142,8 +166,35 @@ internal sealed class Importer : IDisposable
         }
         catch (FormatException exception)
         {
+            // A source that reports failures by key has failed to read the rest of the open collection.
+            if (item.OnFailure is not null && _openPart is { } open)
+            {
+                _openPart = null;
+                Fail(open, exception.Message);
+                return;
+            }
+
             Fail(number, item.Line, exception.Message, item.OnFailure);
         }
+    }
+
+    private Entry AddPart(Entry entry, CollectionPart part, ImportPosition start)
+    {
+        if (part is { Offset: 0, HasMore: true })
+            OnPartialWrite?.Invoke();
+        var collection = _openPart?.Collection ?? new ImportedCollection(entry.Row.Key, start);
+        entry = entry with { Collection = collection, HasMore = part.HasMore, End = part.HasMore ? collection.Start : entry.End };
+        _openPart = part.HasMore ? entry : null;
+        if (!collection.TryAdd(part))
+            Fail(entry, collection.MissingParts);
+        return entry;
+    }
+
+    private void FailOpenCollection()
+    {
+        if (_openPart is { } open)
+            Fail(open, open.Collection!.MissingParts);
+        _openPart = null;
     }
 
     private ChannelWriter<Entry> QueueOf(byte[] key)
@@ -161,30 +212,41 @@ internal sealed class Importer : IDisposable
 
     private async Task WriteAsync(Entry entry, CancellationToken cancellationToken)
     {
-        var acknowledgedBefore = Acknowledged;
+        if (entry.Collection is { HasFailed: true })
+            return;
+        var writesBefore = Interlocked.Read(ref _writes);
         try
         {
             var response = await _writer.WriteAsync(entry.Row, loss => Remarks.Add(entry.Line, loss), cancellationToken);
             if (response is { IsSuccess: false })
             {
-                Fail(entry.Number, entry.Line, response.ToException().Message, entry.OnFailure);
+                Fail(entry, response.ToException().Message);
                 return;
             }
 
-            Interlocked.Increment(ref response is null ? ref _expired : ref _acknowledged);
+            if (response is not null)
+                Interlocked.Increment(ref _writes);
+            if (!entry.HasMore)
+                Interlocked.Increment(ref response is null ? ref _expired : ref _acknowledged);
             _progress.Done(entry.Number, entry.End);
         }
         catch (CliException exception)
         {
-            Fail(entry.Number, entry.Line, exception.Message, entry.OnFailure);
+            Fail(entry, exception.Message);
 
             // No writer received an acknowledgment during this record's timeout, so the whole cluster is down, not just the key's replicas.
-            if (acknowledgedBefore == Acknowledged)
+            if (writesBefore == Interlocked.Read(ref _writes))
             {
                 Interlocked.CompareExchange(ref _outage, exception, null);
                 await _abort.CancelAsync();
             }
         }
+    }
+
+    private void Fail(Entry entry, string reason)
+    {
+        if (entry.Collection?.TryFail() != false)
+            Fail(entry.Number, entry.Line, reason, entry.OnFailure);
     }
 
     private void Fail(long number, long line, string reason, Action<string>? onFailure)
@@ -194,5 +256,11 @@ internal sealed class Importer : IDisposable
         onFailure?.Invoke(reason);
     }
 
-    private readonly record struct Entry(long Number, long Line, ImportPosition End, KvRow Row, Action<string>? OnFailure);
+    private readonly record struct Entry(long Number, long Line, ImportPosition End, KvRow Row, Action<string>? OnFailure)
+    {
+        /// <summary>Null unless the row is a part.</summary>
+        public ImportedCollection? Collection { get; init; }
+
+        public bool HasMore { get; init; }
+    }
 }

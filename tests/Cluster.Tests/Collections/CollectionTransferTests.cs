@@ -35,13 +35,14 @@ public sealed class CollectionTransferTests(CollectionNodes nodes) : IDisposable
         await redis.StreamCreateConsumerGroupAsync("empty", "g");
         var before = await DescribeAsync(redis);
 
-        await Cluster.JsonAsync("export", _folder[file], "--prefix", $"redis/{database}/");
+        var exported = await Cluster.JsonAsync("export", _folder[file], "--prefix", $"redis/{database}/");
         await redis.KeyDeleteAsync(["empty", "paged:stream", "paged:hash", .. Types.Select(type => $"small:{type}")]);
         await redis.ListRightPushAsync("paged:list", "later");
         await redis.SetAddAsync("paged:set", "later");
         await redis.StringSetAsync("paged:zset", "later", TimeSpan.FromHours(1));
-        await Cluster.JsonAsync("import", _folder[file]);
+        var imported = await Cluster.JsonAsync("import", _folder[file]);
 
+        Assert.Equal((11, 11), (exported.GetProperty("records").GetInt32(), imported.GetProperty("acknowledged").GetInt32()));
         Assert.Equal(before, await DescribeAsync(redis));
         var tsv = await Cluster.RunAsync("export", _folder["keys.tsv"], "--prefix", $"redis/{database}/");
         Assert.Equal((ExitCode.Failed, false), (tsv.ExitCode, File.Exists(_folder["keys.tsv"])));
@@ -98,6 +99,8 @@ public sealed class CollectionTransferTests(CollectionNodes nodes) : IDisposable
     [InlineData("zset", """{"offset":0,"elements":[["member","NaN"]]}""")]
     [InlineData("stream", """{"offset":0,"elements":[["entry","2-1","f","v"],["entry","1-1","f","v"]]}""")]
     [InlineData("stream", """{"offset":0,"elements":[["pending","g","1-1","c","0","1"]]}""")]
+    [InlineData("stream", """{"offset":0,"elements":[["entry","1-1","f","v"],["entry","1-1","f","another value"]]}""")]
+    [InlineData("stream", """{"offset":0,"elements":[["state","1-1","0-0","5"],["entry","2-1","f","v"]]}""")]
     public async Task Invalid_part_should_change_nothing(string type, string part)
     {
         await PutAsync("list", "list", """{"offset":0,"elements":[["a"]]}""");
@@ -129,8 +132,9 @@ public sealed class CollectionTransferTests(CollectionNodes nodes) : IDisposable
         await valkey.Database().HashSetAsync("wide", [.. Enumerable.Range(0, 4000).Select(number => new HashEntry(number, ""))]);
         await valkey.CallAsync("ACL SETUSER reader on >secret ~* +@read +@connection +@transaction +info +select");
 
-        await cluster.JsonAsync("import", "--redis", $"redis://reader:secret@127.0.0.1:{valkey.Port}");
+        var imported = await cluster.JsonAsync("import", "--redis", $"redis://reader:secret@127.0.0.1:{valkey.Port}");
 
+        Assert.Equal(12, imported.GetProperty("acknowledged").GetInt32());
         Assert.Equal(await DescribeAsync(valkey.Database()), await DescribeAsync(connection.GetDatabase()));
     }
 

@@ -110,15 +110,20 @@ internal sealed class RedisKeyReader(IDatabase database, int valueBytesLimit, Ti
         var reader = new RedisCollectionReader(database, key, fields => FieldTimesToLiveAsync(key, fields));
         await using var steps = reader.ReadAsync(type).GetAsyncEnumerator();
         string? problem = null;
+        // Each step is held until the next one shows whether it was the last.
+        List<ReadOnlyMemory<byte>[]> held = [];
         while (timeToLive != NotFound && await TryMoveAsync())
         {
-            foreach (var part in CollectionPart.Split(offset, steps.Current))
-                yield return Fetched(part.Encode(), type.ContentType(CollectionForm.Part), timeToLive, readAt);
-            offset += steps.Current.Count;
+            foreach (var part in HeldParts(hasMore: true)) yield return part;
+            (offset, held) = (offset + held.Count, steps.Current);
         }
 
         if (problem is not null) yield return new RedisKeyState.Skipped(offset == 0 ? problem : $"{problem}, so its copy is incomplete");
-        else if (offset == 0) yield return new RedisKeyState.Missing();
+        else if (offset + held.Count == 0) yield return new RedisKeyState.Missing();
+        else foreach (var part in HeldParts(hasMore: false)) yield return part;
+
+        IEnumerable<RedisKeyState> HeldParts(bool hasMore) => CollectionPart.Split(offset, held, hasMore)
+            .Select(part => Fetched(part.Encode(), type.ContentType(CollectionForm.Part), timeToLive, readAt));
 
         async Task<bool> TryMoveAsync()
         {

@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 internal static class CollectionElements
 {
     public const string MissingPart =
-        "An earlier part of the collection is missing, or a client has changed it. Import it again from its first part, without --resume.";
+        "An earlier part of the collection is missing, or a client has changed it. Import it again from its first part.";
 
     private const int SummaryElements = 10;
     private const int SummaryStrings = 22;
@@ -67,6 +67,7 @@ internal static class CollectionElements
         if (type != CollectionType.Stream && elements.Any(element => element.Length != width))
             throw new CollectionException($"Each element of a {type.Name()} must have {(width == 1 ? "one string" : "two strings")}.");
         if (CountElements(collection) < part.Offset) throw new CollectionException(MissingPart);
+        if (elements.Count == 0) return;
         if (!HasPositions(type)) members.Prefetch(elements.Select(element => element[0]));
         switch (type)
         {
@@ -85,7 +86,7 @@ internal static class CollectionElements
                 foreach (var member in scored) set.Set(member, set.ScoreOf(member.Member));
                 break;
             default:
-                foreach (var element in elements) StreamElements.Add(new StreamTree(collection), element);
+                StreamElements.Add(new StreamTree(collection), part);
                 break;
         }
     }

@@ -16,8 +16,14 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
     /// <summary>A part exceeds this size only if it has a single element.</summary>
     private const int TargetBytes = 128 * 1024;
 
+    /// <summary>True for every part but the last, so that an import can detect a truncated file.</summary>
+    public bool HasMore { get; init; }
+
     /// <summary>Divides elements into parts.</summary>
-    public static IEnumerable<CollectionPart> Split(long offset, IEnumerable<ReadOnlyMemory<byte>[]> elements)
+    /// <param name="offset">The number of earlier elements.</param>
+    /// <param name="elements">Consecutive elements.</param>
+    /// <param name="hasMore">False if the collection ends with these elements. If there are none, an empty part marks its end.</param>
+    public static IEnumerable<CollectionPart> Split(long offset, IEnumerable<ReadOnlyMemory<byte>[]> elements, bool hasMore)
     {
         var (part, bytes) = (new List<ReadOnlyMemory<byte>[]>(), 0);
         foreach (var element in elements)
@@ -25,7 +31,7 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
             var size = element.Sum(text => text.Length + sizeof(int));
             if (part.Count == MaximumElements || (part.Count > 0 && bytes + size > TargetBytes))
             {
-                yield return new CollectionPart(offset, part);
+                yield return new CollectionPart(offset, part) { HasMore = true };
                 (offset, part, bytes) = (offset + part.Count, [], 0);
             }
 
@@ -33,7 +39,21 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
             bytes += size;
         }
 
-        if (part.Count > 0) yield return new CollectionPart(offset, part);
+        if (part.Count > 0 || (offset > 0 && !hasMore)) yield return new CollectionPart(offset, part) { HasMore = hasMore };
+    }
+
+    /// <exception cref="FormatException">The text is not a part.</exception>
+    public static CollectionPart Decode(ReadOnlyMemory<byte> text)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(text);
+            return Decode(json.RootElement);
+        }
+        catch (JsonException e)
+        {
+            throw new FormatException("a part of a collection must be valid JSON", e);
+        }
     }
 
     /// <exception cref="FormatException">The JSON is not a part.</exception>
@@ -42,13 +62,18 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
         try
         {
             var (offset, elements) = (json.GetProperty("offset").GetInt64(), json.GetProperty("elements"));
-            if (offset < 0 || elements.GetArrayLength() is 0 or > MaximumElements)
+            var (count, hasMore) = (elements.GetArrayLength(), json.TryGetProperty("more", out var more) && more.GetBoolean());
+            if (offset < 0 || count > MaximumElements || (count == 0 && (offset == 0 || hasMore)))
                 throw new FormatException($"a part must have 1 to {MaximumElements} elements, and an offset that is not negative");
-            return new(offset, [.. elements.EnumerateArray().Select(element => element.EnumerateArray().Select(ReadString).ToArray())]);
+            return new(offset, [.. elements.EnumerateArray().Select(element => element.EnumerateArray().Select(ReadString).ToArray())])
+            {
+                HasMore = hasMore,
+            };
         }
         catch (Exception e) when (e is InvalidOperationException or KeyNotFoundException)
         {
-            throw new FormatException("a part must have an \"offset\", and \"elements\" that are lists of strings", e);
+            throw new FormatException(
+                "a part must have an \"offset\", \"elements\" that are lists of strings, and optionally a Boolean \"more\"", e);
         }
     }
 
@@ -75,7 +100,11 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
         return output.WrittenSpan.ToArray();
     }
 
-    public byte[] Encode() => Encode(json => json.WriteNumber("offset", Offset), "elements", Elements);
+    public byte[] Encode() => Encode(json =>
+    {
+        json.WriteNumber("offset", Offset);
+        if (HasMore) json.WriteBoolean("more", true);
+    }, "elements", Elements);
 
     private static ReadOnlyMemory<byte> ReadString(JsonElement text) => text.ValueKind == JsonValueKind.String
         ? System.Text.Encoding.UTF8.GetBytes(text.GetString()!)

@@ -48,7 +48,8 @@ internal static class ElementEndpoints
         if ((version ?? current) != current) throw new BadHttpInput(new PreconditionFailed("", ""));
         if (exported.Next != 0) http.Response.Headers[CursorHeader] = $"{exported.Next}.{offset + exported.Elements.Count}.{current}";
         var body = new ArrayBufferWriter<byte>();
-        foreach (var part in CollectionPart.Split(offset, exported.Elements)) body.Write<byte>([.. part.Encode(), (byte)'\n']);
+        foreach (var part in CollectionPart.Split(offset, exported.Elements, hasMore: exported.Next != 0))
+            body.Write<byte>([.. part.Encode(), (byte)'\n']);
         CacheHeaders.Add(http);
         PageGate.SandboxValue(http.Response);
         http.Response.ContentType = exported.Type.ContentType(CollectionForm.Part);

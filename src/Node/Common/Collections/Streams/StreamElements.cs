@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -22,14 +23,21 @@ internal static class StreamElements
     public static ReadOnlyMemory<byte>[] Of(StreamState state) =>
         [Text("state"), Text(state.LastId), Text(state.HighestDeletedId), Text(state.Added)];
 
-    /// <summary>Adds an element. Adding it again changes nothing.</summary>
-    public static void Add(StreamTree stream, ReadOnlyMemory<byte>[] element)
+    /// <summary>Adds the elements of a part. Adding them again changes nothing.</summary>
+    public static void Add(StreamTree stream, CollectionPart part)
+    {
+        for (var i = 0; i < part.Elements.Count; i++) Add(stream, part.Elements[i], isLast: !part.HasMore && i == part.Elements.Count - 1);
+    }
+
+    private static void Add(StreamTree stream, ReadOnlyMemory<byte>[] element, bool isLast)
     {
         switch (element is [var kind, ..] ? Encoding.UTF8.GetString(kind.Span) : "", element)
         {
             case ("entry", [_, var id, _, _, ..]) when element.Length % 2 == 0:
                 if (IdOf(id) > stream.State.LastId) stream.Append(new StreamEntry(IdOf(id), element[2..]));
-                else if (stream.Get(IdOf(id)) is null) throw new CollectionException("The IDs of a stream's entries must increase.");
+                else if (stream.Get(IdOf(id))?.Fields.SequenceEqual(element[2..], KeyComparer.Instance) != true)
+                    throw new CollectionException("The IDs of a stream's entries must increase.");
+                if (stream.State.Added < 0) throw new CollectionException("The stream's count of added entries is too large.");
                 break;
             case ("group", [_, var name, var last, var read]):
                 stream.SetGroup(new GroupState(name, IdOf(last), NumberOf(read)));
@@ -42,6 +50,7 @@ internal static class StreamElements
                 group.SetPending(new PendingEntry(IdOf(id), consumer, NumberOf(time), NumberOf(count)));
                 break;
             case ("state", [_, var last, var deleted, var added]):
+                if (!isLast) throw new CollectionException("The state of a stream must be its last element.");
                 var state = stream.State;
                 var lastId = IdOf(last) > state.LastId ? IdOf(last) : state.LastId;
                 stream.State = new StreamState(lastId, IdOf(deleted), Math.Max(NumberOf(added), state.Length), state.Length);
