@@ -24,6 +24,7 @@ internal static class FuzzTargets
         ["restore"] = () => new RestoreTarget(),
         ["resp"] = () => new RespTarget(),
         ["redis-commands"] = () => new KeyCommandTarget(),
+        ["collection-parts"] = () => new CollectionPartTarget(),
     };
 
     public static IEnumerable<string> Names => All.Keys;
