@@ -11,6 +11,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class ForwardingQueue(CommandForwarder forwarder)
 {
+    private const int GatherMilliseconds = 1;
     private const int SettlePauseMilliseconds = 100;
 
     private readonly NodeWriter _writer = new(forwarder.Services.Cluster.Time, forwarder.Environment.NewId);
@@ -42,6 +43,9 @@ internal sealed class ForwardingQueue(CommandForwarder forwarder)
                 foreach (var batch in batches) batch.Outcome.TrySetException(e);
                 throw;
             }
+
+            // The clients that were just answered are about to send again. They would otherwise wait for a whole request.
+            if (batches.Count + _waiting.Count > 1) await Services.Cluster.DelayAsync(GatherMilliseconds).ConfigureAwait(false);
         }
 
         return true;
