@@ -21,6 +21,29 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
     [InlineData("MSET a ab b c; BITOP OR c a b; COPY c d; GET d", "Bulk cb")]
     public void Last_reply_should_be_as_in_Redis(string commands, string reply) => Assert.Equal(reply, Client.Run(commands).Split("; ")[^1]);
 
+    [Theory]
+    [InlineData("GET job", 1, "Bulk 1, Integer -1")]
+    [InlineData("SET job 2", 2, "Bulk 2, Integer -1")]
+    [InlineData("EXPIREAT job 9999999999", 2, "Bulk 1, Integer 9999999999")]
+    [InlineData("DEL job", 2, "Null, Integer -2")]
+    public void Script_should_run_again_only_if_an_undeclared_key_has_changed(string change, int expectedRuns, string reply)
+    {
+        var runs = 0;
+        var script = Script(async run =>
+        {
+            if (run.View is not null) runs++;
+            await CallAsync(run, "INCR queue");
+            var seen = RespValue.Array(await CallAsync(run, "GET job"), await CallAsync(run, "EXPIRETIME job"));
+            await CallAsync(run, "SET job 1");
+            return seen;
+        });
+        Client.Wait(Client.SendAsync(script, "EVAL", "script", "1", "queue"));
+        Other.Run(change);
+        runs = 0;
+
+        Assert.Equal(($"Array [{reply}]", expectedRuns), (Client.Wait(Client.SendAsync(script, "EVAL", "script", "1", "queue")), runs));
+    }
+
     [Fact]
     public void Concurrent_MSETs_should_not_interleave()
     {

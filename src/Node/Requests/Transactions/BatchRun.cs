@@ -5,11 +5,12 @@ namespace AkkaKv.Node;
 /// <summary>One run of a batch of transactions, in order, on the keys that have been loaded. It collects their reads and writes.</summary>
 /// <param name="loaded">The keys that the attempt has read.</param>
 /// <param name="pages">The pages that the attempt has loaded. They need no validation, because their head has their checksums.</param>
+/// <param name="recent">The guesses for all other keys.</param>
 /// <param name="ring">The ring.</param>
 /// <param name="now">Unix time in milliseconds.</param>
 internal sealed class BatchRun(
-    IReadOnlyDictionary<ReadOnlyMemory<byte>, KeyRead> loaded, IReadOnlyDictionary<ReadOnlyMemory<byte>, StoredValue?> pages, Ring ring,
-    long now)
+    IReadOnlyDictionary<ReadOnlyMemory<byte>, KeyRead> loaded, IReadOnlyDictionary<ReadOnlyMemory<byte>, StoredValue?> pages,
+    RecentValues recent, Ring ring, long now)
 {
     private bool _hasGuessedRevision;
     private int _writtenPages;
@@ -21,8 +22,8 @@ internal sealed class BatchRun(
     /// <summary>The keys on whose stored state the run depends.</summary>
     public HashSet<ReadOnlyMemory<byte>> Reads { get; } = new(KeyComparer.Instance);
 
-    /// <summary>The reads that were not loaded, and were assumed to be missing.</summary>
-    public List<ReadOnlyMemory<byte>> Guessed { get; } = [];
+    /// <summary>The reads that were not loaded, with the values that were assumed for them.</summary>
+    public Dictionary<ReadOnlyMemory<byte>, StoredValue?> Guessed { get; } = new(KeyComparer.Instance);
 
     /// <summary>Each written key's last value, and the number of transactions that wrote it.</summary>
     public Dictionary<ReadOnlyMemory<byte>, (StoredValue? Value, uint Changes)> Writes { get; } = new(KeyComparer.Instance);
@@ -48,7 +49,7 @@ internal sealed class BatchRun(
 
     /// <summary>True if the run would be the same now that the <see cref="Guessed"/> keys are loaded.</summary>
     public bool HasGuessedRight =>
-        !_hasGuessedRevision && RequestedPages.Count == 0 && Guessed.TrueForAll(key => loaded[key].Value is null);
+        !_hasGuessedRevision && RequestedPages.Count == 0 && Guessed.All(guess => AreEqual(guess.Value, loaded[guess.Key].Value));
 
     public async ValueTask RunAsync(Transaction transaction)
     {
@@ -58,7 +59,9 @@ internal sealed class BatchRun(
         Failures.Add(view.Failure);
     }
 
-    public StoredValue? Get(ReadOnlyMemory<byte> key) => Writes.TryGetValue(key, out var write) ? write.Value : Stored(key)?.Value;
+    public StoredValue? Get(ReadOnlyMemory<byte> key) => Writes.TryGetValue(key, out var write) ? write.Value
+        : Stored(key) is { } read ? read.Value
+        : Guessed[key];
 
     /// <summary>Null if the key has not been loaded.</summary>
     public KeyRead? Read(ReadOnlyMemory<byte> key)
@@ -85,10 +88,14 @@ internal sealed class BatchRun(
         else RequestedPages.Add(key);
     }
 
+    private static bool AreEqual(StoredValue? guess, StoredValue? stored) => guess is null || stored is null
+        ? guess == stored
+        : guess.Bytes.Span.SequenceEqual(stored.Bytes.Span) && guess with { Bytes = stored.Bytes } == stored;
+
     private KeyRead? Stored(ReadOnlyMemory<byte> key)
     {
         var read = loaded.GetValueOrDefault(key);
-        if (Reads.Add(key) && read is null) Guessed.Add(key);
+        if (Reads.Add(key) && read is null) Guessed.Add(key, recent.Find(key));
         return read;
     }
 }

@@ -115,7 +115,8 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private async ValueTask RunBodiesAsync()
     {
-        Run = new BatchRun(_loaded, _pages, Environment.Cluster.Ring!, Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var now = Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        Run = new BatchRun(_loaded, _pages, services.Recent, Environment.Cluster.Ring!, now);
         for (var i = 0; i < batch.Count && Failure is null; i++)
         {
             await Run.RunAsync(batch[i].Transaction).ConfigureAwait(false);
@@ -123,7 +124,8 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         }
 
         var pages = StepSender.ForEachAsync([.. Run.RequestedPages], LoadPageAsync);
-        await StepSender.ForEachAsync(Run.Guessed, LoadAsync).ConfigureAwait(false);
+        await StepSender.ForEachAsync([.. Run.Guessed.Keys], LoadAsync).ConfigureAwait(false);
+        foreach (var key in Run.Guessed.Keys) services.Recent.Update(key, _loaded.GetValueOrDefault(key)?.Value);
         await pages.ConfigureAwait(false);
     }
 
@@ -178,11 +180,22 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         }
         else
         {
-            foreach (var (key, (value, _)) in run.Writes) services.Pages.Update(key, value);
+            CacheWrites(run);
             for (var i = 0; i < batch.Count; i++) batch[i].SetResult(run.Failures[i]);
             if (_decision is null) return;
             var resolving = services.Steps.ResolveAsync([.. _staged], _decision.Attempt, isCommitted: true, Environment.DefaultDeadline);
             if (!await resolving.ConfigureAwait(false)) _decision.IsAbandoned = true;
+        }
+    }
+
+    /// <summary>Brief transactions declare their keys, so they need no guesses.</summary>
+    private void CacheWrites(BatchRun run)
+    {
+        var isBrief = batch.All(static member => member.Transaction.IsBrief);
+        foreach (var (key, (value, _)) in run.Writes)
+        {
+            services.Pages.Update(key, value);
+            if (!isBrief) services.Recent.Update(key, value);
         }
     }
 

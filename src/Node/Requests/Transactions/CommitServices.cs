@@ -15,6 +15,8 @@ internal sealed class CommitServices(TransactionEnvironment environment, StepSen
 
     public ContendedKeys Contended { get; } = new(environment);
 
+    public RecentValues Recent { get; } = new();
+
     public PageCache Pages { get; } = new(environment.Collections);
 
     /// <summary>The size of the values that running attempts have read or will write.</summary>

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The keys during one run of a transaction's body. A key that has not been loaded appears to be missing.</summary>
+/// <summary>The keys during one run of a transaction's body. A key that has not been loaded has a guessed value, or none.</summary>
 internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
 {
     private static readonly KeyRead _missing = new(0);
