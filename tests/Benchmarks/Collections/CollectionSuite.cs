@@ -139,7 +139,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
         var (killedAfter, restartedAfter) = (options.SteadyMinutes / 3, options.SteadyMinutes / 2);
         for (var minute = 1; minute <= options.SteadyMinutes; minute++)
         {
-            var result = await BullMqLoad.RunAsync(PortsOf(nodes)[..^1], seconds: 60, options.Rate, stop);
+            var result = await BullMqLoad.RunAsync(PortsOf(nodes)[..1], seconds: 60, options.Rate, stop);
             await steady.RecordAsync(minute, result.P50, result.P99, result.Failure);
             if (minute == killedAfter) await nodes.KillAsync(nodes.Nodes[^1]);
             if (minute == restartedAfter && killedAfter > 0) nodes.Start(nodes.Nodes[^1]);

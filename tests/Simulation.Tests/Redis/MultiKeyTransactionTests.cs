@@ -44,6 +44,20 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
         Assert.Equal(($"Array [{reply}]", expectedRuns), (Client.Wait(Client.SendAsync(script, "EVAL", "script", "1", "queue")), runs));
     }
 
+    [Theory]
+    [InlineData("SET a 1")]
+    [InlineData("MSET a 1 b 1")]
+    public void Write_should_get_a_new_stamp_if_the_clock_is_set_back_meanwhile(string command)
+    {
+        var writes = 0;
+        Server.Refuse = RefuseFirstWrite;
+        Cluster.Simulation.InterceptStep = (_, step, send) => RefuseFirstWrite(step) is { } refusal ? Task.FromResult(refusal) : send(step);
+
+        Assert.Equal("Status OK; Bulk 1", Client.Run($"{command}; GET a"));
+
+        ClientReply? RefuseFirstWrite(IProtocolMessage request) => request is WriteRequest && writes++ == 0 ? RegisterWriters.StampAhead : null;
+    }
+
     [Fact]
     public void Concurrent_MSETs_should_not_interleave()
     {

@@ -81,7 +81,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
             while (_first is not null)
             {
                 if (_failures == 0) _failingSince = Cluster.Time.GetTimestamp();
-                var failure = await AttemptAsync().ConfigureAwait(false);
+                var failure = await AttemptAsync().ConfigureAwait(false) is { } cause ? NodeWriter.Interpret(cause) : null;
                 queues.LargeValues.Release(ref _shareBytes);
                 if (failure is not null) DiscardResults();
 

@@ -47,6 +47,9 @@ internal sealed class RegisterWriters(TimeProvider time)
         return version.WriteId.Number <= written + MaximumLead ? Math.Max(written, version.WriteId.Number) : written;
     }
 
+    public static BadRequest StampAhead { get; } =
+        new("The write ID's timestamp is more than a day in the future. Correct the client's clock.");
+
     /// <summary>Returns an error if a client's stamp for a strong key is too far in the future; otherwise null.</summary>
     public RequestFailure? Validate(IProtocolMessage request, Ring ring) =>
         request is WriteRequest { WriteId: { } id } write && ValidateLead(id, time) is { } failure
@@ -56,9 +59,7 @@ internal sealed class RegisterWriters(TimeProvider time)
 
     /// <summary>Returns an error if a stamp is too far in the future; otherwise null.</summary>
     public static RequestFailure? ValidateLead(WriteId id, TimeProvider time) =>
-        IsTooFarAhead(id.Number, time.GetUtcNow().ToUnixTimeMilliseconds())
-            ? new BadRequest("The write ID's timestamp is more than a day in the future. Correct the client's clock.")
-            : null;
+        IsTooFarAhead(id.Number, time.GetUtcNow().ToUnixTimeMilliseconds()) ? StampAhead : null;
 
     /// <param name="stamp">The stamp.</param>
     /// <param name="now">Unix time in milliseconds.</param>

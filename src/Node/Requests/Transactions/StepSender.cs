@@ -50,6 +50,7 @@ internal sealed class StepSender(TransactionEnvironment environment)
             var reply = await cluster.SendAsync(attempt).ConfigureAwait(false);
             if (reply is not RequestFailure { Outcome: not AttemptOutcome.Final } failure) return reply;
 
+            failure = NodeWriter.Interpret(failure);
             var isRestamped = failure is StaleWrite && !id.IsRetry;
             if (isRestamped) id = _writer.Next(above: ((StaleWrite)failure).Stamp);
             else if (failure is RequestTimeout) id = id.AsRetry();
