@@ -83,6 +83,9 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     public int Database { get; set; }
 
+    /// <summary>True once a script or transaction has had to move from a key's queue to the transaction engine.</summary>
+    public bool HasUsedSeveralKeys { get; set; }
+
     public PendingTransaction Transaction { get; } = new();
 
     public CommandPipeline Pipeline => field ??= new(this);

@@ -59,6 +59,17 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
     }
 
     [Fact]
+    public void Later_scripts_on_several_keys_should_not_start_in_the_queue_of_one()
+    {
+        var runs = 0;
+        var script = Script(run => CallAsync(run, $"MSET a {++runs} b 1"));
+
+        for (var call = 0; call < 3; call++) Client.Wait(Client.SendAsync(script, "EVAL", "script", "2", "a", "b"));
+
+        Assert.Equal("Bulk 4", Client.Run("GET a"));
+    }
+
+    [Fact]
     public void Concurrent_MSETs_should_not_interleave()
     {
         for (var round = 0; round < 30; round++)

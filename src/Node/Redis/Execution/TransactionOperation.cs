@@ -73,7 +73,12 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
             }
 
             if (run is null) return reply;
-            if (run.NeedsSeveralKeys && CanMove()) return await MultiKeyTransaction.RunAsync(call, session.Services).ConfigureAwait(false);
+            if (run.NeedsSeveralKeys && CanMove())
+            {
+                session.HasUsedSeveralKeys = true;
+                return await MultiKeyTransaction.RunAsync(call, session.Services).ConfigureAwait(false);
+            }
+
             if (run.WantedKey is null) return run.Error ?? await run.RunDeferredAsync(reply).ConfigureAwait(false);
             key = run.WantedKey;
         }

@@ -123,7 +123,8 @@ internal sealed class CommandPipeline(RedisSession session)
     /// <summary>Returns the longest batch at the front of the queue; null if the first call should run alone.</summary>
     private MultiKeyTransaction? CollectBatch()
     {
-        if (_waiting.Count < SmallestBatch || !Services.HasTransactions || MayReorder(_waiting.Peek().Call)) return null;
+        var smallest = _waiting.Peek().Call.ExpectsSeveralKeys ? 2 : SmallestBatch;
+        if (_waiting.Count < smallest || !Services.HasTransactions || MayReorder(_waiting.Peek().Call)) return null;
         var (batch, steps, previous) = (new MultiKeyTransaction(Services), 0, default(DataCall));
         foreach (var waiting in _waiting)
         {
@@ -134,7 +135,7 @@ internal sealed class CommandPipeline(RedisSession session)
             previous = waiting.Call;
         }
 
-        return steps >= SmallestBatch ? batch : null;
+        return steps >= smallest ? batch : null;
     }
 
     /// <summary>The calls stay in the queue until they have a reply.</summary>

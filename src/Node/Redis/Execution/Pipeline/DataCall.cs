@@ -11,6 +11,9 @@ internal abstract class DataCall
 
     public virtual bool CanJoinBatch => true;
 
+    /// <summary>True if the call will probably be a transaction even if it runs alone.</summary>
+    public virtual bool ExpectsSeveralKeys => false;
+
     /// <summary>The stored keys that the call names. A script may use others.</summary>
     public abstract IEnumerable<KeyUse> Keys { get; }
 
@@ -73,6 +76,9 @@ internal sealed class ScriptCall(RedisSession session, ScriptCommand script, Com
 
     public override bool IsQueuedAtOnce => ScriptCommand.DeclaredKeys(arguments) == 1;
 
+    /// <summary>A script may declare keys that it does not use, so the connection's earlier calls count too.</summary>
+    public override bool ExpectsSeveralKeys => session.HasUsedSeveralKeys && ScriptCommand.DeclaredKeys(arguments) > 1;
+
     public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, script, arguments);
 
     public override IReadOnlyList<QueuedCommand> Commands => [new(script, arguments)];
@@ -80,7 +86,12 @@ internal sealed class ScriptCall(RedisSession session, ScriptCommand script, Com
     public override TransactionPlan ToPlan() =>
         new(session, session.Database, script.MayWrite, run => run.RunScriptAsync(script, arguments)) { HasScript = true };
 
+    public override ValueTask<RespValue> RunAsync() =>
+        ExpectsSeveralKeys && new MultiKeyTransaction(session.Services) is var transaction && transaction.TryAdd(this)
+            ? transaction.RunAsync(fallback: RunInQueueAsync)
+            : RunInQueueAsync();
+
     /// <summary>Loading the first declared key in advance saves a run. It counts only if the script touches it.</summary>
-    public override ValueTask<RespValue> RunAsync() => TransactionOperation.RunAsync(
+    private ValueTask<RespValue> RunInQueueAsync() => TransactionOperation.RunAsync(
         this, ScriptCommand.DeclaredKeys(arguments) > 0 ? new(session.Database, session.StoredKey(arguments[3].Span)) : null);
 }
