@@ -31,7 +31,8 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private long _pageBytes;
     private long _writeBytes;
 
-    public static TransactionAborted Contended { get; } = new("its keys were in use by other requests until its timeout");
+    public static TransactionAborted Contended { get; } = new(
+        "its keys were in use until its timeout, by other requests or by a transaction that lacks replicas (see `akkakv status`)");
 
     private static TransactionAborted TimedOut { get; } = new("the replicas of its keys did not respond before its timeout");
 
