@@ -128,7 +128,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");
         _parts.Reclaim.Compaction.Attach(
             new MemberActors(Context.System, peers.Addresses, ReclaimActor.Path, ReclaimActor.ResponseTimeout).AskAsync);
-        Context.ActorOf(ReclaimActor.Props(node, disk, _parts.Reclaim, repair.Purge), "reclaim");
+        Context.ActorOf(ReclaimActor.Props(node, disk, _parts.Reclaim, repair.Purge, _parts.Background), "reclaim");
 
         var streams = new NodeStreams(node, disk, peers, _parts.Background, repair, replicas.AskAsync);
         var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, _parts.Repairs), "changes");

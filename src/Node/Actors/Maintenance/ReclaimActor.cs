@@ -30,10 +30,10 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
     private Task _purging = Task.CompletedTask;
     private ForcedCompaction? _compaction;
 
-    public ReclaimActor(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge)
+    public ReclaimActor(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge, BackgroundScheduler background)
     {
         (_node, _disk, _reclaim, _purge) = (node, disk, reclaim, purge);
-        _scheduler = new PurgeScheduler(node, reclaim.Space, reclaim.Blockers, purge);
+        _scheduler = new PurgeScheduler(node, reclaim.Space, reclaim.Blockers, purge, background);
         Receive<Tick>(_ => OnTick());
         Receive<CompactionQuery>(OnQuery);
     }
@@ -41,8 +41,8 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge) =>
-        Akka.Actor.Props.Create(() => new ReclaimActor(node, disk, reclaim, purge));
+    public static Props Props(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge, BackgroundScheduler background) =>
+        Akka.Actor.Props.Create(() => new ReclaimActor(node, disk, reclaim, purge, background));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();

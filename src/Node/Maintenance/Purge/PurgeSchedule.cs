@@ -30,6 +30,12 @@ internal sealed class PurgeSchedule(long intervalMilliseconds, long startedAt)
     /// <summary>The approximate size of a tombstone with its key.</summary>
     private const long TombstoneBytes = 100;
 
+    /// <summary>A node serves the purges of about this many leaders.</summary>
+    private const int LeadersPerNode = 3;
+
+    /// <summary>Purges must keep up with deletions, so the pauses of a pass over all partitions take at most this many intervals.</summary>
+    private const int PauseIntervalsPerPass = 3;
+
     private readonly Dictionary<TokenRange, Attempt> _attempts = [];
 
     /// <summary>Why the latest purge of a partition that still needs one did not finish; null if there is no such partition.</summary>
@@ -72,6 +78,13 @@ internal sealed class PurgeSchedule(long intervalMilliseconds, long startedAt)
         var setbacks = isSetback ? SetbacksOf(_attempts.GetValueOrDefault(partition), records) + 1 : 0;
         _attempts[partition] = new Attempt(now, records, setbacks, result.BlockedBy);
     }
+
+    /// <summary>The pause after a purge. Deletions spread evenly, so all partitions become due together.</summary>
+    /// <param name="elapsedMilliseconds">The duration of the purge.</param>
+    /// <param name="share">The fraction of a node's time that purges should take.</param>
+    /// <param name="partitions">The number of partitions that this node leads.</param>
+    public TimeSpan PauseAfter(long elapsedMilliseconds, double share, int partitions) => TimeSpan.FromMilliseconds(
+        Math.Min(LeadersPerNode * elapsedMilliseconds * (1 - share) / share, PauseIntervalsPerPass * intervalMilliseconds / partitions));
 
     /// <summary>Forgets the partitions that this node no longer leads.</summary>
     public void Retain(IEnumerable<TokenRange> partitions)

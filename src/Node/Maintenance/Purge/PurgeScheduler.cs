@@ -6,7 +6,8 @@ namespace AkkaKv.Node;
 /// Purges the partitions whose first owner is this node when their tombstones and expired records have accumulated
 /// (<see cref="PurgeSchedule"/>). It needs no singleton or journal, and keeps no durable state. Allows one caller at a time.
 /// </summary>
-internal sealed class PurgeScheduler(NodeContext node, SpaceMonitor space, PurgeBlockers blockers, NodePurge purge)
+internal sealed class PurgeScheduler(
+    NodeContext node, SpaceMonitor space, PurgeBlockers blockers, NodePurge purge, BackgroundScheduler background)
 {
     private readonly long _interval = (long)node.Settings.Reclaim.PurgeInterval.TotalMilliseconds;
     private readonly PurgeSchedule _schedule = new(
@@ -44,8 +45,11 @@ internal sealed class PurgeScheduler(NodeContext node, SpaceMonitor space, Purge
             var estimate = isClean ? new SpaceEstimate() : space.Estimate(range);
             if (!_schedule.IsDue(range, estimate, Now)) continue;
             if (!CanPurge(ring)) break;
+            var startedAt = Now;
             _schedule.Record(range, estimate, await purge.RunAsync(partition, PurgeScope.All, cancellation).ConfigureAwait(false), Now);
             blockers.LatestFailure = _schedule.BlockedBy;
+            var pause = _schedule.PauseAfter(Now - startedAt, background.ShareOf(WorkClass.Repair), partitions.Count);
+            await Task.Delay(pause, node.Time, cancellation).ConfigureAwait(false);
         }
 
         blockers.LatestFailure = _schedule.BlockedBy;

@@ -13,6 +13,13 @@ public sealed class PurgeScheduleTests
     private long _now;
 
     [Theory]
+    [InlineData(100, 1.0, 0)]
+    [InlineData(100, 0.25, 900)]
+    [InlineData(60_000, 0.25, 2_000)]
+    public void Pause_should_grow_with_the_client_load_but_let_purges_keep_up(long elapsed, double share, int expected) =>
+        Assert.Equal(TimeSpan.FromMilliseconds(expected), _schedule.PauseAfter(elapsed, share, partitions: 90));
+
+    [Theory]
     [InlineData(0, 0, 0, 0, false)]
     [InlineData(1000, 0, 0, 1_000_000, false)]
     [InlineData(1000, 499, 0, 1_000_000, false)]
