@@ -76,6 +76,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
                 Meters = node.Meters,
                 Coordinators = traffic.Loops.Length,
+                PromiseCacheBytes = disk.Memory.PromiseCacheBytes,
                 PartitionPromises = path.PartitionPromises,
                 Process = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)) | 1,
                 IsBehind = replica => disk.Hints.HoldsFor(replica) || peers.IsSilent(replica),

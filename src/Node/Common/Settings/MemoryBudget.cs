@@ -14,6 +14,8 @@ internal sealed record MemoryBudget
     /// <summary>The code, the JIT compiler's data and the thread stacks of a node under load.</summary>
     public const long RuntimeBytes = 144 * MiB;
 
+    public const long PromiseCacheLimitBytes = 64 * MiB;
+
     private const long MiB = 1 << 20;
     private const long FullMemtableBytes = 64 * MiB;
     private const long MinimumCacheBytes = 8 * MiB;
@@ -56,6 +58,9 @@ internal sealed record MemoryBudget
 
     /// <summary>The part of the heap that caches the pages of Redis collections.</summary>
     public long PageCacheBytes => HeapBytes / 8;
+
+    /// <summary>The part of the heap that caches the promises of strong keys.</summary>
+    public long PromiseCacheBytes => Math.Min(HeapBytes / 8, PromiseCacheLimitBytes);
 
     public long LeafBytes { get; }
 

@@ -57,10 +57,7 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     public ulong MinimumFencingToken { get; init; }
 
     /// <summary>The memory limit of <see cref="RegisterPromises"/>.</summary>
-    public long PromisedBytesLimit { get; init; } = NodePromisedBytes;
-
-    /// <summary>The total <see cref="PromisedBytesLimit"/> of a node's coordinators.</summary>
-    public const long NodePromisedBytes = 64 * 1024 * 1024;
+    public long PromisedBytesLimit { get; init; } = MemoryBudget.PromiseCacheLimitBytes;
 }
 
 /// <summary>

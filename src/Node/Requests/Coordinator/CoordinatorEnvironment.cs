@@ -72,6 +72,9 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>The number of coordinators on this node, which share its memory limits.</summary>
     public int Coordinators { get; init; } = 1;
 
+    /// <summary>The node's memory for <see cref="RegisterPromises"/>.</summary>
+    public long PromiseCacheBytes { get; init; } = MemoryBudget.PromiseCacheLimitBytes;
+
     /// <summary>The promises for new strong keys, which this node's coordinators share.</summary>
     public PartitionPromises PartitionPromises { get; init; } = new();
 
@@ -85,7 +88,7 @@ internal sealed record CoordinatorEnvironment(
         RecoverIntent = RecoverIntent,
         PartitionPromises = PartitionPromises,
         MinimumFencingToken = MinimumFencingToken,
-        PromisedBytesLimit = RegisterEnvironment.NodePromisedBytes / Coordinators,
+        PromisedBytesLimit = PromiseCacheBytes / Coordinators,
         HintAfterMilliseconds = HintAfterMilliseconds,
         HedgeAfterMilliseconds = HedgeAfterMilliseconds,
     };

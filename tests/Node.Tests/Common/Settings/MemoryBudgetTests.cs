@@ -5,6 +5,12 @@ public sealed class MemoryBudgetTests
     private const long MiB = 1 << 20;
 
     [Theory]
+    [InlineData("512MiB", 12)]
+    [InlineData("16GiB", 64)]
+    public void Promise_cache_should_follow_the_budget(string total, long expected) =>
+        Assert.Equal(expected * MiB, Budget($"memory = {total}", 1).PromiseCacheBytes);
+
+    [Theory]
     [InlineData(128, 256)]
     [InlineData(512, 384)]
     [InlineData(2_048, 1_024)]
