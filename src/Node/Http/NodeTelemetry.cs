@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
@@ -11,6 +12,12 @@ internal static class NodeTelemetry
 
     private const string StorageMeter = "AkkaKv.Storage";
     private const string RuntimeMeter = "System.Runtime";
+
+    /// <summary>The SDK allocates room for each instrument's series in advance. Its default of 2,000 takes 19 MB for all of them.</summary>
+    private const int SeriesLimit = 256;
+
+    /// <summary>The instruments that can have a series for each member, and therefore keep the default.</summary>
+    private static readonly string[] _perMemberPrefixes = ["akkakv.lane.", "akkakv.hints."];
 
     /// <summary>Registers the exporters that the settings enable.</summary>
     public static void Add(IServiceCollection services, NodeSettings settings)
@@ -38,7 +45,7 @@ internal static class NodeTelemetry
         services.ConfigureOpenTelemetryMeterProvider((provider, metrics) =>
         {
             var own = provider.GetRequiredService<NodeMeters>();
-            metrics.AddView(instrument => own.BelongsToAnotherNode(instrument.Meter) ? MetricStreamConfiguration.Drop : null);
+            metrics.AddView(instrument => own.BelongsToAnotherNode(instrument.Meter) ? MetricStreamConfiguration.Drop : ViewOf(instrument));
         });
     }
 
@@ -47,4 +54,9 @@ internal static class NodeTelemetry
     {
         if (settings.Telemetry.HasPrometheus) app.MapPrometheusScrapingEndpoint(PrometheusPath).Guard();
     }
+
+    private static MetricStreamConfiguration? ViewOf(Instrument instrument) =>
+        Array.Exists(_perMemberPrefixes, prefix => instrument.Name.StartsWith(prefix, StringComparison.Ordinal))
+            ? null
+            : new MetricStreamConfiguration { CardinalityLimit = SeriesLimit };
 }
