@@ -29,7 +29,10 @@ internal enum AccessRight
 }
 
 /// <summary>A right to the keys that begin with a prefix. The empty prefix matches all keys.</summary>
-internal sealed record AccessGrant(ImmutableArray<byte> Prefix, AccessRight Right);
+internal sealed record AccessGrant(ImmutableArray<byte> Prefix, AccessRight Right)
+{
+    public bool Allows(AccessRight right, ReadOnlySpan<byte> key) => Right >= right && key.StartsWith(Prefix.AsSpan());
+}
 
 /// <summary>A password hashed with PBKDF2-HMAC-SHA256 (RFC 8018).</summary>
 internal sealed record PasswordHash(int Iterations, ImmutableArray<byte> Salt, ImmutableArray<byte> Hash)

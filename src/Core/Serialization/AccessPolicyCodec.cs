@@ -36,17 +36,18 @@ internal static class AccessPolicyCodec
         return new AccessPolicy((AccessMode)wire.Mode, [.. wire.Users.Select(FromWire)]);
     }
 
+    public static Wire.AccessGrant ToWire(AccessGrant grant) =>
+        new() { Prefix = UnsafeByteOperations.UnsafeWrap(grant.Prefix.AsMemory()), Right = (uint)grant.Right };
+
+    public static AccessGrant FromWire(Wire.AccessGrant grant) => new([.. grant.Prefix.Span], (AccessRight)grant.Right);
+
     private static Wire.AccessUser ToWire(AccessUser user) => new()
     {
         Name = user.Name,
         Iterations = (uint)user.Password.Iterations,
         Salt = ByteString.CopyFrom(user.Password.Salt.AsSpan()),
         Hash = ByteString.CopyFrom(user.Password.Hash.AsSpan()),
-        Grants =
-        {
-            user.Grants.Select(
-                grant => new Wire.AccessGrant { Prefix = ByteString.CopyFrom(grant.Prefix.AsSpan()), Right = (uint)grant.Right }),
-        },
+        Grants = { user.Grants.Select(ToWire) },
     };
 
     private static AccessUser FromWire(Wire.AccessUser wire)
@@ -65,7 +66,7 @@ internal static class AccessPolicyCodec
         return new AccessUser(
             wire.Name,
             new PasswordHash((int)wire.Iterations, [.. wire.Salt.Span], [.. wire.Hash.Span]),
-            [.. wire.Grants.Select(grant => new AccessGrant([.. grant.Prefix.Span], (AccessRight)grant.Right))]);
+            [.. wire.Grants.Select(FromWire)]);
     }
 
     private static bool IsValid(Wire.AccessGrant grant) =>

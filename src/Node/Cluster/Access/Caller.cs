@@ -54,7 +54,7 @@ internal sealed class Caller
     {
         foreach (var grant in Grants)
         {
-            if (grant.Right >= right && key.StartsWith(grant.Prefix.AsSpan())) return true;
+            if (grant.Allows(right, key)) return true;
         }
 
         return false;

@@ -4,18 +4,20 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>Stands for a connection to another node, with the rights that its user has there.</summary>
-internal sealed class DelegatedConnection(IReadOnlyList<Wire.AccessGrant> grants) : IRedisConnection
+internal sealed class DelegatedConnection(IEnumerable<Wire.AccessGrant> grants) : IRedisConnection
 {
     private static readonly Forbidden _denied = new("The user has no right to the key.");
+
+    private readonly AccessGrant[] _grants = [.. grants.Select(AccessPolicyCodec.FromWire)];
 
     /// <summary>Set by a failed check, which the client's node must repeat for its audit log.</summary>
     public bool WasDenied { get; set; }
 
     public RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right)
     {
-        for (var i = 0; i < grants.Count; i++)
+        foreach (var grant in _grants)
         {
-            if (grants[i].Right >= (uint)right && key.StartsWith(grants[i].Prefix.Span)) return null;
+            if (grant.Allows(right, key)) return null;
         }
 
         WasDenied = true;

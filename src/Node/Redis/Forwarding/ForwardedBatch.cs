@@ -14,7 +14,7 @@ internal sealed class ForwardedBatch(RedisSession session) : ICallBatch
     public Wire.ForwardedPipeline Request { get; } = new()
     {
         Database = (uint)session.Database,
-        Grants = { session.Connection.DelegateRights().Select(ForwardingCodec.ToWire) },
+        Grants = { session.Connection.DelegateRights().Select(AccessPolicyCodec.ToWire) },
     };
 
     /// <summary>The keys that the calls name.</summary>

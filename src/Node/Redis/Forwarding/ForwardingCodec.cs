@@ -12,9 +12,6 @@ internal static class ForwardingCodec
     public static ulong HashSettings(RedisServices services) =>
         services.Prefixes.Aggregate((ulong)services.Cluster.ValueBytesLimit, (hash, next) => XxHash3.HashToUInt64(next.Span, (long)hash));
 
-    public static Wire.AccessGrant ToWire(AccessGrant grant) =>
-        new() { Prefix = UnsafeByteOperations.UnsafeWrap(grant.Prefix.AsMemory()), Right = (uint)grant.Right };
-
     /// <summary>Null if the call depends on its connection.</summary>
     public static Wire.ForwardedCall? ToWire(DataCall call) => call.CanJoinBatch && call.Commands.All(CanForward)
         ? new() { IsExec = call is ExecCall, Commands = { call.Commands.Select(queued => ToWire(queued.Arguments)) } }
