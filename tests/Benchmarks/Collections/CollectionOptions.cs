@@ -6,13 +6,14 @@ namespace AkkaKv.Benchmarks;
 internal sealed record CollectionOptions
 {
     public const string Usage = """
-        collections [--rounds N] [--seconds N] [--warm-up N] [--release PATH] [--steady MINUTES] [--rate N] [--json FILE] [--directory DIR]
+        collections [--rounds N] [--seconds N] [--warm-up N] [--release PATH] [--steady MINUTES] [--rate N] [--memory MIB] [--json FILE] [--directory DIR]
           --rounds     Number of rounds; each system runs each workload once per round (default 3)
           --seconds    Measurement time (default 5)
           --warm-up    Seconds of each kind of load on AkkaKv before its first round (default 20)
           --release    Also measure HGET on another build (akkakv.dll or akkakv)
           --steady     Instead, run BullMQ for this long, with a node down for the third sixth of the time
           --rate       Jobs per second for --steady (default 500)
+          --memory     Instead, check that collections of a million elements stay within this memory budget
           --json       Also write the results to a JSON file
           --directory  Data directory (default: the temporary directory)
         """;
@@ -29,6 +30,8 @@ internal sealed record CollectionOptions
 
     public int Rate { get; init; } = 500;
 
+    public int BudgetMebibytes { get; init; }
+
     public string? JsonFile { get; init; }
 
     public string Directory { get; init; } = Path.GetTempPath();
@@ -41,6 +44,7 @@ internal sealed record CollectionOptions
         ["--release", var path] => options with { ReleaseProgram = ExistingFile(path) },
         ["--steady", var text] => options with { SteadyMinutes = Number(text) },
         ["--rate", var text] => options with { Rate = Number(text) },
+        ["--memory", var text] => options with { BudgetMebibytes = Number(text), Rounds = 1 },
         ["--json", var file] => options with { JsonFile = file },
         ["--directory", var directory] => options with { Directory = directory },
         _ => throw new ArgumentException($"Unknown or incomplete option {pair[0]}.\n{Usage}"),

@@ -4,12 +4,12 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Compares lists, sorted sets, hashes and BullMQ with Valkey and Kvrocks, or checks that BullMQ reaches a steady state.</summary>
+/// <summary>Compares lists, sorted sets, hashes and BullMQ with Valkey and Kvrocks, or checks the resources that they use.</summary>
 internal sealed class CollectionSuite(CollectionOptions options, Report report, string folder, CancellationToken stop)
 {
     private const string Table = "Collections", AkkaKv = "AkkaKv", Release = "AkkaKv release", Valkey = "Valkey", Kvrocks = "Kvrocks";
     private const string Local = "AkkaKv without forwarding";
-    private const int Connections = 64, Backlog = 500_000, ReadFields = 5_000;
+    private const int Connections = 64, Backlog = 500_000, ReadFields = 5_000, Large = 1_000_000;
 
     /// <summary>Each run starts a new worker, which takes a while to reach its rate.</summary>
     private const int ShortestJobSeconds = 12;
@@ -24,11 +24,14 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
 
     public static Task<int> RunAsync(CollectionOptions options)
     {
-        var isSteady = options.SteadyMinutes > 0;
-        var report = new Report(new ReportHead([Table], isSteady ? [AkkaKv] : [AkkaKv, Local, Release, Valkey, Kvrocks], options.Rounds, options));
+        var isAlone = options.SteadyMinutes > 0 || options.BudgetMebibytes > 0;
+        var report = new Report(new ReportHead([Table], isAlone ? [AkkaKv] : [AkkaKv, Local, Release, Valkey, Kvrocks], options.Rounds, options));
         var folder = SuiteRun.FolderIn(options.Directory);
         return SuiteRun.RunAsync(report, folder, options.JsonFile, stop =>
-            new CollectionSuite(options, report, folder, stop) is var suite && isSteady ? suite.RunSteadyAsync() : suite.CompareAsync());
+        {
+            var suite = new CollectionSuite(options, report, folder, stop);
+            return options.SteadyMinutes > 0 ? suite.RunSteadyAsync() : options.BudgetMebibytes > 0 ? suite.CheckBudgetAsync() : suite.CompareAsync();
+        });
     }
 
     private static int[] PortsOf(AkkaKvServers servers) => [.. servers.Nodes.Select(node => node.RedisPort!.Value)];
@@ -57,7 +60,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
         await MeasureWritesAsync("RPOP", ["RPOP", "list"]);
         foreach (var write in new[] { SetField, SetScore })
         {
-            foreach (var size in new[] { 1_000_000, 1_000 })
+            foreach (var size in new[] { Large, 1_000 })
             {
                 await FillAsync(write(size), size);
                 await MeasureWritesAsync($"{write(size)[0]}, {size:N0} elements", write(size), size);
@@ -129,6 +132,22 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
             var rate = await run(target, options.Seconds);
             await Console.Error.WriteLineAsync($"{target.System}, {name}: {Report.Text(rate)} per second");
             report.Add(Table, target.System, new Figure(name, rate, "ops/s", MoreIsBetter: true));
+        }
+    }
+
+    /// <summary>Fills one collection of each type in the same cluster, and changes it at random.</summary>
+    private async Task CheckBudgetAsync()
+    {
+        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, $"memory = {options.BudgetMebibytes}MiB"), folder, stop);
+        _targets.Add(new(AkkaKv, PortsOf(nodes)));
+        foreach (var write in new[] { Push("list"), ["SADD", "set", "member:__rand_int__"], SetField(Large), SetScore(Large), ["XADD", "stream", "*", "field", "__data__"] })
+        {
+            await (write[0] == "XADD" ? ValkeyBenchmark.RepeatAsync(_targets[0].Port, Large, write, stop) : FillAsync(write, Large));
+            await MeasureWritesAsync(write[0], write, Large);
+            var peak = nodes.Nodes.Max(node => nodes.ProcessOf(node).PeakMemoryBytes) >> 20;
+            await Console.Error.WriteLineAsync($"Peak memory: {peak} MiB");
+            report.Add(Table, AkkaKv, new Figure($"peak memory after {write[0]}", peak, "MiB", MoreIsBetter: false));
+            if (peak >= options.BudgetMebibytes) report.AddFailure(Table, AkkaKv, write[0], "a node exceeded its budget");
         }
     }
 

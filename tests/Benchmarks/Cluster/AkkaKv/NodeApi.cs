@@ -44,7 +44,7 @@ internal sealed class NodeApi(CancellationToken stop) : IDisposable
     {
         var sums = new Dictionary<string, double>();
         var texts = await Task.WhenAll(nodes.Select(node => _http.GetStringAsync(new Uri(node.HttpAddress, "metrics"), stop)));
-        foreach (var line in texts.SelectMany(text => text.Split('\n')).Where(line => line.StartsWith("akkakv_", StringComparison.Ordinal)))
+        foreach (var line in texts.SelectMany(text => text.Split('\n')).Where(line => line is [not '#', ..]))
         {
             var name = line[..line.IndexOfAny(['{', ' '])];
             var text = line[Math.Max(name.Length, line.LastIndexOf('}') + 1)..].TrimStart().Split(' ')[0];
