@@ -61,6 +61,20 @@ public sealed class BlockingCommandTests() : RedisScenario(hasTransactions: true
     }
 
     [Fact]
+    public void Stream_reader_should_keep_waiting_while_its_key_has_another_type()
+    {
+        var reply = Client.SendAsync("XREAD BLOCK 0 STREAMS q $");
+        Sleep(100);
+        Other.Run("RPUSH q job");
+        Sleep(2_000);
+        Assert.False(reply.IsCompleted);
+
+        Other.Run("DEL q; XADD q 1-1 name job");
+
+        Assert.Contains("Bulk 1-1", Client.Wait(reply), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Outage_should_be_reported_in_the_ways_after_which_workers_reconnect()
     {
         Other.Run("RPUSH q a b");

@@ -10,6 +10,9 @@ internal sealed record BlockingRule(Func<CommandArguments, long?> ParseTimeout)
     /// <summary>True if only the first key is a source.</summary>
     public bool Moves { get; init; }
 
+    /// <summary>True if, as in Redis, the command keeps waiting when a key gets a value of another type.</summary>
+    public bool IgnoresOtherTypes { get; init; }
+
     /// <summary>Runs first, and returns the arguments for all attempts.</summary>
     public MultiKeyCommand? Pin { get; init; }
 
@@ -77,8 +80,7 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
             if (cause == WakeCause.Timeout || session.Connection.HasClientLeft) return RespValue.NullArray;
             if (cause == WakeCause.Tick) continue;
             reply = await AttemptAsync(command).ConfigureAwait(false);
-            // As in Redis, a value of another type does not end the wait of a pop.
-            waiter.HasSeenOtherType = Rule is { Consumes: true, Moves: false } && reply.Bytes.Equals(RedisErrors.WrongType.Bytes);
+            waiter.HasSeenOtherType = Rule.IgnoresOtherTypes && reply.Bytes.Equals(RedisErrors.WrongType.Bytes);
             if (waiter.HasSeenOtherType) reply = RespValue.Null;
         }
 

@@ -35,7 +35,8 @@ internal static class PopCommands
             _ = TimeoutOf(arguments);
             return attempt(keys, arguments);
         });
-        return command with { Blocking = new BlockingRule(TimeoutOf) { Consumes = true, Moves = positions == _two } };
+        var moves = positions == _two;
+        return command with { Blocking = new BlockingRule(TimeoutOf) { Consumes = true, Moves = moves, IgnoresOtherTypes = !moves } };
 
         long? TimeoutOf(CommandArguments arguments) => arguments.Timeout(timeoutAt.GetOffset(arguments.Count));
     }

@@ -19,7 +19,11 @@ internal static class StreamReadCommands
     [
         CollectionCommand.OnKeys("xread", -4, CommandTraits.None, _keys, Read) with
         {
-            Blocking = new(TimeoutOf) { Pin = CollectionCommand.OnKeys("xread", -4, CommandTraits.None, _keys, PinLastIds) },
+            Blocking = new(TimeoutOf)
+            {
+                Pin = CollectionCommand.OnKeys("xread", -4, CommandTraits.None, _keys, PinLastIds),
+                IgnoresOtherTypes = true,
+            },
         },
         CollectionCommand.OnKeys("xreadgroup", -7, CommandTraits.Write, _keys, Read) with { Blocking = new(TimeoutOf) },
     ];
