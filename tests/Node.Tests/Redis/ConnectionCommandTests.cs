@@ -14,6 +14,7 @@ public sealed class ConnectionCommandTests(RedisCluster redis)
     [InlineData("PING a b", "-ERR wrong number of arguments for 'ping' command")]
     [InlineData("ECHO", "-ERR wrong number of arguments for 'echo' command")]
     [InlineData("NOPE a \"b\\r\\n\"", "-ERR unknown command 'NOPE', with args beginning with: 'a' 'b  ' ")]
+    [InlineData("SWAPDB 0 1", "-ERR The command 'swapdb' is not supported. A database is a key prefix, which cannot be swapped. Use MOVE or RENAME for single keys.")]
     [InlineData("PFADD k v", "-ERR The command 'pfadd' is not supported. AkkaKv has no HyperLogLogs. It stores strings, hashes, lists, sets, sorted sets and streams.")]
     [InlineData("EXEC now", ExecAborted)]
     [InlineData("MULTI\r\nSET listener:b 1\r\nEXEC now\r\nGET listener:b", $"+OK\r\n+QUEUED\r\n{ExecAborted}\r\n$-1")]

@@ -38,7 +38,6 @@ public sealed class MultiKeyCommandTests : RedisScenario
     [InlineData("RENAME a b")]
     [InlineData("RENAMENX a b")]
     [InlineData("MOVE a 1")]
-    [InlineData("SWAPDB 0 1")]
     public void Command_that_must_be_atomic_across_keys_should_fail(string command) =>
         Assert.Equal((RedisFailures.CrossSlot.ToString(), ""), (Client.Run(command), Server.Sent));
 

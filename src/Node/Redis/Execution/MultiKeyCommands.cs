@@ -29,7 +29,6 @@ internal static class MultiKeyCommands
         new MultiKeyCommand("rename", 3, Writes, (scope, names) => RenameAsync(scope, names, replaces: true)) { Keys = _two },
         new MultiKeyCommand("renamenx", 3, Writes, (scope, names) => RenameAsync(scope, names, replaces: false)) { Keys = _two },
         new MultiKeyCommand("move", 3, Writes | CommandTraits.UsesOtherKeys, MoveAsync) { Keys = new KeyPositions(1, 1) },
-        new MultiKeyCommand("swapdb", 3, Writes, (scope, _) => new(CrossSlot(scope))),
     ];
 
     private static ValueTask<RespValue> DeleteAsync(IKeyScope scope, CommandArguments arguments) =>

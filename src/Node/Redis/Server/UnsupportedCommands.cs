@@ -15,6 +15,7 @@ internal static class UnsupportedCommands
         ($"AkkaKv has no HyperLogLogs. {DataTypes}", "pfadd pfcount pfdebug pfmerge pfselftest"),
         ("A hash expires as a whole. Use EXPIRE, or store the field as its own key.",
             "hexpire hexpireat hexpiretime hpersist hpexpire hpexpireat hpexpiretime hpttl httl"),
+        ("A database is a key prefix, which cannot be swapped. Use MOVE or RENAME for single keys.", "swapdb"),
         ("AkkaKv has no functions. Use EVAL.", "fcall fcall_ro function"),
         ("AkkaKv has no modules.", "module"),
         ("AkkaKv does not use the RDB format. Use 'akkakv import --redis' or 'akkakv export'.", "dump migrate restore restore-asking"),

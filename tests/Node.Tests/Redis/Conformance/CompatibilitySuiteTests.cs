@@ -11,12 +11,6 @@ public sealed class CompatibilitySuiteTests(RedisCluster cluster, ITestOutputHel
 {
     private static readonly JsonSerializerOptions SnakeCase = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
-    /// <summary>The cases that use only supported commands but are expected to fail, and why.</summary>
-    private static readonly Dictionary<string, string> Differences = new()
-    {
-        ["swapdb command"] = "A database is a key prefix, so swapping two would have to move every key atomically.",
-    };
-
     [CompatibilitySuiteFact]
     public async Task Every_case_of_the_supported_commands_should_pass()
     {
@@ -33,7 +27,7 @@ public sealed class CompatibilitySuiteTests(RedisCluster cluster, ITestOutputHel
             else if (await RunAsync(item, commands) is { } failure)
             {
                 failed.Add(item.Name);
-                output.WriteLine($"{item.Name}: {failure} {Differences.GetValueOrDefault(item.Name)}");
+                output.WriteLine($"{item.Name}: {failure}");
             }
             else
             {
@@ -44,7 +38,7 @@ public sealed class CompatibilitySuiteTests(RedisCluster cluster, ITestOutputHel
         output.WriteLine($"{cases.Count} cases: {passed} passed, {failed.Count} differ, {unsupported.Count} use unsupported commands");
         output.WriteLine($"Unsupported: {string.Join(' ', unsupported.Distinct().Order())}");
         Assert.NotEqual(0, passed);
-        Assert.Equal(Differences.Keys.Order(), failed.Order());
+        Assert.Empty(failed);
     }
 
     private static string Format(RespValue reply, bool sort) => reply.Kind switch
