@@ -129,6 +129,11 @@ internal static class CompactCommand
         console.WriteLine(progress.IsRunning
             ? "The compaction is running. Follow it with 'akkakv compact show'."
             : Text($"Purged {started.Sum(member => member.Removed):N0} keys and freed {Units.Bytes(Math.Max(0, before - after))}."));
+        if (!progress.IsRunning && started.Exists(member => member is { Remaining: > 0, BlockedBy: null }))
+        {
+            console.WriteLine("Expired keys stay for akkakv.reclaim.expiry-delay (one hour by default).");
+            console.WriteLine("Deleted and expired strong keys stay for that time plus ten minutes.");
+        }
     }
 
     /// <summary>Describes everything that kept the latest run from finishing, one sentence each.</summary>

@@ -73,7 +73,7 @@ internal sealed class KvClient : IDisposable
             if (attempt.Response is { IsSuccess: true } response)
                 return response;
             firstError ??= attempt.Response;
-            tried.Failed(turn.Server, attempt.HasTimedOut ? NoResponse(limit) : attempt.Reason, hasResponded: attempt.Response is not null);
+            tried.Failed(turn.Server, attempt.HasTimedOut ? NoResponse(limit) : attempt.Reason);
             if (attempt.IsSlowToConnect && limit > ConnectLimit)
                 turns.Enqueue((turn.Server, limit - ConnectLimit));
         }
@@ -111,7 +111,7 @@ internal sealed class KvClient : IDisposable
 
             isUncertain |= request.WriteId is not null && attempt.Outcome == AttemptOutcome.Unknown;
             _servers.Failed(server);
-            tried.Failed(server, attempt.Reason, hasResponded: attempt.Response is not null);
+            tried.Failed(server, attempt.Reason);
             lastError = attempt.Response ?? lastError;
             var pause = _policy.PauseAfter(
                 attempts, _servers.Count, attempt.WasRefused, attempt.Response?.RetryAfter, Random.Shared.NextDouble());

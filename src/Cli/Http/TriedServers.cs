@@ -12,7 +12,6 @@ internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeP
     private static readonly TimeSpan NoticeDelay = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<Uri, string> _results = [];
-    private bool _hasResponse;
     private Task? _due = notify is null || limit <= NoticeDelay ? null : Task.Delay(NoticeDelay, time);
 
     /// <summary>Waits for an attempt on a server.</summary>
@@ -29,21 +28,13 @@ internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeP
         if (_due is not null && await Task.WhenAny(part, _due) != part)
         {
             _due = null;
-            var state = _hasResponse ? "Still waiting" : "No server has responded yet";
-            notify!($"{state}: {this}; retrying for another {Units.Seconds((limit - NoticeDelay).TotalSeconds)}.");
+            notify!($"Still waiting for {this}; retrying for another {Units.Seconds((limit - NoticeDelay).TotalSeconds)}.");
         }
 
         await part;
     }
 
-    /// <param name="server">The server.</param>
-    /// <param name="reason">Why the attempt failed.</param>
-    /// <param name="hasResponded">Whether the server sent a response.</param>
-    public void Failed(Uri server, string reason, bool hasResponded = false)
-    {
-        _results[server] = reason;
-        _hasResponse |= hasResponded;
-    }
+    public void Failed(Uri server, string reason) => _results[server] = reason;
 
     public override string ToString() =>
         string.Join(", ", _results.Select(result => $"{result.Key.Host}:{result.Key.Port} ({result.Value})"));

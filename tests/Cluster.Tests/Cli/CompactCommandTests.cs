@@ -51,6 +51,15 @@ public sealed class CompactCommandTests
     }
 
     [Fact]
+    public async Task Compact_should_explain_why_recent_tombstones_remain()
+    {
+        var run = await RunAsync([], 200, Done.Replace("\"remaining\":0", "\"remaining\":70", StringComparison.Ordinal));
+
+        Assert.Equal(ExitCode.Success, run.ExitCode);
+        Assert.Contains("Deleted and expired strong keys stay", run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Compact_should_fail_and_name_everything_that_kept_it_from_finishing()
     {
         var run = await RunAsync([], 200, Incomplete);
