@@ -1,5 +1,4 @@
 using System.IO.Hashing;
-using AkkaKv.Protocol;
 using Google.Protobuf;
 using Wire = AkkaKv.Protocol.Wire;
 
