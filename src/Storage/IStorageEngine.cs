@@ -84,6 +84,15 @@ public interface IStorageEngine : IAsyncDisposable
     /// </summary>
     IEnumerable<StorageRow> ScanTransient(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => Scan(from, until);
 
+    /// <summary>
+    /// Finds recent changes without reading older data. For each key in the ranges, returns its newest row in the memtables and the newest
+    /// sorted runs of tables, with an empty value if that row is a deletion. Reads from disk on the enumerating thread.
+    /// </summary>
+    /// <param name="ranges">Bounded ranges [From, Until), which are disjoint and in ascending order.</param>
+    /// <param name="runs">The number of runs to read, of those that overlap the ranges. The default implementation reads all rows.</param>
+    IEnumerable<StorageRow> ScanNewest(IReadOnlyList<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)> ranges, int runs) =>
+        ranges.SelectMany(range => Scan(range.From, range.Until));
+
     /// <summary>Takes a point-in-time snapshot that serves any number of reads until it is disposed.</summary>
     ISnapshot TakeSnapshot();
 

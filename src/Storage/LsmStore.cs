@@ -236,6 +236,14 @@ public sealed class LsmStore : IStorageEngine
         new RowScan(_reader.TakeSnapshot(), from, until, ScanDirection.Forward) { IsTransient = true };
 
     /// <inheritdoc/>
+    public IEnumerable<StorageRow> ScanNewest(IReadOnlyList<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)> ranges, int runs)
+    {
+        ArgumentNullException.ThrowIfNull(ranges);
+        ArgumentOutOfRangeException.ThrowIfNegative(runs);
+        return ranges.Count == 0 ? [] : _reader.ScanNewest(ranges, runs);
+    }
+
+    /// <inheritdoc/>
     public ISnapshot TakeSnapshot() => _reader.TakeSnapshot();
 
     /// <inheritdoc/>

@@ -58,11 +58,12 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
     /// <summary>A backup counts toward the limit only once this run has read all of it.</summary>
     private async Task<IReadOnlyList<string>> FindExpiredAsync(BackupManifest latest, int keep, CancellationToken cancellation)
     {
+        if (await AreAllNeededAsync(latest, keep, cancellation)) return [];
         var backups = (await BackupSummary.ListAsync(repository, checksFiles: false, cancellation)).ToList();
         // Damage can only reduce what expires, so most runs need to read nothing.
         if (Retention.Expired(backups, latest.ClusterId, keep).Count == 0) return [];
         var restore = await source.ReadRestoreAsync(cancellation);
-        var (verifier, complete) = (new BackupVerifier(repository), 0);
+        var (verifier, complete) = (new BackupVerifier(repository, [.. backups]), 0);
         for (var index = backups.Count - 1; index >= 0 && complete < keep; index--)
         {
             if (backups[index].ClusterId != latest.ClusterId && backups[index].Id != latest.Id) continue;
@@ -86,6 +87,22 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
         ];
         foreach (var id in pinned.Intersect(expired)) warn($"Backup {id} is kept, because the cluster's latest restore was aborted.");
         return Retention.Expired(backups, latest.ClusterId, keep, pinned);
+    }
+
+    /// <summary>Recognizes the usual case from one chain, since a frequent schedule has thousands of manifests.</summary>
+    private async Task<bool> AreAllNeededAsync(BackupManifest latest, int keep, CancellationToken cancellation)
+    {
+        var ids = await repository.ListIdsAsync(cancellation);
+        try
+        {
+            return ids.Count <= keep
+                || ((await repository.OpenAsync(ids[^keep], cancellation)).Manifests[^1] is var full
+                    && (full.Id, full.ClusterId) == (ids[0], latest.ClusterId));
+        }
+        catch (CliException e) when (e.Error == BackupRepository.DamagedError)
+        {
+            return false;
+        }
     }
 
     private static async Task<string?> FindIntactBeforeAsync(

@@ -9,6 +9,9 @@ internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, 
 {
     /// <summary>The latest restore, whose state may be "none"; null if it cannot be read.</summary>
     public RestoreResponse? Restore { get; init; }
+
+    /// <summary>The time since the node started; null if it runs a release that exports no states.</summary>
+    public TimeSpan? Uptime { get; init; }
 }
 
 /// <summary>The cluster as a backup sees it. Failures throw <see cref="CliException"/>. Thread-safe.</summary>
@@ -27,6 +30,11 @@ internal interface IBackupSource
 
     /// <summary>Returns an <see cref="ExportedRange"/>, followed by the entries that differ from the encoded digests.</summary>
     Task<ReadOnlyMemory<byte>> ExportAsync(
+        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
+
+    /// <summary>Like <see cref="ExportAsync"/>, but takes encoded states and also returns those that differ.</summary>
+    /// <returns>Null if the node runs an earlier release.</returns>
+    Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
 
     /// <summary>Returns the cluster's latest restore.</summary>
@@ -65,7 +73,10 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         {
             var ring = Convert.FromBase64String(metadata.Ring);
             var minimumToken = ulong.Parse(metadata.MinimumFencingToken, CultureInfo.InvariantCulture);
-            return new ClusterMetadata(metadata.Time, ring, RingCodec.Decode(ring), minimumToken);
+            return new ClusterMetadata(metadata.Time, ring, RingCodec.Decode(ring), minimumToken)
+            {
+                Uptime = metadata.UptimeMs is { } uptime ? TimeSpan.FromMilliseconds(uptime) : null,
+            };
         }
         catch (Exception e) when (e is FormatException or OverflowException or InvalidDataException)
         {
@@ -94,10 +105,27 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
     public Task EndSnapshotAsync(BackupManifest backup, CancellationToken cancellation) =>
         SendAsync(Post("end", QueryOf(backup)), cancellation);
 
-    public async Task<ReadOnlyMemory<byte>> ExportAsync(
+    public Task<ReadOnlyMemory<byte>> ExportAsync(
+        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>
+        ExportAsync("export", backup, first, last, known, cancellation);
+
+    public async Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
-        var request = Post("export", string.Create(CultureInfo.InvariantCulture, $"{QueryOf(backup)}&first={first}&last={last}")) with
+        try
+        {
+            return await ExportAsync("changes", backup, first, last, known, cancellation);
+        }
+        catch (CliException e) when (e.Error == "UnknownPath")
+        {
+            return null;
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ExportAsync(
+        string verb, BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    {
+        var request = Post(verb, string.Create(CultureInfo.InvariantCulture, $"{QueryOf(backup)}&first={first}&last={last}")) with
         {
             // An aborted attempt may still be reading its body when the caller reuses the buffer.
             Body = known.ToArray(),

@@ -2,9 +2,9 @@ namespace AkkaKv.Cli;
 
 /// <summary>The starting point of a run: a new backup or an interrupted one, and the chain on which it builds.</summary>
 /// <param name="Checkpoint">The backup, with the segments that are already stored.</param>
-/// <param name="Parent">The previous backup; null for a full backup.</param>
+/// <param name="Parent">What it builds on; null for a full backup.</param>
 /// <param name="IsResumed">True if the backup began in an earlier run.</param>
-internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent, bool IsResumed)
+internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Parent, bool IsResumed)
 {
     /// <summary>A backup that was interrupted longer ago is abandoned, so that a daily job does not finish yesterday's backup.</summary>
     public static readonly TimeSpan ResumeWindow = TimeSpan.FromHours(6);
@@ -13,14 +13,16 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
     /// <param name="repository">The target.</param>
     /// <param name="cluster">The cluster.</param>
     /// <param name="isFull">True if the backup must not build on another one.</param>
+    /// <param name="keep">The number of backups to keep; null for all.</param>
     /// <param name="now">The local time.</param>
     /// <param name="warn">Receives a message if the previous backup is damaged or discarded.</param>
     /// <param name="cancellation">Cancels the reads.</param>
     public static async Task<BackupPlan> ChooseAsync(
-        BackupRepository repository, ClusterMetadata cluster, bool isFull, DateTimeOffset now, Action<string> warn,
+        BackupRepository repository, ClusterMetadata cluster, bool isFull, int? keep, DateTimeOffset now, Action<string> warn,
         CancellationToken cancellation)
     {
         var ids = await repository.ListIdsAsync(cancellation);
+        await repository.CheckKeyAsync(ids, cancellation);
         var checkpoint = await repository.ReadCheckpointAsync(cancellation) is { } found
             && found.ClusterId == cluster.Ring.ClusterId
             && found.DecodeRing().Generation == cluster.Ring.Generation
@@ -30,13 +32,14 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
             && ids.All(id => BackupId.Order.Compare(id, found.Id) < 0)
                 ? found
                 : null;
-        var parent = isFull ? null : await FindParentAsync(repository, ids, cluster, warn, cancellation);
-        if (checkpoint is not null && checkpoint.ParentId == parent?.Manifest.Id)
+        var parent = isFull ? null : await BackupParent.FindAsync(repository, ids, cluster, keep, warn, cancellation);
+        if (checkpoint is not null && checkpoint.ParentId == parent?.Chain.Manifest.Id)
         {
             var intact = await checkpoint.Segments.ToAsyncEnumerable()
                 .Where((segment, token) => IsIntactAsync(repository, checkpoint.Id, segment, token))
                 .ToListAsync(cancellation);
-            return new BackupPlan(checkpoint with { Segments = intact }, parent, IsResumed: true);
+            checkpoint = checkpoint with { Segments = intact, HashEpoch = HashEpochAfter(checkpoint, cluster) };
+            return new BackupPlan(checkpoint, parent, IsResumed: true);
         }
 
         if (checkpoint is { ParentId: null })
@@ -66,66 +69,49 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupChain? Parent
         }
     }
 
-    private static BackupPlan Begin(string id, Guid clusterId, BackupChain? parent, ClusterMetadata cluster)
+    private static BackupPlan Begin(string id, Guid clusterId, BackupParent? parent, ClusterMetadata cluster)
     {
         if (cluster.Ring.ClusterId != clusterId)
             throw new CliException(ExitCode.Failed, "A server belongs to another cluster.", "Use one cluster's servers.", "WrongCluster");
         var backup = new BackupManifest
         {
             Id = id,
-            ParentId = parent?.Manifest.Id,
+            ParentId = parent?.Chain.Manifest.Id,
+            Level = parent?.Level ?? 0,
+            HashEpoch = HashEpochAfter(parent?.Previous, cluster),
+            ScrubbedTo = parent?.ScrubbedTo,
             ClusterId = clusterId,
             StartedAt = cluster.Time,
             LastRestoreId = cluster.Restore?.Id,
             PartialReason = RestoreOverlap.ReasonOf(cluster.Restore),
-            HighestRevision = cluster.MinimumFencingToken,
+            HighestRevision = Math.Max(cluster.MinimumFencingToken, parent?.Previous.HighestRevision ?? 0),
             Ring = cluster.EncodedRing,
             Segments = [],
         };
         return new BackupPlan(backup, parent, IsResumed: false);
     }
 
-    /// <summary>Returns the cluster's latest backup, unless its chain is damaged, too long, or twice the size of its full backup.</summary>
-    private static async Task<BackupChain?> FindParentAsync(
-        BackupRepository repository, IReadOnlyList<string> ids, ClusterMetadata cluster, Action<string> warn,
-        CancellationToken cancellation)
-    {
-        try
-        {
-            foreach (var id in ids.Reverse())
-            {
-                if ((await repository.ReadManifestAsync(id, cancellation))?.ClusterId != cluster.Ring.ClusterId) continue;
-                var chain = await repository.OpenAsync(id, cancellation);
-                if (chain.Manifests.Count == BackupChain.MaximumLength || chain.StoredBytes > 2 * chain.Manifests[^1].StoredBytes)
-                    return null;
-                // The new backup needs every file of the chain, so it can be restored only if they are all intact.
-                await chain.VerifyAsync(onBytes: null, cancellation);
-                return chain;
-            }
-        }
-        catch (CliException e) when (IsUnreadable(e))
-        {
-            warn($"{e.Message} The new backup is therefore a full backup.");
-        }
-
-        return null;
-    }
+    /// <summary>
+    /// A record's hash covers its version but not its value, and a cluster whose data directories are put back can issue a version again.
+    /// That requires stopping every node, so earlier hashes stay comparable while one has kept running.
+    /// </summary>
+    private static string? HashEpochAfter(BackupManifest? previous, ClusterMetadata cluster) =>
+        cluster.Uptime is not { } uptime ? null
+        : previous is { HashEpoch: { } since } && cluster.Time - uptime < previous.StartedAt
+            && previous.DecodeRing().Generation == cluster.Ring.Generation ? since
+        : Guid.NewGuid().ToString("N");
 
     private static async ValueTask<bool> IsIntactAsync(
         BackupRepository repository, string id, BackupSegment segment, CancellationToken cancellation)
     {
         try
         {
-            await repository.ReadDataAsync(id, segment, cancellation);
-            await repository.ReadIndexAsync(id, segment, cancellation);
+            await SegmentCheck.RunAsync(repository, id, segment, cancellation);
             return true;
         }
-        catch (CliException e) when (IsUnreadable(e))
+        catch (CliException e) when (BackupRepository.IsUnreadable(e))
         {
             return false;
         }
     }
-
-    /// <summary>A bad sector must not stop all further backups. If the whole target has failed, the next write fails too.</summary>
-    private static bool IsUnreadable(CliException failure) => failure.Error is BackupRepository.DamagedError or "TargetFailed";
 }

@@ -7,9 +7,11 @@ namespace AkkaKv.Cli;
 /// can refer to a file outside it. Everything is validated as it is read. Thread-safe.
 /// </summary>
 /// <param name="target">The storage.</param>
-internal sealed class BackupRepository(IBackupTarget target)
+/// <param name="key">The key with which every file is encrypted; null if none is.</param>
+internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = null)
 {
     public const string DamagedError = "BackupDamaged";
+    public const string WrongKeyError = "WrongBackupKey";
 
     private const string ManifestFolder = "manifests";
     private const string DataFolder = "data";
@@ -19,14 +21,37 @@ internal sealed class BackupRepository(IBackupTarget target)
 
     public static CliException Damaged(string id, string problem) => new(
         ExitCode.Failed, $"Backup {id} is damaged: {problem}.",
-        "Run `akkakv backup verify` to find an intact backup, and create a new one.", DamagedError);
+        "Run `akkakv backup verify` to find an intact backup, and create a new one with --full.", DamagedError);
+
+    /// <summary>A bad sector must not stop all further backups. If the whole target has failed, the next write fails too.</summary>
+    public static bool IsUnreadable(CliException failure) => failure.Error is DamagedError or "TargetFailed";
 
     /// <summary>The IDs of the completed backups, oldest first.</summary>
     public async Task<IReadOnlyList<string>> ListIdsAsync(CancellationToken cancellation) =>
-    [
-        .. (await target.ListAsync(ManifestFolder, cancellation))
-            .Select(listed => listed.Name[(ManifestFolder.Length + 1)..]).Where(BackupId.IsValid).Order(BackupId.Order),
-    ];
+        [.. (await ListCommitsAsync(cancellation)).Keys.Order(BackupId.Order)];
+
+    /// <summary>For each completed backup, when its manifest was written, according to the target's clock.</summary>
+    public async Task<Dictionary<string, DateTimeOffset>> ListCommitsAsync(CancellationToken cancellation) =>
+        (await target.ListAsync(ManifestFolder, cancellation))
+            .Select(listed => (Id: listed.Name[(ManifestFolder.Length + 1)..], listed.Modified))
+            .Where(commit => BackupId.IsValid(commit.Id))
+            .ToDictionary();
+
+    /// <summary>Fails unless the newest readable backup has the same key, so that a target never mixes keys.</summary>
+    public async Task CheckKeyAsync(IReadOnlyList<string> ids, CancellationToken cancellation)
+    {
+        foreach (var id in ids.Reverse())
+        {
+            try
+            {
+                if (await ReadManifestAsync(id, cancellation) is not null) return;
+            }
+            catch (CliException e) when (IsUnreadable(e))
+            {
+                // An older backup shows the key just as well.
+            }
+        }
+    }
 
     /// <summary>Loads the manifests of a backup and its ancestors.</summary>
     public async Task<BackupChain> OpenAsync(string id, CancellationToken cancellation)
@@ -39,13 +64,23 @@ internal sealed class BackupRepository(IBackupTarget target)
         ];
         while (chain[^1].ParentId is { } parentId)
         {
-            if (chain.Count == BackupChain.MaximumLength) throw Damaged(id, $"it builds on more than {chain.Count - 1} other backups");
             var parent = await ReadManifestAsync(parentId, cancellation) ?? throw Damaged(id, $"it needs {parentId}, which is missing");
-            if (parent.ClusterId != chain[0].ClusterId) throw Damaged(id, $"it needs {parentId}, which is from another cluster");
+            CheckParent(id, chain[^1], parent, chain.Count);
             chain.Add(parent);
         }
 
         return new BackupChain(this, chain);
+    }
+
+    /// <summary>Fails unless a link of a backup's chain is valid.</summary>
+    /// <param name="id">The backup.</param>
+    /// <param name="child">The newer end of the link.</param>
+    /// <param name="parent">Its older end.</param>
+    /// <param name="length">The number of backups in the chain on one side of the link.</param>
+    public static void CheckParent(string id, BackupManifest child, BackupManifest parent, int length)
+    {
+        if (length >= BackupChain.MaximumLength) throw Damaged(id, $"it builds on more than {length - 1} other backups");
+        if (parent.ClusterId != child.ClusterId) throw Damaged(id, $"it needs {parent.Id}, which is from another cluster");
     }
 
     public CliException NoBackups() => new(
@@ -57,7 +92,7 @@ internal sealed class BackupRepository(IBackupTarget target)
         try
         {
             if (await target.ReadAsync(ManifestName(id), ManifestCodec.MaximumBytes, cancellation) is not { } bytes) return null;
-            var manifest = ManifestCodec.Decode(bytes);
+            var manifest = Decode(ManifestName(id), bytes);
             return manifest.Id != id ? throw new InvalidDataException($"it describes backup {manifest.Id}")
                 : manifest.CompletedAt is null ? throw new InvalidDataException("it describes an unfinished backup")
                 : manifest;
@@ -80,7 +115,7 @@ internal sealed class BackupRepository(IBackupTarget target)
         try
         {
             var bytes = await target.ReadAsync(CheckpointName, ManifestCodec.MaximumBytes, cancellation);
-            return bytes is not null && ManifestCodec.Decode(bytes) is { CompletedAt: null } checkpoint ? checkpoint : null;
+            return bytes is not null && Decode(CheckpointName, bytes) is { CompletedAt: null } checkpoint ? checkpoint : null;
         }
         catch (InvalidDataException)
         {
@@ -95,6 +130,7 @@ internal sealed class BackupRepository(IBackupTarget target)
 
     public async Task<StoredFile> WriteFileAsync(string id, ReadOnlyMemory<byte> content, CancellationToken cancellation)
     {
+        if (key is not null) content = key.Encrypt(content.Span, FolderOf(id));
         var file = StoredFile.Of(content.Span);
         await target.WriteAsync(FileName(id, file), content, cancellation);
         return file;
@@ -106,17 +142,26 @@ internal sealed class BackupRepository(IBackupTarget target)
     public async Task<IReadOnlyList<EntryDigest>> ReadIndexAsync(string id, BackupSegment segment, CancellationToken cancellation) =>
         await ReadFileAsync(id, segment, segment.Index, SegmentFile.ReadIndex, entry => entry.Token, cancellation);
 
-    /// <summary>The segments that have a file which is missing or has the wrong size. Reads no files.</summary>
-    public async Task<IReadOnlyList<BackupSegment>> FindIncompleteAsync(BackupManifest manifest, CancellationToken cancellation)
-    {
-        var sizes = (await target.ListAsync(FolderOf(manifest.Id), cancellation)).ToDictionary(file => file.Name, file => file.Bytes);
-        return [.. manifest.Segments.Where(segment => !segment.Files.All(IsStored))];
+    public async Task<IReadOnlyList<TokenState>> ReadStatesAsync(string id, BackupSegment segment, CancellationToken cancellation) =>
+        await ReadFileAsync(id, segment, segment.States, SegmentFile.ReadStates, state => state.Token, cancellation);
 
-        bool IsStored(StoredFile file) => sizes.GetValueOrDefault(FileName(manifest.Id, file)) == file.Bytes;
+    /// <summary>The segments that have a file which is missing or has the wrong size. Reads no files.</summary>
+    public Task<IReadOnlyList<BackupSegment>> FindIncompleteAsync(BackupManifest manifest, CancellationToken cancellation) =>
+        FindChangedAsync(manifest, DateTimeOffset.MaxValue, cancellation);
+
+    /// <summary>Like <see cref="FindIncompleteAsync"/>, but also finds files that were modified after a time.</summary>
+    public async Task<IReadOnlyList<BackupSegment>> FindChangedAsync(
+        BackupManifest manifest, DateTimeOffset since, CancellationToken cancellation)
+    {
+        var listed = (await target.ListAsync(FolderOf(manifest.Id), cancellation)).ToDictionary(file => file.Name);
+        return [.. manifest.Segments.Where(segment => !segment.Files.All(IsUnchanged))];
+
+        bool IsUnchanged(StoredFile file) =>
+            listed.TryGetValue(FileName(manifest.Id, file), out var stored) && stored.Bytes == file.Bytes && stored.Modified <= since;
     }
 
     /// <summary>
-    /// The data and index files that no backup needs: those of deleted or abandoned backups, and those that an interrupted run of the given
+    /// The segment files that no backup needs: those of deleted or abandoned backups, and those that an interrupted run of the given
     /// backup left behind. Names that this format does not use are never included.
     /// </summary>
     public async Task<IReadOnlyList<string>> FindUnusedAsync(BackupManifest latest, CancellationToken cancellation)
@@ -139,8 +184,23 @@ internal sealed class BackupRepository(IBackupTarget target)
 
     private static string FileName(string id, StoredFile file) => $"{FolderOf(id)}/{file.Sha256}";
 
+    /// <summary>With a key, an unencrypted manifest is rejected too, because anyone who can write to the target can forge one.</summary>
+    private BackupManifest Decode(string name, byte[] bytes)
+    {
+        var body = ManifestCodec.BodyOf(bytes, out var isEncrypted);
+        if (key is null)
+            return isEncrypted ? throw WrongKey("is encrypted", $"Name its key with {BackupKeyOption.Name}.") : ManifestCodec.DecodeJson(body);
+        if (!isEncrypted) throw WrongKey("is not encrypted", $"Omit {BackupKeyOption.Name}, or use a new target for encrypted backups.");
+        return key.IsKeyOf(body)
+            ? ManifestCodec.DecodeJson(key.Decrypt(body, name))
+            : throw WrongKey("is encrypted with another key", "Use the target's key, or a new target for the new key.");
+
+        CliException WrongKey(string problem, string nextStep) =>
+            new(ExitCode.Failed, $"{name} in {target.Location} {problem}.", nextStep, WrongKeyError);
+    }
+
     private Task WriteAsync(string name, BackupManifest manifest, CancellationToken cancellation) =>
-        ManifestCodec.Encode(manifest) is { Length: <= ManifestCodec.MaximumBytes } bytes
+        ManifestCodec.Encode(manifest, key is null ? null : json => key.Encrypt(json, name)) is { Length: <= ManifestCodec.MaximumBytes } bytes
             ? target.WriteAsync(name, bytes, cancellation)
             : throw new CliException(
                 ExitCode.Failed, $"The backup has {manifest.Segments.Count:N0} segments, which is more than a manifest can list.",
@@ -157,7 +217,7 @@ internal sealed class BackupRepository(IBackupTarget target)
                 ?? throw new InvalidDataException("it is missing");
             if (bytes.Length != file.Bytes) throw new InvalidDataException($"it has {bytes.Length:N0} of its {file.Bytes:N0} bytes");
             if (StoredFile.Of(bytes) != file) throw new InvalidDataException("it does not match its checksum");
-            var entries = parse(bytes);
+            var entries = parse(key is null ? bytes : key.Decrypt(bytes, FolderOf(id)));
             return tokenOf(entries[0]) >= segment.First && tokenOf(entries[^1]) <= segment.Last
                 ? entries
                 : throw new InvalidDataException("it has tokens outside its segment");

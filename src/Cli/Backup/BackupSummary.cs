@@ -4,6 +4,8 @@ namespace AkkaKv.Cli;
 /// <param name="Id">The backup.</param>
 internal sealed record BackupSummary(string Id)
 {
+    private const int ParallelReads = 8;
+
     public string? ParentId { get; init; }
 
     /// <summary>Null if the manifest is damaged, in which case the other properties are unknown too.</summary>
@@ -39,6 +41,20 @@ internal sealed record BackupSummary(string Id)
         StoredBytes = manifest.StoredBytes,
     };
 
+    /// <summary>Maps the ID of each backup to that of the full backup on which it builds, or its own. Omits broken chains.</summary>
+    /// <param name="backups">The backups, oldest first.</param>
+    public static Dictionary<string, string> FullBackupsOf(IEnumerable<BackupSummary> backups)
+    {
+        var fullBackups = new Dictionary<string, string>();
+        foreach (var backup in backups.Where(backup => backup.ClusterId is not null))
+        {
+            if ((backup.ParentId is null ? backup.Id : fullBackups.GetValueOrDefault(backup.ParentId)) is { } full)
+                fullBackups[backup.Id] = full;
+        }
+
+        return fullBackups;
+    }
+
     /// <summary>Summarizes a target's backups, oldest first. Reads only their manifests.</summary>
     /// <param name="repository">The target.</param>
     /// <param name="checksFiles">True to also report files that are missing or have the wrong size.</param>
@@ -47,26 +63,35 @@ internal sealed record BackupSummary(string Id)
         BackupRepository repository, bool checksFiles, CancellationToken cancellation)
     {
         var (summaries, intact) = (new List<BackupSummary>(), new HashSet<string>());
-        foreach (var id in await repository.ListIdsAsync(cancellation))
+        foreach (var ids in (await repository.ListIdsAsync(cancellation)).Chunk(ParallelReads))
         {
-            try
+            var read = await Task.WhenAll(ids.Select(id => ReadAsync(repository, id, checksFiles, cancellation)));
+            foreach (var backup in read.OfType<BackupSummary>())
             {
-                // A concurrent run may have deleted it.
-                if (await repository.ReadManifestAsync(id, cancellation) is not { } manifest) continue;
-                var problem = manifest.ParentId is { } parent && !intact.Contains(parent)
-                        ? $"Backup {id} needs {parent}, which is missing or damaged."
-                    : checksFiles && await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..]
-                        ? BackupRepository.Damaged(id, "a file is missing or has the wrong size").Message
-                    : null;
-                if (problem is null) intact.Add(id);
-                summaries.Add(Of(manifest) with { Problem = problem });
-            }
-            catch (CliException e) when (e.Error == BackupRepository.DamagedError)
-            {
-                summaries.Add(new BackupSummary(id) { Problem = e.Message });
+                summaries.Add(backup.ParentId is { } parent && !intact.Contains(parent)
+                    ? backup with { Problem = $"Backup {backup.Id} needs {parent}, which is missing or damaged." }
+                    : backup);
+                if (summaries[^1].Problem is null) intact.Add(backup.Id);
             }
         }
 
         return summaries;
+    }
+
+    /// <summary>Returns null if a concurrent run has deleted the backup.</summary>
+    private static async Task<BackupSummary?> ReadAsync(
+        BackupRepository repository, string id, bool checksFiles, CancellationToken cancellation)
+    {
+        try
+        {
+            if (await repository.ReadManifestAsync(id, cancellation) is not { } manifest) return null;
+            return checksFiles && await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..]
+                ? Of(manifest) with { Problem = BackupRepository.Damaged(id, "a file is missing or has the wrong size").Message }
+                : Of(manifest);
+        }
+        catch (CliException e) when (e.Error == BackupRepository.DamagedError)
+        {
+            return new BackupSummary(id) { Problem = e.Message };
+        }
     }
 }

@@ -4,22 +4,22 @@ namespace AkkaKv.Cli;
 /// Merges the entries of a chain of backups in token order. For each token, the newest backup that has an entry wins. It holds one file per
 /// backup in memory.
 /// </summary>
-/// <typeparam name="T">An entry or its digest.</typeparam>
+/// <typeparam name="T">An entry or a state.</typeparam>
 /// <param name="chain">The manifests, newest first.</param>
 /// <param name="first">The first token.</param>
 /// <param name="last">The last token, inclusive.</param>
 /// <param name="load">Reads a segment of a backup.</param>
 /// <param name="tokenOf">Returns an entry's token.</param>
 internal sealed class ChainCursor<T>(
-    IReadOnlyList<BackupManifest> chain, ulong first, ulong last, Func<string, BackupSegment, Task<IReadOnlyList<T>>> load,
+    IReadOnlyList<BackupManifest> chain, ulong first, ulong last, Func<BackupManifest, BackupSegment, Task<IReadOnlyList<T>>> load,
     Func<T, ulong> tokenOf)
     where T : struct
 {
     private readonly Position[] _positions =
     [
         .. chain.Select(manifest => new Position(
-            manifest.Id,
-            new(manifest.Segments.Where(segment => segment.Data is not null && segment.Last >= first && segment.First <= last)))),
+            manifest,
+            new(manifest.Segments.Where(segment => segment.Last >= first && segment.First <= last)))),
     ];
 
     /// <summary>Returns the next entry, which may be a removal; null at the end.</summary>
@@ -30,7 +30,7 @@ internal sealed class ChainCursor<T>(
         {
             while (position.IsAtEnd && position.Segments.TryDequeue(out var segment))
             {
-                (position.Entries, position.Index) = (await load(position.Id, segment), 0);
+                (position.Entries, position.Index) = (await load(position.Manifest, segment), 0);
                 while (!position.IsAtEnd && tokenOf(position.Current) < first) position.Index++;
             }
 
@@ -46,7 +46,7 @@ internal sealed class ChainCursor<T>(
         return entry;
     }
 
-    private sealed record Position(string Id, Queue<BackupSegment> Segments)
+    private sealed record Position(BackupManifest Manifest, Queue<BackupSegment> Segments)
     {
         public IReadOnlyList<T> Entries { get; set; } = [];
 

@@ -13,6 +13,9 @@ namespace AkkaKv.Cli;
 internal sealed class RangeDownload(
     IBackupSource source, BackupRepository repository, BackupPlan plan, BackupProgress progress, TimeProvider time)
 {
+    /// <summary>The error if the parent cannot be read. A full backup can still succeed.</summary>
+    public const string ParentError = "ParentUnreadable";
+
     private const int SegmentBytes = 8 * 1024 * 1024;
 
     /// <summary>Stay well below the node's limit, because a range that exceeds it aborts a stream.</summary>
@@ -23,10 +26,14 @@ internal sealed class RangeDownload(
 
     private readonly ArrayBufferWriter<byte> _entries = new();
     private readonly ArrayBufferWriter<byte> _index = new();
+    private readonly ArrayBufferWriter<byte> _states = new();
     private readonly ArrayBufferWriter<byte> _request = new();
 
-    /// <summary>The parent's digests that have been read but not yet exported.</summary>
-    private readonly Queue<EntryDigest> _known = new();
+    /// <summary>The parent's states that have been read but not yet exported.</summary>
+    private readonly Queue<TokenState> _known = new();
+
+    /// <summary>False once a node of an earlier release has responded.</summary>
+    private bool _hasStates = plan.Checkpoint.HashEpoch is not null;
 
     /// <summary>Requests cover aligned ranges of 2^n tokens, which match Merkle tree nodes.</summary>
     private int _widthBits = 52;
@@ -38,8 +45,9 @@ internal sealed class RangeDownload(
     /// <param name="cancellation">Cancels the download.</param>
     public async Task RunAsync(ulong first, ulong last, Func<BackupSegment, ulong, Task> onStored, CancellationToken cancellation)
     {
-        var digests = plan.Parent?.ReadDigestsAsync(first, last, cancellation) ?? AsyncEnumerable.Empty<EntryDigest>();
-        await using var parent = digests.GetAsyncEnumerator(cancellation);
+        var states = plan.Parent?.Chain.ReadStatesAsync(first, last, plan.Checkpoint.HashEpoch, cancellation)
+            ?? AsyncEnumerable.Empty<TokenState>();
+        await using var parent = states.GetAsyncEnumerator(cancellation);
         var (segment, revision, startedAt) = (Empty(first), 0UL, time.GetTimestamp());
         while (true)
         {
@@ -53,7 +61,8 @@ internal sealed class RangeDownload(
                 Digest = unchecked(segment.Digest + range.Digest),
             };
             progress.Add(first, range.Last, range.Keys, range.KeyBytes);
-            if (range.Last == last || _entries.WrittenCount >= SegmentBytes || time.GetElapsedTime(startedAt) >= SegmentTime)
+            if (range.Last == last || _entries.WrittenCount + _states.WrittenCount >= SegmentBytes
+                || time.GetElapsedTime(startedAt) >= SegmentTime)
             {
                 await onStored(await StoreAsync(segment, cancellation), revision);
                 if (range.Last == last) return;
@@ -68,15 +77,23 @@ internal sealed class RangeDownload(
         static BackupSegment Empty(ulong token) => new() { First = token, Last = token, Keys = 0, KeyBytes = 0, Digest = 0 };
     }
 
-    /// <summary>Chooses the end of the next request, and reads the parent's digests up to it.</summary>
-    private async Task<ulong> ChooseLastAsync(IAsyncEnumerator<EntryDigest> parent, ulong first, ulong last)
+    /// <summary>Chooses the end of the next request, and reads the parent's states up to it.</summary>
+    private async Task<ulong> ChooseLastAsync(IAsyncEnumerator<TokenState> parent, ulong first, ulong last)
     {
         last = Math.Min(last, first | ((1UL << _widthBits) - 1));
-        for (var lastRead = _known.LastOrDefault().Token; lastRead <= last; _known.Enqueue(parent.Current))
+        try
         {
-            if (_known.Count == ExportedRange.MaximumKnownDigests) return lastRead;
-            if (!await parent.MoveNextAsync()) break;
-            lastRead = parent.Current.Token;
+            for (var lastRead = _known.LastOrDefault().Token; lastRead <= last; lastRead = parent.Current.Token)
+            {
+                // End at the widest boundary before the state that does not fit, because the node reads partial tree nodes completely.
+                if (_known.Count > ExportedRange.MaximumKnownStates) return first | ((1UL << BitOperations.Log2(first ^ lastRead)) - 1);
+                if (!await parent.MoveNextAsync()) break;
+                _known.Enqueue(parent.Current);
+            }
+        }
+        catch (CliException e) when (BackupRepository.IsUnreadable(e))
+        {
+            throw new CliException(e.ExitCode, e.Message, e.NextStep, ParentError);
         }
 
         return last;
@@ -84,9 +101,7 @@ internal sealed class RangeDownload(
 
     private async Task<ExportedRange> ExportAsync(ulong first, ulong last, CancellationToken cancellation)
     {
-        _request.ResetWrittenCount();
-        foreach (var digest in _known.TakeWhile(digest => digest.Token <= last)) digest.WriteTo(_request);
-        var response = await source.ExportAsync(plan.Checkpoint, first, last, _request.WrittenMemory, cancellation);
+        var response = await RequestAsync(first, last, cancellation);
         try
         {
             var range = ExportedRange.Read(response.Span);
@@ -102,32 +117,76 @@ internal sealed class RangeDownload(
         }
     }
 
-    /// <summary>Appends the changed entries, and checks that they and the parent's other entries add up to the node's digest.</summary>
+    private async Task<ReadOnlyMemory<byte>> RequestAsync(ulong first, ulong last, CancellationToken cancellation)
+    {
+        var known = _known.TakeWhile(state => state.Token <= last);
+        if (_hasStates)
+        {
+            _request.ResetWrittenCount();
+            foreach (var state in known) state.WriteTo(_request);
+            if (await source.TryExportChangesAsync(plan.Checkpoint, first, last, _request.WrittenMemory, cancellation) is { } response)
+                return response;
+            // A segment's states must cover all of its entries. Without any, the next backup uses its index.
+            _hasStates = false;
+            _states.ResetWrittenCount();
+        }
+
+        _request.ResetWrittenCount();
+        foreach (var state in known.Where(state => state.Digest != 0)) new EntryDigest(state.Token, state.Digest).WriteTo(_request);
+        return await source.ExportAsync(plan.Checkpoint, first, last, _request.WrittenMemory, cancellation);
+    }
+
+    /// <summary>Appends the changed entries and states, and checks each of the two lists against the node's digest.</summary>
     private void Append(ReadOnlyMemory<byte> entries, ulong first, ExportedRange range)
     {
-        var (sum, next) = (0UL, (UInt128)first);
+        var (states, digests) = (_hasStates ? TokenState.ReadTrailer(ref entries) : null, new List<EntryDigest>());
         for (var rest = entries; !rest.IsEmpty;)
         {
             var entry = BackupEntry.Read(ref rest);
-            if (entry.Token < next || entry.Token > range.Last) throw new InvalidDataException("its tokens are out of order");
-            while (_known.TryPeek(out var known) && known.Token <= entry.Token)
-                sum = unchecked(sum + (_known.Dequeue().Token == entry.Token ? 0 : known.Digest));
-            (sum, next) = (unchecked(sum + entry.Digest), (UInt128)entry.Token + 1);
-            new EntryDigest(entry.Token, entry.Digest).WriteTo(_index);
+            digests.Add(new EntryDigest(entry.Token, entry.Digest));
         }
 
-        while (_known.TryPeek(out var known) && known.Token <= range.Last) sum = unchecked(sum + _known.Dequeue().Digest);
-        if (sum != range.Digest) throw new InvalidDataException("its entries do not match its checksum");
+        CheckSum(digests, first, range);
+        if (states is not null) CheckSum(states.Select(state => new EntryDigest(state.Token, state.Digest)), first, range);
+        while (_known.TryPeek(out var known) && known.Token <= range.Last) _known.Dequeue();
         _entries.Write(entries.Span);
+        foreach (var digest in digests) digest.WriteTo(_index);
+        foreach (var state in states ?? []) state.WriteTo(_states);
+    }
+
+    /// <summary>Checks that the changes and the parent's other entries add up to the node's digest.</summary>
+    private void CheckSum(IEnumerable<EntryDigest> changes, ulong first, ExportedRange range)
+    {
+        var (sum, next) = (0UL, (UInt128)first);
+        using var known = _known.GetEnumerator();
+        var hasKnown = known.MoveNext();
+        foreach (var (token, digest) in changes)
+        {
+            if (token < next || token > range.Last) throw new InvalidDataException("its tokens are out of order");
+            for (; hasKnown && known.Current.Token <= token; hasKnown = known.MoveNext())
+                sum = unchecked(sum + (known.Current.Token == token ? 0 : known.Current.Digest));
+            (sum, next) = (unchecked(sum + digest), (UInt128)token + 1);
+        }
+
+        for (; hasKnown && known.Current.Token <= range.Last; hasKnown = known.MoveNext()) sum = unchecked(sum + known.Current.Digest);
+        if (sum != range.Digest) throw new InvalidDataException("its entries do not match its checksum");
     }
 
     private async Task<BackupSegment> StoreAsync(BackupSegment segment, CancellationToken cancellation)
     {
-        if (_entries.WrittenCount == 0) return segment;
-        var data = await repository.WriteFileAsync(plan.Checkpoint.Id, SegmentFile.EncodeData(_entries.WrittenSpan), cancellation);
-        var index = await repository.WriteFileAsync(plan.Checkpoint.Id, SegmentFile.EncodeIndex(_index.WrittenSpan), cancellation);
-        _entries.ResetWrittenCount();
-        _index.ResetWrittenCount();
-        return segment with { Data = data, Index = index };
+        return segment with
+        {
+            Data = await WriteAsync(_entries, SegmentFile.EncodeData),
+            Index = await WriteAsync(_index, SegmentFile.EncodeIndex),
+            States = await WriteAsync(_states, SegmentFile.EncodeStates),
+        };
+
+        async Task<StoredFile?> WriteAsync(ArrayBufferWriter<byte> content, Func<ReadOnlySpan<byte>, ReadOnlyMemory<byte>> encode)
+        {
+            if (content.WrittenCount == 0) return null;
+            var file = await repository.WriteFileAsync(plan.Checkpoint.Id, encode(content.WrittenSpan), cancellation);
+            content.ResetWrittenCount();
+            return file;
+        }
     }
 }

@@ -2,7 +2,7 @@ using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Runs a backup under one snapshot, which keeps transactions whole, and starts over if that snapshot is lost.</summary>
+/// <summary>Runs a backup under one snapshot, which keeps transactions whole, and starts over if it loses that or its parent.</summary>
 /// <param name="source">The cluster.</param>
 /// <param name="time">The clock.</param>
 /// <param name="warn">Receives a message if the backup waits or starts over.</param>
@@ -35,10 +35,16 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
             catch (CliException e) when (e.Error == BackupErrors.SnapshotLost)
             {
                 await EndAsync(backup, cancellation);
-                if (attempt == Attempts)
+                if (attempt >= Attempts)
                     throw new CliException(ExitCode.Unavailable, e.Message, "Run the backup again when the cluster is stable.", e.Error);
                 warn(e.Message);
                 plan = plan.Restarted(await source.DescribeAsync(backup: null, cancellation));
+            }
+            catch (CliException e) when (e.Error == RangeDownload.ParentError)
+            {
+                await EndAsync(backup, cancellation);
+                warn(BackupParent.FullBackupWarning(e));
+                plan = (plan with { Parent = null }).Restarted(await source.DescribeAsync(backup: null, cancellation));
             }
         }
     }

@@ -6,7 +6,7 @@ internal static class BackupCreateCommand
 {
     private const string Description =
         "Create a backup. It contains every write that was acknowledged before it began, or else it fails. If the target has an earlier "
-        + "backup of the cluster, only the changes are stored. An interrupted backup resumes when you run the command again.";
+        + "backup of the cluster, only the changes are copied. An interrupted backup resumes when you run the command again.";
 
     public static Command Create(Terminal terminal, BackupEnvironment environment)
     {
@@ -16,19 +16,22 @@ internal static class BackupCreateCommand
         keep.DefaultValueFactory = null;
         var full = new Option<bool>("--full") { Description = "Store all keys, without building on an earlier backup" };
         var command = new Command("create", Description) { location, keep, full };
+        var key = new BackupKeyOption(command);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each request, including retries");
 
         command.SetAction(async (parsed, cancellation) =>
         {
             using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
             using var connection = client.Connect(parsed, terminal);
-            var (repository, source) = (new BackupRepository(target), new BackupClient(connection, client.TimeoutOf(parsed)));
+            var repository = new BackupRepository(target, key.Read(parsed));
+            var source = new BackupClient(connection, client.TimeoutOf(parsed));
+            int? kept = parsed.GetValue(keep) is > 0 and var count ? count : null;
             var report = new Report(terminal, client.IsJson(parsed));
 
             var cluster = await source.DescribeAsync(backup: null, cancellation);
             await using var held = await target.LockAsync(cancellation);
             var first = await BackupPlan.ChooseAsync(
-                repository, cluster, parsed.GetValue(full), terminal.Time.GetUtcNow(), report.Warn, cancellation);
+                repository, cluster, parsed.GetValue(full), kept, terminal.Time.GetUtcNow(), report.Warn, cancellation);
             var cleanup = new BackupCleanup(source, repository, held, report.Warn);
             var (manifest, isResumed) = await new SnapshotBackup(source, terminal.Time, report.Warn).RunAsync(first, async plan =>
             {
@@ -46,7 +49,7 @@ internal static class BackupCreateCommand
             // The backup exists now, so later failures must not hide that, unless they show that it is damaged.
             IReadOnlyList<string> deleted = [];
             var isClean = await report.TryAsync("old files were not deleted", async () =>
-                deleted = await cleanup.RunAsync(manifest, parsed.GetValue(keep) is > 0 and var count ? count : null, cancellation));
+                deleted = await cleanup.RunAsync(manifest, kept, cancellation));
             var isRecorded = await report.TryAsync(
                 "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
             report.Finished(manifest, isResumed, deleted, target.Location);

@@ -11,10 +11,11 @@ internal static class BackupListCommand
         var location = BackupCommand.TargetArgument();
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var command = new Command("list", "List the backups in a target. This needs no running cluster.") { location, json };
+        var key = new BackupKeyOption(command);
         command.SetAction(async (parsed, cancellation) =>
         {
             using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
-            var repository = new BackupRepository(target);
+            var repository = new BackupRepository(target, key.Read(parsed));
             var backups = await BackupSummary.ListAsync(repository, checksFiles: true, cancellation);
             var unfinished = (await repository.ReadCheckpointAsync(cancellation))?.Id;
             if (backups.Any(backup => backup.Id == unfinished)) unfinished = null;

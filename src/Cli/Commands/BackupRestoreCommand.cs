@@ -15,15 +15,24 @@ internal static class BackupRestoreCommand
         var location = BackupCommand.TargetArgument();
         location.Arity = ArgumentArity.ZeroOrOne;
         var id = new Option<string?>("--id") { Description = "The backup to restore [default: the latest]", HelpName = "ID" };
+        var at = new Option<string?>("--at")
+        {
+            Description = "Restore the last backup that was completed by this time, such as 2026-01-02T03:04:05Z",
+            HelpName = "TIME",
+        };
         var prefix = new Option<string?>("--prefix") { Description = "Restore only keys with this prefix", HelpName = "TEXT" };
         var overwrite = new Option<bool>("--overwrite")
         {
             Description = "Restore even if the cluster has keys: replace those that are in the backup, and keep the others",
         };
-        var skip = new Option<bool>("--skip-existing") { Description = "Restore only the keys that the cluster does not have" };
+        var skip = new Option<bool>("--missing-only", "--skip-existing")
+        {
+            Description = "Restore only the keys that the cluster does not have, and keep all of its values",
+        };
         var dryRun = new Option<bool>("--dry-run") { Description = "Check the backup and the cluster, and change nothing" };
         var abort = new Option<bool>("--abort") { Description = "End the unfinished restore, and leave its keys. Needs no TARGET." };
-        var command = new Command("restore", Description) { location, id, prefix, overwrite, skip, dryRun, abort };
+        var command = new Command("restore", Description) { location, id, at, prefix, overwrite, skip, dryRun, abort };
+        var key = new BackupKeyOption(command);
         var client = new ClientOptions(command, TimeSpan.FromMinutes(2), "How long to retry each request");
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -35,7 +44,9 @@ internal static class BackupRestoreCommand
                 IsDryRun = parsed.GetValue(dryRun),
             };
             if (options is { Overwrite: true, SkipExisting: true })
-                throw CliException.Usage("--overwrite and --skip-existing cannot be combined.");
+                throw CliException.Usage("--overwrite and --missing-only (--skip-existing) cannot be combined.");
+            DateTimeOffset? time = parsed.GetValue(at) is { } text ? BackupChoice.ParseTime(text) : null;
+            if (time is not null && parsed.GetValue(id) is not null) throw CliException.Usage("--at and --id cannot be combined.");
             using var connection = client.Connect(parsed, terminal);
             if (parsed.GetValue(abort))
             {
@@ -46,8 +57,9 @@ internal static class BackupRestoreCommand
 
             using var target = environment.OpenTarget(
                 parsed.GetValue(location) ?? throw CliException.Usage("TARGET is missing.", "Name the backup directory or bucket."));
-            var repository = new BackupRepository(target);
+            var repository = new BackupRepository(target, key.Read(parsed));
             var backups = parsed.GetValue(id) is null ? await BackupSummary.ListAsync(repository, checksFiles: false, cancellation) : [];
+            if (time is not null && backups.Count > 0) backups = BackupChoice.CompletedBy(backups, time.Value);
             var chain = await repository.OpenAsync(parsed.GetValue(id) ?? LatestOf(backups, repository), cancellation);
             var latest = await RestoreApi.ReadLatestAsync(connection, timeout, cancellation);
             if (backups.Count > 0) BackupChoice.RequireUnambiguous(backups, latest);

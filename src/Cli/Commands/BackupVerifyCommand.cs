@@ -13,17 +13,18 @@ internal static class BackupVerifyCommand
         var id = new Option<string?>("--id") { Description = "Check only this backup and those it builds on", HelpName = "ID" };
         var json = new Option<bool>("--json") { Description = "Print JSON" };
         var command = new Command("verify", Description) { location, id, json };
+        var key = new BackupKeyOption(command);
         command.SetAction(async (parsed, cancellation) =>
         {
             using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
-            var repository = new BackupRepository(target);
+            var repository = new BackupRepository(target, key.Read(parsed));
             var backups = parsed.GetValue(id) is { } one
                 ? [.. (await repository.OpenAsync(one, cancellation)).Manifests.Reverse().Select(BackupSummary.Of)]
                 : await BackupSummary.ListAsync(repository, checksFiles: false, cancellation);
             if (backups.Count == 0) throw repository.NoBackups();
 
             var (total, done) = (Math.Max(1, backups.Sum(backup => backup.StoredBytes)), 0L);
-            var verifier = new BackupVerifier(repository, bytes => Interlocked.Add(ref done, bytes));
+            var verifier = new BackupVerifier(repository, backups, bytes => Interlocked.Add(ref done, bytes));
             var verifying = backups.ToAsyncEnumerable().Select(verifier.VerifyAsync).ToListAsync(cancellation).AsTask();
             await BackupDisplay.FollowAsync(
                 terminal, parsed.GetValue(json), verifying, () => ((double)done / total, $"{Units.Bytes(done)} checked"));

@@ -1,10 +1,40 @@
+using System.Globalization;
 using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Decides whether a restore without <c>--id</c> may use the latest backup. Pure.</summary>
+/// <summary>Chooses the backup for a restore without <c>--id</c>. Pure.</summary>
 internal static class BackupChoice
 {
+    private static readonly string[] TimeFormats =
+    [
+        .. from separator in (string[])["'T'", " "]
+           from time in (string[])["HH:mm", "HH:mm:ss.FFFFFFF"]
+           from zone in (string[])["'Z'", "zzz"]
+           select $"yyyy-MM-dd{separator}{time}{zone}",
+    ];
+
+    /// <summary>Requires a time zone, because a guess could select a backup from after the mistake.</summary>
+    /// <exception cref="CliException">The text is not a date with a time and a zone.</exception>
+    public static DateTimeOffset ParseTime(string text) =>
+        DateTimeOffset.TryParseExact(text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : throw CliException.Usage(
+                "--at needs a date, a time and a time zone.", "For example, use 2026-01-02T03:04:05Z or 2026-01-02T05:04+02:00.");
+
+    /// <summary>Returns the backups up to the last one that cannot contain a write from after the given time.</summary>
+    /// <param name="backups">The target's backups, oldest first; at least one.</param>
+    /// <param name="time">The time.</param>
+    /// <exception cref="CliException">There is no such backup.</exception>
+    public static IReadOnlyList<BackupSummary> CompletedBy(IReadOnlyList<BackupSummary> backups, DateTimeOffset time)
+    {
+        // An unreadable manifest counts from its start, so that the restore fails instead of silently using an older backup.
+        var earlier = backups.Where(backup => (backup.ClusterId is null ? BackupId.TimeOf(backup.Id) : backup.CompletedAt) <= time).ToList();
+        return earlier.Count > 0 ? earlier : throw new CliException(
+            ExitCode.Failed, $"No backup was completed by {Units.Moment(time)}. The oldest is {backups[0].Id}.",
+            "Run `akkakv backup list` to see the backups.", "BackupNotFound");
+    }
+
     /// <summary>Fails if a scheduled run may have taken the latest backup after the cluster had lost the operator's data.</summary>
     /// <param name="backups">The target's backups, oldest first; at least one.</param>
     /// <param name="restore">The cluster's latest restore.</param>

@@ -31,7 +31,7 @@ internal sealed class RestoreApi(
 
     /// <summary>How the operator can proceed after <see cref="NotEmptyError"/>.</summary>
     public string NotEmptyAdvice => latest.ComparesKeys
-        ? "Add --skip-existing to restore only the missing keys, or --overwrite to replace the keys that are in the backup."
+        ? "Add --missing-only to restore only the missing keys, or --overwrite to replace the keys that are in the backup."
         : "Upgrade all nodes, delete the keys, or add --overwrite to replace the keys that are in the backup.";
 
     public static CliException NotEmpty(string message, string? advice = null) => new(ExitCode.Failed, message, advice, NotEmptyError);

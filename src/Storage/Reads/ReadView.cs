@@ -79,14 +79,18 @@ internal sealed class ReadView
     /// <summary>Iterates while skipping corrupt blocks and tables, so a key's first row may not be its newest.</summary>
     public RowIterator IterateReadable(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => Iterate(from, until, skipCorrupt: true);
 
-    private RowIterator Iterate(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, bool skipCorrupt)
+    /// <summary>Iterates over the memtables and the newest runs that overlap the range, so keys without a recent row are absent.</summary>
+    public RowIterator IterateNewest(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, int runs) =>
+        Iterate(from, until, skipCorrupt: false, runs);
+
+    private RowIterator Iterate(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, bool skipCorrupt, int runs = int.MaxValue)
     {
         var sources = new List<RowIterator> { Open.Iterate() };
         foreach (var memtable in Immutable)
             sources.Add(memtable.Iterate());
         foreach (var run in Levels.Runs)
         {
-            if (run.Overlapping(from, until) is { IsEmpty: false } tables && !AreDropped(tables, from, until))
+            if (run.Overlapping(from, until) is { IsEmpty: false } tables && !AreDropped(tables, from, until) && runs-- > 0)
                 sources.Add(new LevelIterator(tables, Levels.Drops, skipCorrupt: skipCorrupt));
         }
 

@@ -86,6 +86,31 @@ internal sealed class StoreReader(VersionSet versions)
         }
     }
 
+    public IEnumerable<StorageRow> ScanNewest(IReadOnlyList<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)> ranges, int runs)
+    {
+        using var snapshot = TakeSnapshot();
+        var rows = snapshot.View.IterateNewest(ranges[0].From.Span, ranges[^1].Until.Span, runs);
+        try
+        {
+            rows.Seek(ranges[0].From.Span);
+            byte[] key = [];
+            foreach (var (from, until) in ranges)
+            {
+                if (rows.IsValid && rows.Key.SequenceCompareTo(from.Span) < 0) rows.Seek(from.Span);
+                for (; rows.IsValid && rows.Key.SequenceCompareTo(until.Span) < 0; rows.MoveNext())
+                {
+                    if (rows.Sequence > snapshot.Sequence || rows.Key.SequenceEqual(key)) continue;
+                    key = rows.Key.ToArray();
+                    yield return new StorageRow(key, rows.Kind == RowKind.Put ? rows.Value.ToArray() : []);
+                }
+            }
+        }
+        finally
+        {
+            rows.Close();
+        }
+    }
+
     public IReadOnlyList<DamagedRange> DamagedRanges()
     {
         var lease = versions.Lease(out _);

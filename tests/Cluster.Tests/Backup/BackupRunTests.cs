@@ -36,7 +36,7 @@ public sealed class BackupRunTests : IDisposable
     });
 
     [Fact]
-    public async Task Incremental_backup_should_store_only_the_changes_until_its_chain_is_full()
+    public async Task Incremental_backup_should_store_only_the_changes_until_its_chain_is_full_and_old()
     {
         _cluster.Fill(2_000);
         var full = await _cluster.CreateAsync(_target);
@@ -48,6 +48,7 @@ public sealed class BackupRunTests : IDisposable
         Assert.Equal((full.Id, 1_999), (incremental.ParentId, incremental.Keys));
         Assert.InRange(incremental.StoredBytes, 1, 400);
         for (var length = 2; length < BackupChain.MaximumLength; length++) Assert.Empty((await _cluster.CreateAsync(_target)).Files);
+        _cluster.Time.Advance(ChainPolicy.FullInterval);
         Assert.Null((await _cluster.CreateAsync(_target)).ParentId);
     }
 
@@ -61,12 +62,12 @@ public sealed class BackupRunTests : IDisposable
         for (var token = 0UL; token < 2 * ExportedRange.MaximumKnownDigests + 1; token++) new EntryDigest(token, 1).WriteTo(index);
         var file = await repository.WriteFileAsync(empty.Id, SegmentFile.EncodeIndex(index.WrittenSpan), CancellationToken.None);
         var parent = new BackupChain(repository, [empty with { Segments = [empty.Segments[0] with { Data = file, Index = file }] }]);
-        var segments = new List<BackupSegment>();
+        var (plan, segments) = (new BackupPlan(empty, new BackupParent(parent, empty), IsResumed: false), new List<BackupSegment>());
 
-        await new RangeDownload(_cluster, repository, new BackupPlan(empty, parent, false), new BackupProgress(), _cluster.Time).RunAsync(
+        await new RangeDownload(_cluster, repository, plan, new BackupProgress(), _cluster.Time).RunAsync(
             0, 1 << 20, (segment, _) => Task.Run(() => segments.Add(segment)), CancellationToken.None);
 
-        Assert.Equal(3, _cluster.Exports);
+        Assert.InRange(_cluster.Exports, 5, 9);
         var removals = await repository.ReadDataAsync(empty.Id, Assert.Single(segments), CancellationToken.None);
         Assert.Equal(2 * ExportedRange.MaximumKnownDigests + 1, removals.Count(entry => entry.IsRemoval));
     }

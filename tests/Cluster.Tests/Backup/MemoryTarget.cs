@@ -12,6 +12,8 @@ internal sealed class MemoryTarget(TimeProvider time) : IBackupTarget
 
     public ConcurrentDictionary<string, byte[]> Objects { get; } = new();
 
+    public ConcurrentQueue<string> Reads { get; } = new();
+
     /// <summary>The number of writes and deletions so far.</summary>
     public int Changes => _changes;
 
@@ -22,10 +24,13 @@ internal sealed class MemoryTarget(TimeProvider time) : IBackupTarget
         Task.FromResult<IReadOnlyList<StoredObject>>([.. Objects.Where(stored => stored.Key.StartsWith(folder + "/", StringComparison.Ordinal))
             .Select(stored => new StoredObject(stored.Key, stored.Value.Length, _modified.GetValueOrDefault(stored.Key)))]);
 
-    public Task<byte[]?> ReadAsync(string name, int limitBytes, CancellationToken cancellation) =>
-        Objects.GetValueOrDefault(name) is var content && content?.Length > limitBytes
+    public Task<byte[]?> ReadAsync(string name, int limitBytes, CancellationToken cancellation)
+    {
+        Reads.Enqueue(name);
+        return Objects.GetValueOrDefault(name) is var content && content?.Length > limitBytes
             ? throw new InvalidDataException("it is too large")
             : Task.FromResult(content);
+    }
 
     public Task WriteAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         ChangeAsync(() => (_modified[name], Objects[name]) = (time.GetUtcNow(), content.ToArray()));

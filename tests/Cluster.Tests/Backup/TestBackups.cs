@@ -11,6 +11,7 @@ namespace AkkaKv.Cli.Tests;
 internal sealed class TestBackups : IBackupSource
 {
     private int _exports;
+    private int _rowsRead;
     private ulong _lastSnapshot;
 
     public FakeTimeProvider Time { get; init; } = new(new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero));
@@ -35,11 +36,22 @@ internal sealed class TestBackups : IBackupSource
     /// <summary>The running snapshot; null for none.</summary>
     public ulong? Snapshot { get; set; }
 
+    /// <summary>When the node started; null for a node of an earlier release, which exports no states.</summary>
+    public DateTimeOffset? StartedAt { get; set; }
+
+    /// <summary>Returns true for a request, by its first token, that reaches a node of an earlier release.</summary>
+    public Func<ulong, bool> IsEarlierRelease { get; set; } = _ => false;
+
+    public BackupKey? Key { get; set; }
+
     public int Exports => _exports;
 
-    public static async Task<Dictionary<string, string>> ReadAsync(IBackupTarget target, string? id = null)
+    /// <summary>The number of rows that the latest backup had no hash for.</summary>
+    public int RowsRead => _rowsRead;
+
+    public static async Task<Dictionary<string, string>> ReadAsync(IBackupTarget target, string? id = null, BackupKey? key = null)
     {
-        var repository = new BackupRepository(target);
+        var repository = new BackupRepository(target, key);
         var chain = await repository.OpenAsync(id ?? (await repository.ListIdsAsync(CancellationToken.None))[^1], CancellationToken.None);
         await chain.VerifyAsync(null, CancellationToken.None);
         var rows = await chain.ReadAsync(0, ulong.MaxValue, CancellationToken.None).SelectMany(entry => entry.Rows).ToListAsync();
@@ -58,10 +70,11 @@ internal sealed class TestBackups : IBackupSource
     public async Task<BackupManifest> CreateAsync(IBackupTarget target, bool isFull = false, int? keep = null)
     {
         Time.Advance(TimeSpan.FromSeconds(1));
-        var repository = new BackupRepository(target);
+        _rowsRead = 0;
+        var repository = new BackupRepository(target, Key);
         await using var held = await target.LockAsync(CancellationToken.None);
         var cluster = await DescribeAsync(null, CancellationToken.None);
-        var first = await BackupPlan.ChooseAsync(repository, cluster, isFull, Time.GetUtcNow(), Warnings.Add, CancellationToken.None);
+        var first = await BackupPlan.ChooseAsync(repository, cluster, isFull, keep, Time.GetUtcNow(), Warnings.Add, CancellationToken.None);
         var cleanup = new BackupCleanup(this, repository, held, Warnings.Add);
         var (manifest, _) = await new SnapshotBackup(this, Time, Warnings.Add).RunAsync(first, async plan =>
         {
@@ -87,32 +100,24 @@ internal sealed class TestBackups : IBackupSource
             ContextKey = [],
             Features = HasTransactions ? [NodeFeature.Transactions] : [],
         };
-        return Task.FromResult(new ClusterMetadata(Time.GetUtcNow(), RingCodec.Encode(ring), ring, MinimumFencingToken: 1) { Restore = Restore });
+        return Task.FromResult(new ClusterMetadata(Time.GetUtcNow(), RingCodec.Encode(ring), ring, MinimumFencingToken: 1)
+        {
+            Restore = Restore,
+            Uptime = Time.GetUtcNow() - StartedAt,
+        });
     }
 
     public Task<ReadOnlyMemory<byte>> ExportAsync(BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
-        Interlocked.Increment(ref _exports);
-        OnExport(first);
-        RequireSnapshot(backup);
-        var digests = EntryDigest.ReadAll(known.Span).ToDictionary(digest => digest.Token, digest => digest.Digest);
-        Assert.InRange(digests.Count, 0, ExportedRange.MaximumKnownDigests);
-        Assert.All(digests.Keys, token => Assert.InRange(token, first, last));
-        // Like a node, end at a partition boundary.
-        var range = new ExportedRange { Last = Math.Min(last, first | (ulong.MaxValue >> 4)) };
-        var rows = Rows.Select(row => (Token: Token.Of(Encoding.UTF8.GetBytes(row.Key)).Value, row))
-            .Where(row => row.Token >= first && row.Token <= range.Last).ToDictionary(row => row.Token, row => Encode(row.row));
-        var output = new ArrayBufferWriter<byte>();
-        output.Write(new byte[ExportedRange.Bytes]);
-        foreach (var token in rows.Keys.Union(digests.Keys).Where(token => token <= range.Last).Order())
-        {
-            var digest = BackupEntry.Write(output, token, rows.TryGetValue(token, out var row) ? [row] : [], digests.GetValueOrDefault(token));
-            range = range with { Digest = unchecked(range.Digest + digest), KeyBytes = range.KeyBytes + row.Key.Length + row.Record.Length };
-        }
+        Assert.InRange(known.Length, 0, ExportedRange.MaximumKnownBytes);
+        return Task.FromResult(Export(backup, first, last, Array.ConvertAll(EntryDigest.ReadAll(known.Span), TokenState.Of), hasStates: false));
+    }
 
-        var response = output.WrittenSpan.ToArray();
-        (range with { Keys = rows.Count, BytesRead = range.KeyBytes }).WriteTo(response);
-        return Task.FromResult<ReadOnlyMemory<byte>>(Tamper(response));
+    public Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    {
+        Assert.InRange(known.Length, 0, ExportedRange.MaximumKnownBytes);
+        return Task.FromResult(
+            IsEarlierRelease(first) ? default(ReadOnlyMemory<byte>?) : Export(backup, first, last, TokenState.ReadAll(known.Span), hasStates: true));
     }
 
     public Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation) => Task.FromResult(Restore);
@@ -128,6 +133,35 @@ internal sealed class TestBackups : IBackupSource
     {
         if (Snapshot == backup.SnapshotId) Snapshot = null;
         return Task.CompletedTask;
+    }
+
+    private ReadOnlyMemory<byte> Export(BackupManifest backup, ulong first, ulong last, TokenState[] states, bool hasStates)
+    {
+        Interlocked.Increment(ref _exports);
+        OnExport(first);
+        RequireSnapshot(backup);
+        var known = states.ToDictionary(state => state.Token);
+        Assert.All(known.Keys, token => Assert.InRange(token, first, last));
+        // Like a node, end at a partition boundary.
+        var range = new ExportedRange { Last = Math.Min(last, first | (ulong.MaxValue >> 4)) };
+        var rows = Rows.Select(row => (Token: Token.Of(Encoding.UTF8.GetBytes(row.Key)).Value, row))
+            .Where(row => row.Token >= first && row.Token <= range.Last).ToDictionary(row => row.Token, row => Encode(row.row));
+        var (output, changed) = (new ArrayBufferWriter<byte>(), new List<TokenState>());
+        output.Write(new byte[ExportedRange.Bytes]);
+        foreach (var token in rows.Keys.Union(known.Keys).Where(token => token <= range.Last).Order())
+        {
+            var before = known.GetValueOrDefault(token);
+            var digest = BackupEntry.Write(output, token, rows.TryGetValue(token, out var row) ? [row] : [], before.Digest);
+            var state = new TokenState(token, digest, Hash: digest, Keys: digest == 0 ? 0u : 1u, (uint)(row.Key.Length + row.Record.Length));
+            if (state != before) changed.Add(state);
+            if (state.Hash != before.Hash) Interlocked.Increment(ref _rowsRead);
+            range = range with { Digest = unchecked(range.Digest + digest), KeyBytes = range.KeyBytes + state.KeyBytes };
+        }
+
+        if (hasStates) TokenState.WriteTrailer(output, changed);
+        var response = output.WrittenSpan.ToArray();
+        (range with { Keys = rows.Count, BytesRead = range.KeyBytes }).WriteTo(response);
+        return Tamper(response);
     }
 
     private void RequireSnapshot(BackupManifest backup)

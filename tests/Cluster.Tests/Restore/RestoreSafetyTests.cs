@@ -122,7 +122,7 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
         var refused = await RestoreAsync();
 
         Assert.Contains("--overwrite", refused.Error, StringComparison.Ordinal);
-        Assert.Equal(!isEarlierRelease, refused.Error.Contains("--skip-existing", StringComparison.Ordinal));
+        Assert.Equal(!isEarlierRelease, refused.Error.Contains("--missing-only", StringComparison.Ordinal));
     }
 
     [Fact]

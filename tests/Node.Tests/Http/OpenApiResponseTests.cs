@@ -104,6 +104,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, $"POST /cluster/backup:renew?snapshot={snapshot}");
         await CheckAsync(409, $"POST /cluster/backup:metadata?cluster={Guid.Empty}");
         await CheckAsync(200, $"POST /cluster/backup:export?first=0&last=1&snapshot={snapshot}");
+        await CheckAsync(200, $"POST /cluster/backup:changes?first=0&last=1&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:end?snapshot={snapshot}");
         await CheckAsync(200, "POST /cluster/backup:record", """
             {"id":"1","startedAt":"2020-01-02T03:04:05.000Z","completedAt":"2020-01-02T03:04:06.000Z","ageSeconds":0,"keys":1,"bytes":2,

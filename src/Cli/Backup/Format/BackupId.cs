@@ -27,6 +27,10 @@ internal static class BackupId
         && time.All(char.IsAsciiLetterOrDigit)
         && DateTime.TryParseExact(time, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
 
+    /// <summary>The start time in a valid ID, rounded down to a second.</summary>
+    public static DateTimeOffset TimeOf(string id) =>
+        DateTimeOffset.ParseExact(id.AsSpan(id.IndexOf('-') + 1), TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal);
+
     private static string Of(long sequence, DateTimeOffset startedAt) =>
         $"{sequence:D6}-{startedAt.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}";
 

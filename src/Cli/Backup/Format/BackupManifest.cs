@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
-/// <summary>A data or index file, which is named after its checksum.</summary>
+/// <summary>A file of a segment, which is named after its checksum.</summary>
 /// <param name="Sha256">The SHA-256 of the file, as 64 lowercase hexadecimal digits.</param>
 /// <param name="Bytes">The file's size.</param>
 internal sealed record StoredFile(string Sha256, int Bytes)
@@ -42,8 +42,14 @@ internal sealed record BackupSegment
     /// <summary>The tokens and digests of <see cref="Data"/>; null if that is.</summary>
     public StoredFile? Index { get; init; }
 
+    /// <summary>The states that differ from the parent's; null if there are none, or if a node of an earlier release was read.</summary>
+    public StoredFile? States { get; init; }
+
     [JsonIgnore]
-    public IEnumerable<StoredFile> Files => Data is null ? [] : [Data, Index!];
+    public IEnumerable<StoredFile> Files => new[] { Data, Index, States }.OfType<StoredFile>();
+
+    [JsonIgnore]
+    public long StoredBytes => Files.Sum(file => (long)file.Bytes);
 }
 
 /// <summary>Describes a backup. The checkpoint of an unfinished backup is a manifest without <see cref="CompletedAt"/>.</summary>
@@ -53,6 +59,19 @@ internal sealed record BackupManifest
 
     /// <summary>The backup on which an incremental backup builds; null for a full backup.</summary>
     public string? ParentId { get; init; }
+
+    /// <summary>0 if the parent is the previous backup; otherwise one more than the level of the backups that this one replaces.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Level { get; init; }
+
+    /// <summary>
+    /// A random name for a period in which the cluster cannot have reused a version. The hashes in the states of other periods prove
+    /// nothing. Null if the backup has no states.
+    /// </summary>
+    public string? HashEpoch { get; init; }
+
+    /// <summary>The checksum of the last file that the <see cref="ChainScrub"/> for this backup has read.</summary>
+    public string? ScrubbedTo { get; init; }
 
     public required Guid ClusterId { get; init; }
 
@@ -96,7 +115,7 @@ internal sealed record BackupManifest
 
     /// <summary>The size of this backup's own files, without those of its ancestors.</summary>
     [JsonIgnore]
-    public long StoredBytes => Files.Sum(file => (long)file.Bytes);
+    public long StoredBytes => Segments.Sum(segment => segment.StoredBytes);
 
     public RingDocument DecodeRing() => RingCodec.Decode(Ring);
 }

@@ -11,31 +11,44 @@ internal static class ManifestCodec
     public const int MaximumBytes = 256 * 1024 * 1024;
 
     private const string Magic = "AKKAKV-BACKUP";
-    private const string Version = "1";
+    private const string PlainVersion = "1";
+
+    /// <summary>Differs in length, so that a damaged byte cannot turn one version into the other.</summary>
+    private const string EncryptedVersion = "1-encrypted";
+
     private const int LongestHeader = 100;
 
     /// <summary>Bounds a segment's totals, so that their sums cannot overflow.</summary>
     private const long LargestTotal = 1L << 56;
 
-    public static byte[] Encode(BackupManifest manifest)
+    /// <param name="manifest">The manifest.</param>
+    /// <param name="encrypt">Encrypts the JSON; null to store it as it is.</param>
+    public static byte[] Encode(BackupManifest manifest, Func<byte[], byte[]>? encrypt = null)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(manifest, ManifestJsonContext.Default.BackupManifest);
-        return [.. Encoding.ASCII.GetBytes($"{Magic} {Version} {StoredFile.Of(json).Sha256}\n"), .. json];
+        var (version, body) = encrypt is null ? (PlainVersion, json) : (EncryptedVersion, encrypt(json));
+        return [.. Encoding.ASCII.GetBytes($"{Magic} {version} {StoredFile.Of(body).Sha256}\n"), .. body];
     }
 
-    /// <exception cref="InvalidDataException">The bytes are not a valid manifest of a supported version.</exception>
-    public static BackupManifest Decode(ReadOnlySpan<byte> bytes)
+    /// <exception cref="InvalidDataException">The bytes are not a valid, unencrypted manifest.</exception>
+    public static BackupManifest Decode(ReadOnlySpan<byte> bytes) =>
+        BodyOf(bytes, out var isEncrypted) is var body && isEncrypted ? throw new InvalidDataException("it is encrypted") : DecodeJson(body);
+
+    /// <summary>Checks the first line, and returns the part after it.</summary>
+    /// <exception cref="InvalidDataException">The bytes are not an intact manifest of a supported version.</exception>
+    public static ReadOnlySpan<byte> BodyOf(ReadOnlySpan<byte> bytes, out bool isEncrypted)
     {
         var end = bytes[..Math.Min(bytes.Length, LongestHeader)].IndexOf((byte)'\n');
         if (end < 0 || Encoding.ASCII.GetString(bytes[..end]).Split(' ') is not [Magic, var version, var checksum])
             throw new InvalidDataException("it is not a backup manifest");
-        if (version != Version)
-            throw new InvalidDataException($"its format version is not {Version}; if a newer release wrote it, use that release");
-        var json = bytes[(end + 1)..];
-        return StoredFile.Of(json).Sha256 == checksum ? DecodeJson(json) : throw new InvalidDataException("it does not match its checksum");
+        if (version is not (PlainVersion or EncryptedVersion))
+            throw new InvalidDataException("its format version is unknown; if a newer release wrote it, use that release");
+        isEncrypted = version == EncryptedVersion;
+        var body = bytes[(end + 1)..];
+        return StoredFile.Of(body).Sha256 == checksum ? body : throw new InvalidDataException("it does not match its checksum");
     }
 
-    /// <summary>Decodes the part after the first line.</summary>
+    /// <summary>Decodes the unencrypted part after the first line.</summary>
     /// <exception cref="InvalidDataException">The bytes are not a valid manifest.</exception>
     public static BackupManifest DecodeJson(ReadOnlySpan<byte> json)
     {

@@ -4,7 +4,7 @@ using ZstdSharp;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Encodes and validates a segment's data and index files: a header followed by one Zstandard frame.</summary>
+/// <summary>Encodes and validates a segment's files: a header followed by one Zstandard frame.</summary>
 internal static class SegmentFile
 {
     /// <summary>The limit for a file, both compressed and uncompressed. It leaves room for the largest entry.</summary>
@@ -20,11 +20,16 @@ internal static class SegmentFile
 
     private static ReadOnlySpan<byte> IndexMagic => "AKKAKVI1"u8;
 
+    private static ReadOnlySpan<byte> StatesMagic => "AKKAKVS1"u8;
+
     /// <param name="entries">Encoded entries in token order.</param>
     public static ReadOnlyMemory<byte> EncodeData(ReadOnlySpan<byte> entries) => Encode(DataMagic, entries);
 
     /// <param name="digests">Encoded digests in token order.</param>
     public static ReadOnlyMemory<byte> EncodeIndex(ReadOnlySpan<byte> digests) => Encode(IndexMagic, digests);
+
+    /// <param name="states">Encoded states in token order.</param>
+    public static ReadOnlyMemory<byte> EncodeStates(ReadOnlySpan<byte> states) => Encode(StatesMagic, states);
 
     /// <exception cref="InvalidDataException">The file is truncated or corrupt.</exception>
     public static List<BackupEntry> ReadData(ReadOnlyMemory<byte> file)
@@ -42,6 +47,9 @@ internal static class SegmentFile
 
     /// <exception cref="InvalidDataException">The file is truncated or corrupt.</exception>
     public static EntryDigest[] ReadIndex(ReadOnlyMemory<byte> file) => EntryDigest.ReadAll(Decode(IndexMagic, file.Span));
+
+    /// <exception cref="InvalidDataException">The file is truncated or corrupt.</exception>
+    public static TokenState[] ReadStates(ReadOnlyMemory<byte> file) => TokenState.ReadAll(Decode(StatesMagic, file.Span));
 
     private static ReadOnlyMemory<byte> Encode(ReadOnlySpan<byte> magic, ReadOnlySpan<byte> content)
     {

@@ -15,6 +15,9 @@ internal sealed record BackupMetadataResponse
 
     [Description("The responding node's akkakv.locks.minimum-token, in decimal.")]
     public string MinimumFencingToken { get; set; } = "0";
+
+    [Description("The time since the responding node started. Absent if the node lacks /cluster/backup:changes.")]
+    public long? UptimeMs { get; set; }
 }
 
 [Description("A successful backup.")]

@@ -33,20 +33,25 @@ internal static class BackupEndpoints
                 "renewSnapshot", "Renew the snapshot of a backup", RequiredSnapshot, ClusterId)),
             Step("end", EndAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
                 "endSnapshot", "End the snapshot of a backup", RequiredSnapshot, ClusterId)),
-            Step("export", (http, node) => ExportAsync(http, node, slots), () => new(
-                "exportRange", "Export the keys of a token range for a backup",
-                [Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId, Snapshot],
-                new(200, "A header and the changed entries. The response may end before the last token.", ApiContent.Binary),
-                ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."))
-            {
-                Details = "The body lists the digests of the previous backup, and is empty for a full backup.",
-                Body = ApiContent.Binary,
-            }) with { IsTransfer = true },
+            Step("export", (http, node) => ExportAsync(http, node, slots, hasStates: false), () => DescribeExport(
+                "exportRange", "Export the keys of a token range for a backup", "digests")) with { IsTransfer = true },
+            Step("changes", (http, node) => ExportAsync(http, node, slots, hasStates: true), () => DescribeExport(
+                "exportChanges", "Export a token range for a backup, without reading unchanged keys", "states")) with { IsTransfer = true },
             Step("record", (http, node) => RecordAsync(http, node.Backups, node.Context.Time), () => ApiOperation.Returning<LastBackupInfo>(
                 "recordBackup", "Record a successful backup for the status and metrics", ClusterId)
                 with { Body = ApiContent.Json<LastBackupInfo>() }),
         ];
     }
+
+    private static ApiOperation DescribeExport(string id, string summary, string listed) => new(
+        id, summary,
+        [Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId, Snapshot],
+        new(200, "A header and the changed entries. The response may end before the last token.", ApiContent.Binary),
+        ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."))
+    {
+        Details = $"The body lists the {listed} of the previous backup, and is empty for a full backup.",
+        Body = ApiContent.Binary,
+    };
 
     private static HttpRoute Step(string verb, NodeHandler handler, Func<ApiOperation> describe) =>
         new($"POST /cluster/backup:{verb}", RouteRule.Admin, (http, node) => HandleAsync(http, node, handler), describe);
@@ -101,6 +106,7 @@ internal static class BackupEndpoints
             Time = time,
             Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(ring))),
             MinimumFencingToken = node.Context.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
+            UptimeMs = (long)node.Context.Uptime.TotalMilliseconds,
         }).ConfigureAwait(false);
     }
 
@@ -145,16 +151,16 @@ internal static class BackupEndpoints
 
     private static RingDocument WithoutSecret(RingDocument ring) => ring with { ContextKey = [.. new byte[ring.ContextKey.Length]] };
 
-    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
+    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots, bool hasStates)
     {
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
         if (!await slots.WaitAsync(TimeSpan.Zero).ConfigureAwait(false)) throw new BadHttpInput(new Overloaded(TimeSpan.FromSeconds(1)));
         try
         {
-            var known = await ReadKnownAsync(http, range).ConfigureAwait(false);
+            var known = await ReadKnownAsync(http, range, hasStates).ConfigureAwait(false);
             var snapshot = SnapshotOf(http) ?? await CheckAsync(http, node, snapshot: null).ConfigureAwait(false);
-            await node.Backups.Export!.RunAsync(range, snapshot, known, async body =>
+            await node.Backups.Export!.RunAsync(new ExportRequest(range, snapshot, known) { WantsStates = hasStates }, async body =>
             {
                 await CheckAsync(http, node, snapshot).ConfigureAwait(false);
                 if (snapshot != 0 && SnapshotOf(http) is null && ExportedRange.Read(body.Span).Last is var last)
@@ -171,21 +177,24 @@ internal static class BackupEndpoints
     }
 
     /// <summary>Bypasses admission control, which would mistake a throttled export for an overloaded node.</summary>
-    private static async Task<EntryDigest[]> ReadKnownAsync(HttpContext http, TokenRange range)
+    private static async Task<TokenState[]> ReadKnownAsync(HttpContext http, TokenRange range, bool hasStates)
     {
-        const int LimitBytes = ExportedRange.MaximumKnownDigests * EntryDigest.Bytes;
+        const int LimitBytes = ExportedRange.MaximumKnownBytes;
+        var (item, itemBytes) = hasStates ? ("state", TokenState.Bytes) : ("digest", EntryDigest.Bytes);
         if (UnsupportedContentEncoding.Of(http.Request) is { } encoded) throw new BadHttpInput(encoded);
         using var buffers = new ExportBuffers();
         var body = buffers.Take((int)Math.Min(http.Request.ContentLength ?? LimitBytes, LimitBytes) + 1);
         var length = await http.Request.Body.ReadAtLeastAsync(body, body.Length, throwOnEndOfStream: false, http.RequestAborted)
             .ConfigureAwait(false);
-        if (length > LimitBytes) throw new BadHttpInput($"The body has more than {ExportedRange.MaximumKnownDigests} digests.");
+        if (length > LimitBytes) throw new BadHttpInput($"The body has more than {LimitBytes / itemBytes} {item}s.");
         try
         {
-            var known = EntryDigest.ReadAll(body.Span[..length]);
-            return known.All(digest => range.Contains(new Token(digest.Token)))
+            var known = hasStates
+                ? TokenState.ReadAll(body.Span[..length])
+                : Array.ConvertAll(EntryDigest.ReadAll(body.Span[..length]), TokenState.Of);
+            return known.All(state => range.Contains(new Token(state.Token)))
                 ? known
-                : throw new BadHttpInput("The body has a digest outside the requested range.");
+                : throw new BadHttpInput($"The body has a {item} outside the requested range.");
         }
         catch (InvalidDataException e)
         {

@@ -9,9 +9,10 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class CopyMerge
 {
-    /// <summary>Merges the rows up to a token, and omits the nodes' own state.</summary>
+    /// <summary>Merges the rows up to a token.</summary>
     /// <returns>
-    /// The rows in row key order, including tombstones. A strong key has an empty record if no majority agrees on it.
+    /// The rows in row key order, including tombstones. A strong key has an empty record if no majority agrees on it. A
+    /// <see cref="IsHidden">hidden</see> key has the first copy's record.
     /// </returns>
     public static List<ReplicaRow> Merge(Ring ring, int partition, IReadOnlyList<ReplicaCopy> copies, Token last)
     {
@@ -27,13 +28,17 @@ internal static class CopyMerge
                     heads.Add((filled[i].Source, filled[i].Rows[positions[i]++]));
             }
 
-            var key = RowKey.KeyOf(lowest.RowKey).Span;
-            if (ReservedKeys.IsInternal(key) && !CollectionKeys.Contains(key)) continue;
-            merged.Add(ring.Conflicts.IsStrong(key) ? Chosen(ring.MajorityOf(partition), heads) : Merged(heads));
+            merged.Add(IsHidden(lowest) ? lowest
+                : ring.Conflicts.IsStrong(RowKey.KeyOf(lowest.RowKey).Span) ? Chosen(ring.MajorityOf(partition), heads)
+                : Merged(heads));
         }
 
         return merged;
     }
+
+    /// <summary>True for the nodes' own state, which a backup does not store.</summary>
+    public static bool IsHidden(ReplicaRow row) =>
+        ReservedKeys.IsInternal(RowKey.KeyOf(row.RowKey).Span) && !CollectionKeys.Contains(RowKey.KeyOf(row.RowKey).Span);
 
     private static ReplicaRow? Lowest(ReplicaCopy[] copies, int[] positions)
     {
@@ -76,7 +81,6 @@ internal static class CopyMerge
 
     /// <summary>Equal versions can be encoded differently, for example with different Paxos promises.</summary>
     private static bool IsSameVersion(ReplicaRow left, ReplicaRow right) =>
-        ReferenceEquals(left, right) || left.Record.Span.SequenceEqual(right.Record.Span) || HashOf(left) == HashOf(right);
-
-    private static ulong HashOf(ReplicaRow row) => RecordHashReader.Hash(row.Record, RowKey.KeyOf(row.RowKey).Span);
+        ReferenceEquals(left, right) || left.Record.Span.SequenceEqual(right.Record.Span)
+        || RangeHashes.HashOf(left) == RangeHashes.HashOf(right);
 }

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The header of a response to <c>POST /cluster/backup:export</c>. The entries that differ from the caller's digests follow it. The totals
-/// describe all keys in the range, whether or not their entries are sent.
+/// The header of a response to <c>POST /cluster/backup:export</c> or <c>:changes</c>. The entries that differ from the caller's digests
+/// follow it. The totals describe all keys in the range, whether or not their entries are sent.
 /// </summary>
 /// <param name="Last">The last token that the response covers, which may be below the requested one.</param>
 /// <param name="Keys">The number of keys.</param>
@@ -19,8 +19,12 @@ internal readonly record struct ExportedRange(ulong Last, long Keys, long KeyByt
     /// <summary>A range ends early once this much has been read from one replica.</summary>
     public const int LimitBytes = 4 * 1024 * 1024;
 
-    /// <summary>The maximum number of digests in a request.</summary>
-    public const int MaximumKnownDigests = 60_000;
+    /// <summary>The limit for the body of a request, which fits the default limit of common proxies.</summary>
+    public const int MaximumKnownBytes = 960_000;
+
+    public const int MaximumKnownDigests = MaximumKnownBytes / EntryDigest.Bytes;
+
+    public const int MaximumKnownStates = MaximumKnownBytes / TokenState.Bytes;
 
     /// <exception cref="InvalidDataException">The header is truncated.</exception>
     public static ExportedRange Read(ReadOnlySpan<byte> bytes) => bytes.Length < Bytes

@@ -16,21 +16,18 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
     public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
 
     /// <summary>Exports a range, or a nonempty part at its start.</summary>
-    /// <param name="range">The tokens.</param>
-    /// <param name="snapshot">The backup's snapshot. The response counts only if that still exists afterward.</param>
-    /// <param name="known">The digests of the caller's previous backup in that range.</param>
+    /// <param name="request">The range.</param>
     /// <param name="send">Receives the encoded response, which is valid until the returned task completes.</param>
     /// <param name="cancellation">Cancels the export.</param>
     /// <exception cref="ExportException">The result could lack an acknowledged write, or contain a deleted one.</exception>
-    public async Task RunAsync(
-        TokenRange range, ulong snapshot, EntryDigest[] known, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellation)
+    public async Task RunAsync(ExportRequest request, Func<ReadOnlyMemory<byte>, Task> send, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
             using var buffers = new ExportBuffers();
             try
             {
-                var response = await ExportAsync(range, snapshot, known, buffers, cancellation).ConfigureAwait(false);
+                var response = await ExportAsync(request, buffers, cancellation).ConfigureAwait(false);
                 await send(response).ConfigureAwait(false);
                 return;
             }
@@ -45,15 +42,16 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> ExportAsync(
-        TokenRange range, ulong snapshot, EntryDigest[] known, ExportBuffers buffers, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> ExportAsync(ExportRequest request, ExportBuffers buffers, CancellationToken cancellation)
     {
         await Scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
-        var read = new RangeRead(source, range, buffers, limitBytes);
+        var read = new RangeRead(source, request.Range, request.Known, buffers, limitBytes);
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = Scheduler.Begin(WorkClass.Backup);
-        var converted = new SnapshotRows(read.Ring, snapshot);
-        var rows = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last).ConvertAll(converted.FromMerged);
+        var converted = new SnapshotRows(read.Ring, request.Snapshot);
+        var merged = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last);
+        var hashes = request.WantsStates ? merged.ConvertAll(SnapshotRows.LastingHashOf) : null;
+        var rows = merged.ConvertAll(row => CopyMerge.IsHidden(row) ? row : converted.FromMerged(row));
         foreach (var batch in Enumerable.Range(0, rows.Count).Where(index => rows[index].Record.IsEmpty).Chunk(ParallelRegisterReads))
         {
             var reads = batch.Select(index => ReadChosenAsync(rows[index], read.Ring, cancellation));
@@ -67,7 +65,7 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
             HighestRevision = Math.Max(Math.Max(read.FloorRevision, converted.HighestRevision), (ulong)read.Ring.Document.RevisionFloor),
             BytesRead = copies.Max(copy => copy.Bytes),
         };
-        return ExportEncoder.Encode(header, rows, known, buffers);
+        return new ExportEncoder(header, rows, hashes).Encode(request.Known, read.Unchanged, buffers);
     }
 
     /// <summary>Copies the key, because the coordinator may keep it after the pooled buffer has been returned.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -12,7 +13,8 @@ namespace AkkaKv.Node;
 /// <list type="number">
 /// <item>Scan the members that do not serve the partition's reads: fallback nodes, and the other owners of a move. Each deletes its copy of
 /// a row only after an owner has stored it, so a row that is being handed off is seen in this step or in the next.</item>
-/// <item>Stream the rows of one owner. From the others, read only the parts in which their Merkle trees differ from these rows.</item>
+/// <item>Stream the rows of one owner. From the others, read only the parts in which their Merkle trees differ from these rows. In an
+/// incremental backup, first use the trees to leave out the parts that have not changed (<see cref="ChangeSearch"/>).</item>
 /// <item>Check that no owner has lost or given up the range, and that no purge could have removed a tombstone between two reads. Otherwise
 /// an old value from the first read would have nothing to supersede it.</item>
 /// </list>
@@ -21,8 +23,13 @@ namespace AkkaKv.Node;
 internal sealed class RangeRead
 {
     private const int PageRows = 1024;
+    private const int ComparedNodes = 1024;
+
+    /// <summary>The number of runs in which each round looks for changes. The first reads only the memtables.</summary>
+    private static readonly int[] SearchDepths = [0, 1, 2, 4, 8];
 
     private readonly IExportSource _source;
+    private readonly TokenState[] _known;
     private readonly ExportBuffers _buffers;
     private readonly int _limitBytes;
     private readonly RepairRange _leaves;
@@ -31,11 +38,13 @@ internal sealed class RangeRead
 
     /// <param name="source">The cluster.</param>
     /// <param name="requested">The tokens to read. The read ends with the partition that contains the first one.</param>
+    /// <param name="known">The states of the previous backup in that range.</param>
     /// <param name="buffers">Holds the rows.</param>
     /// <param name="limitBytes">The size limit for one owner's rows, and for those of all other members together.</param>
-    public RangeRead(IExportSource source, TokenRange requested, ExportBuffers buffers, int limitBytes)
+    public RangeRead(IExportSource source, TokenRange requested, TokenState[] known, ExportBuffers buffers, int limitBytes)
     {
-        (_source, _buffers, _limitBytes, Ring) = (source, buffers, limitBytes, source.Ring);
+        (_source, _known, _buffers, _limitBytes, Ring) = (source, known, buffers, limitBytes, source.Ring);
+        Unchanged = new bool[known.Length];
         Partition = Ring.PartitionOf(requested.First);
         Range = requested with { Last = new Token(Math.Min(requested.Last.Value, Ring.RangeOf(Partition).Last.Value)) };
         var leaves = source.Shape.RangeOf(Partition, Ring.Document.Partitions.Length);
@@ -48,6 +57,9 @@ internal sealed class RangeRead
 
     /// <summary>The tokens for which all copies are complete. A copy may also contain later rows.</summary>
     public TokenRange Range { get; private set; }
+
+    /// <summary>For each known state, true if the copies omit its rows because every owner still holds exactly those.</summary>
+    public bool[] Unchanged { get; private set; }
 
     /// <summary>The highest revision of the partition's purged strong keys.</summary>
     public ulong FloorRevision => _floorRevision;
@@ -69,7 +81,7 @@ internal sealed class RangeRead
         var strays = await ReadEachAsync(others, member => ScanAsync(member, _limitBytes / others.Count, cancellation))
             .ConfigureAwait(false);
         await ReadEachAsync(owners, owner => CheckIntactAsync(owner, cancellation)).ConfigureAwait(false);
-        var owned = await ReadOwnersAsync(owners, cancellation).ConfigureAwait(false);
+        var owned = await ReadOwnersAsync(owners, strays, cancellation).ConfigureAwait(false);
 
         await ReadEachAsync(owners, owner => CheckStillOwnerAsync(owner, cancellation)).ConfigureAwait(false);
         if (purge.IsOpen) await RequireStillHeldAsync(strays, cancellation).ConfigureAwait(false);
@@ -77,62 +89,119 @@ internal sealed class RangeRead
         return [.. owned, .. strays];
     }
 
-    private async Task<List<ReplicaCopy>> ReadOwnersAsync(List<ReplicaId> owners, CancellationToken cancellation)
+    private async Task<List<ReplicaCopy>> ReadOwnersAsync(List<ReplicaId> owners, List<ReplicaCopy> strays, CancellationToken cancellation)
     {
         // Prefer the local disk, and otherwise spread the partitions over their owners.
         var remaining = new Queue<ReplicaId>(
             owners.Select((_, at) => owners[(at + Partition) % owners.Count]).OrderBy(owner => owner != _source.Self));
+        var search = await SearchAsync(remaining, strays, cancellation).ConfigureAwait(false);
+        var (unsettled, recent) = (search?.Unsettled ?? [Range], search?.RecentRows() ?? []);
+        Unchanged = search?.Unchanged() ?? Unchanged;
         List<ReplicaCopy> primary = [];
         while (primary.Count == 0)
         {
             // If no owner remains, ReadEachAsync throws.
-            primary = await ReadEachAsync([remaining.Dequeue()], async owner =>
-            {
-                var copy = new ReplicaCopy(owner, Range.Last, _limitBytes);
-                await StreamAsync(copy, Range, cancellation).ConfigureAwait(false);
-                return copy;
-            }).ConfigureAwait(false);
+            primary = await ReadEachAsync([remaining.Dequeue()], owner => CopyAsync(owner, unsettled, recent, cancellation))
+                .ConfigureAwait(false);
         }
 
         if (remaining.All(_unreadable.ContainsKey)) return primary;
         var rows = primary[0].Rows;
-        var hashes = new RangeHashes(_source.Shape, Range, rows);
-        var compared = await ReadEachAsync(remaining, owner => CompareAsync(owner, rows, hashes, cancellation)).ConfigureAwait(false);
+        var hashes = search?.HashesWith(rows) ?? new RangeHashes(_source.Shape, Range, ComparedNodes, rows.Select(RangeHashes.HashOf));
+        var compared = await ReadEachAsync(remaining, async owner =>
+        {
+            // A newer response could differ in a settled node, of which the first owner's rows have not been read.
+            var reply = search is null
+                ? await AskTreeAsync(owner, hashes.QueryFor(_leaves), cancellation).ConfigureAwait(false)
+                : search.ReplyOf(owner);
+            return await CopyAsync(owner, hashes.Differences([reply]), rows, cancellation).ConfigureAwait(false);
+        }).ConfigureAwait(false);
         return [.. primary, .. compared];
     }
 
-    /// <summary>Builds an owner's copy from the first owner's rows where their hashes match, and from a stream elsewhere.</summary>
-    private async Task<ReplicaCopy?> CompareAsync(
-        ReplicaId owner, List<ReplicaRow> same, RangeHashes hashes, CancellationToken cancellation)
+    /// <summary>Looks for the changes in ever older runs of the first owner's stores. Returns null if no state has a hash.</summary>
+    private async Task<ChangeSearch?> SearchAsync(IEnumerable<ReplicaId> owners, List<ReplicaCopy> strays, CancellationToken cancellation)
     {
-        var reply = hashes.QueryFor(_leaves) is { } query
-            ? await _source.AskAsync(owner, query, Ring.Epoch, cancellation).ConfigureAwait(false)
-            : null;
-        var (copy, next) = (new ReplicaCopy(owner, Range.Last, _limitBytes), 0);
-        foreach (var difference in hashes.Differences(reply))
+        if (Array.TrueForAll(_known, state => state.Hash == 0)) return null;
+        var strayTokens = strays.SelectMany(copy => copy.Rows).Select(row => RowKey.TokenOf(row.RowKey.Span));
+        var search = new ChangeSearch(_source.Shape, Range, _known, strayTokens);
+        var (query, replies) = (search.QueryFor(_leaves), new ConcurrentDictionary<ReplicaId, ReplicaReply?>());
+        await ReadEachAsync(owners, async owner =>
         {
-            for (; next < same.Count && RowKey.TokenOf(same[next].RowKey.Span) <= difference.Last; next++)
+            replies[owner] = await AskTreeAsync(owner, query, cancellation).ConfigureAwait(false);
+            return null;
+        }).ConfigureAwait(false);
+        search.Compare(replies);
+        await ReadEachAsync(owners.Where(owner => !_unreadable.ContainsKey(owner)).Take(1), async owner =>
+        {
+            await FindRecentAsync(search, owner, cancellation).ConfigureAwait(false);
+            return null;
+        }).ConfigureAwait(false);
+        return search;
+    }
+
+    private async Task FindRecentAsync(ChangeSearch search, ReplicaId owner, CancellationToken cancellation)
+    {
+        long budget = _limitBytes;
+        foreach (var depth in SearchDepths.TakeWhile(_ => search.NeedsRows))
+        {
+            var (rows, wanted) = (new List<ReplicaRow>(), new RangeCursor(search.Unsettled));
+            var request = RequestFor(search.Unsettled) with { NewestRuns = depth };
+            await foreach (var frame in _source.ReadAsync(owner, request, cancellation).ConfigureAwait(false))
             {
-                if (RowKey.TokenOf(same[next].RowKey.Span) < difference.First) copy.Add(same[next]);
+                // A node of an earlier release sends all rows.
+                if (!frame.Rows.All(row => wanted.Contains(RowKey.TokenOf(row.RowKey.Span)))) return;
+                rows.AddRange(_buffers.Copy(frame));
+                if ((budget -= StreamCodec.BytesOf(frame)) < 0) break;
             }
 
-            if (!copy.IsFull) await StreamAsync(copy, difference, cancellation).ConfigureAwait(false);
+            search.Add(rows);
+            if (budget < 0) return;
         }
-
-        for (; next < same.Count; next++) copy.Add(same[next]);
-        return copy;
     }
 
-    private async Task StreamAsync(ReplicaCopy copy, TokenRange range, CancellationToken cancellation)
+    private async Task<ReplicaReply?> AskTreeAsync(ReplicaId owner, TreeQuery? query, CancellationToken cancellation) =>
+        query is null ? null : await _source.AskAsync(owner, query, Ring.Epoch, cancellation).ConfigureAwait(false);
+
+    /// <summary>Builds an owner's copy from a stream of some ranges, and elsewhere from rows that it is known to hold.</summary>
+    private async Task<ReplicaCopy?> CopyAsync(
+        ReplicaId owner, ImmutableArray<TokenRange> streamed, List<ReplicaRow> held, CancellationToken cancellation)
     {
-        // A fenced stream would silently skip oversized records, so the fence is checked separately.
-        var request = new RowStreamRequest(_leaves) { From = RowKey.First(range.First), Until = RowKey.EndOf(range.Last) };
-        await foreach (var frame in _source.ReadAsync(copy.Source, request, cancellation).ConfigureAwait(false))
+        var (copy, next) = (new ReplicaCopy(owner, Range.Last, _limitBytes), 0);
+        streamed = streamed.RemoveAll(range => range.First > Range.Last);
+        var (ofStream, ofHeld) = (new RangeCursor(streamed), new RangeCursor(streamed));
+        var frames = streamed.IsEmpty ? AsyncEnumerable.Empty<ReplicaRows>() : _source.ReadAsync(owner, RequestFor(streamed), cancellation);
+        await foreach (var frame in frames.ConfigureAwait(false))
         {
-            foreach (var row in _buffers.Copy(frame)) copy.Add(row);
-            if (copy.IsFull) return;
+            foreach (var row in _buffers.Copy(frame))
+            {
+                var token = RowKey.TokenOf(row.RowKey.Span);
+                AddHeldUpTo(token);
+                if (ofStream.Contains(token)) copy.Add(row);
+            }
+
+            if (copy.IsFull) return copy;
+        }
+
+        AddHeldUpTo(Range.Last);
+        return copy;
+
+        void AddHeldUpTo(Token last)
+        {
+            for (; next < held.Count && RowKey.TokenOf(held[next].RowKey.Span) is var token && token <= last; next++)
+            {
+                if (!ofHeld.Contains(token)) copy.Add(held[next]);
+            }
         }
     }
+
+    /// <summary>A fenced stream would silently skip oversized records, so the fence is checked separately.</summary>
+    private RowStreamRequest RequestFor(ImmutableArray<TokenRange> ranges) => new(_leaves)
+    {
+        From = RowKey.First(ranges[0].First),
+        Until = RowKey.EndOf(ranges[^1].Last < Range.Last ? ranges[^1].Last : Range.Last),
+        Tokens = ranges,
+    };
 
     /// <summary>Reads page by page, because only owners serve streams. Nearly always, the first page is empty.</summary>
     private async Task<ReplicaCopy?> ScanAsync(ReplicaId member, int limitBytes, CancellationToken cancellation)

@@ -8,6 +8,12 @@ internal sealed class SnapshotRows(Ring ring, ulong snapshot)
     /// <summary>The highest current revision of the converted rows, which their before-images do not show.</summary>
     public ulong HighestRevision { get; private set; }
 
+    /// <summary>The record hash of a row from <see cref="CopyMerge"/>; 0 if a later backup could export that record differently.</summary>
+    public static ulong LastingHashOf(ReplicaRow row) =>
+        row.Record.IsEmpty || (RecordOutline.Of(row.Record.Span).HasTransactionState && !CopyMerge.IsHidden(row))
+            ? 0
+            : RangeHashes.HashOf(row).Hash;
+
     /// <summary>Converts a row from <see cref="CopyMerge"/>. The record is empty if the key needs a linearizable read.</summary>
     /// <exception cref="InvalidDataException">The record is corrupt.</exception>
     public ReplicaRow FromMerged(ReplicaRow row)

@@ -12,6 +12,10 @@ internal interface IReplicaRows
     /// <inheritdoc cref="IStorageEngine.ScanTransient"/>
     IEnumerable<StorageRow> ScanTransient(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => Scan(from, until);
 
+    /// <inheritdoc cref="IStorageEngine.ScanNewest"/>
+    IEnumerable<StorageRow> ScanNewest(IReadOnlyList<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)> ranges, int runs) =>
+        ranges.SelectMany(range => Scan(range.From, range.Until));
+
     /// <summary>The row's value; null if the row does not exist.</summary>
     ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey);
 }
@@ -26,6 +30,10 @@ internal sealed class StoreRows(ImmutableArray<IStorageEngine> stores) : IReplic
     /// <inheritdoc/>
     public IEnumerable<StorageRow> ScanTransient(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
         StoreScan.Of(stores, store => store.ScanTransient(from, until));
+
+    /// <inheritdoc/>
+    public IEnumerable<StorageRow> ScanNewest(IReadOnlyList<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)> ranges, int runs) =>
+        StoreScan.Of(stores, store => store.ScanNewest(ranges, runs));
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey) =>

@@ -16,4 +16,7 @@ public enum BackupBug
 
     /// <summary>A restore takes the latest backup, whatever else the target holds.</summary>
     TakesLatest,
+
+    /// <summary>A restore with --at takes the latest backup.</summary>
+    IgnoresTime,
 }

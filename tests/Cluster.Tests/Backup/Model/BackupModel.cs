@@ -35,8 +35,11 @@ internal sealed class BackupModel(BackupOperator user, Random random)
 
     public async Task RunAsync(int steps)
     {
+        user.Key = Pick<char?>(null, '1');
+        _history.Add($"key: {user.Key}");
         await user.ReplaceClusterAsync();
-        await WriteAsync(Keys);
+        // Large first values keep incremental backups smaller than their full backup, so that chains grow.
+        await WriteAsync(Keys, padding: Pick(0, 8_000));
         for (var step = 0; step < steps; step++)
         {
             // An operator usually repeats a failed restore, after the applications or a script have changed some keys.
@@ -53,7 +56,10 @@ internal sealed class BackupModel(BackupOperator user, Random random)
             {
                 < 12 => WriteAsync(SomeKeys()),
                 < 17 => DeleteAsync(SomeKeys()),
-                < 47 => CreateAsync(),
+                < 19 => PurgeAsync(),
+                < 20 => RunScheduleAsync(),
+                < 23 => UseWrongKeyAsync(),
+                < 49 => CreateAsync(),
                 < 59 => DamageAsync(),
                 < 63 => AbortAsync(),
                 < 68 => ReplaceAsync(),
@@ -62,10 +68,10 @@ internal sealed class BackupModel(BackupOperator user, Random random)
         }
     }
 
-    private async Task WriteAsync(string[] keys)
+    private async Task WriteAsync(string[] keys, int padding = 0)
     {
         _history.Add($"write {string.Join(' ', keys)}");
-        await Task.WhenAll(keys.Select(key => user.Cluster.PutAsync((key, $"v{++_writes}"))));
+        await Task.WhenAll(keys.Select(key => user.Cluster.PutAsync((key, $"v{++_writes}{random.GetHexString(padding)}"))));
         if (_failed is { } failed) _failed = failed with { MustSucceed = false };
     }
 
@@ -73,6 +79,37 @@ internal sealed class BackupModel(BackupOperator user, Random random)
     {
         _history.Add($"delete {string.Join(' ', keys)}");
         await Task.WhenAll(keys.Select(key => user.Cluster.SendAsync<Deleted>(new Delete(key))));
+    }
+
+    /// <summary>Deletes keys, and removes their tombstones before any backup has seen them.</summary>
+    private async Task PurgeAsync()
+    {
+        await DeleteAsync(SomeKeys());
+        _history.Add($"compact: {(await user.Cluster.RunAsync("compact")).ExitCode}");
+    }
+
+    /// <summary>Takes more backups than a chain can hold.</summary>
+    private async Task RunScheduleAsync()
+    {
+        for (var run = 0; run <= BackupChain.MaximumLength; run++)
+        {
+            await (Chance(80) ? WriteAsync([Keys[random.Next(3)]]) : DeleteAsync([Keys[random.Next(3)]]));
+            await CreateAsync(keep: null, isFull: false, fault: null);
+        }
+    }
+
+    private async Task UseWrongKeyAsync()
+    {
+        if ((await user.InspectAsync("list")).FindLast(backup => backup.ClusterId is not null) is not { } backup) return;
+        var (key, files, rows) = (user.Key, user.Files, await user.Cluster.RowsAsync());
+        user.Key = key is null ? '2' : Pick<char?>(null, '2');
+        var run = Chance(50)
+            ? await user.CreateAsync(Fault.None, Chance(50) ? ["--full", "--keep", "1"] : [])
+            : await user.RestoreAsync(Fault.None, Fault.None, "--id", backup.Id, "--overwrite");
+        _history.Add($"use the key '{user.Key}': {run.ExitCode} {run.Error}".TrimEnd());
+        user.Key = key;
+        Require(run.ExitCode == ExitCode.Failed && run.Error.Contains("encrypted", StringComparison.Ordinal), "A wrong key was not reported.");
+        Require(files.SequenceEqual(user.Files) && AreEqual(rows, await user.Cluster.RowsAsync()), "A wrong key changed something.");
     }
 
     private async Task ReplaceAsync()
@@ -109,9 +146,10 @@ internal sealed class BackupModel(BackupOperator user, Random random)
         return backups;
     }
 
-    private async Task CreateAsync()
+    private Task CreateAsync() => CreateAsync(Chance(70) ? random.Next(1, 4) : null, Chance(35), Chance(30) ? FaultWithin(50) : null);
+
+    private async Task CreateAsync(int? keep, bool isFull, Fault? fault)
     {
-        var (keep, isFull, fault) = (Chance(70) ? random.Next(1, 4) : (int?)null, Chance(35), Chance(30) ? FaultWithin(40) : null);
         var (rows, before, restoring) = (await user.Cluster.RowsAsync(), await VerifyAsync(), await user.UnfinishedRestoreAsync());
         var cluster = (await user.Cluster.JsonAsync("status")).GetProperty("clusterId").GetString();
         string[] options = [.. keep is null ? [] : new[] { "--keep", $"{keep}" }, .. isFull ? new[] { "--full" } : []];
@@ -153,10 +191,12 @@ internal sealed class BackupModel(BackupOperator user, Random random)
     private async Task ChooseRestoreAsync()
     {
         if (await user.InspectAsync("list") is not [_, ..] backups) return;
+        var (wanted, way) = (backups[Math.Max(random.Next(backups.Count), random.Next(backups.Count))], random.Next(100));
         var choice = new RestoreChoice(
-            Id: Chance(65) ? backups[Math.Max(random.Next(backups.Count), random.Next(backups.Count))].Id : null,
+            Id: way < 55 ? wanted.Id : null,
+            At: way >= 75 ? wanted.CompletedAt?.AddMilliseconds(Pick(0, 0, -1)) : null,
             Prefix: Chance(65) ? "" : Pick("a/", "a/", "s/", "s/", "a/*"),
-            Mode: Pick(null, null, "--overwrite", "--skip-existing"));
+            Mode: Pick(null, null, "--overwrite", "--missing-only"));
         _failed = null;
         if (Chance(choice.Mode is null ? 85 : 30)) await DeleteAsync([.. Keys.Where(choice.Covers)]);
         await RestoreAsync(choice);
@@ -166,6 +206,7 @@ internal sealed class BackupModel(BackupOperator user, Random random)
     {
         var (io, requests) = (Chance(10) ? FaultWithin(30) : null, Chance(_failed is null ? 60 : 20) ? FaultWithin(10) : null);
         var (before, backups, finding) = (await user.Cluster.RowsAsync(), await VerifyAsync(), await user.UnfinishedRestoreAsync());
+        if (choice.At is { } time) backups.RemoveAll(listed => !(listed.CompletedAt <= time));
         var backup = choice.Id is null ? backups.LastOrDefault() : backups.Find(listed => listed.Id == choice.Id);
         var states = backup is null ? [] : _contents[backup.Id];
         var dryRun = Chance(30) ? await user.RestoreAsync(Fault.None, Fault.None, [.. choice.Options, "--dry-run"]) : null;
@@ -180,14 +221,15 @@ internal sealed class BackupModel(BackupOperator user, Random random)
 
         _history.Add($"restore {string.Join(' ', choice.Options)} (I/O: {io}; requests: {requests}): {run.ExitCode} {run.Text}{run.Error}".TrimEnd());
         var (after, succeeded, isFaultless) = (await user.Cluster.RowsAsync(), run.ExitCode == ExitCode.Success, (io ?? requests) is null);
+        Require(!succeeded || choice.At is null || run.Json.GetProperty("id").GetString() == backup?.Id, "--at chose another backup than the last one.");
         var isComplete = true;
         foreach (var key in Keys)
         {
             var (old, now) = (before.GetValueOrDefault(key), after.GetValueOrDefault(key));
             var isRestored = choice.Covers(key) && states.Any(state => now == state.GetValueOrDefault(key, old!));
             Require(old is null || now == old || choice.Mode == "--overwrite", $"{key} was overwritten without --overwrite.");
-            Require(now == old || isRestored, $"{key} became {now ?? "absent"}, which is not from the backup.");
-            isComplete &= isRestored || !choice.Covers(key) || (old is not null && choice.Mode == "--skip-existing");
+            Require(now == old || isRestored, $"{key} became {now?[..Math.Min(now.Length, 8)] ?? "absent"}, which is not from the backup.");
+            isComplete &= isRestored || !choice.Covers(key) || (old is not null && choice.Mode == "--missing-only");
         }
 
         var isUnfinished = await user.UnfinishedRestoreAsync() is not null;
@@ -231,10 +273,11 @@ internal sealed class BackupModel(BackupOperator user, Random random)
 
     private Fault FaultWithin(int operations) => new(random.Next(operations), isKill: Chance(70), takesEffect: Chance(50));
 
-    private sealed record RestoreChoice(string? Id, string Prefix, string? Mode)
+    private sealed record RestoreChoice(string? Id, DateTime? At, string Prefix, string? Mode)
     {
         public string[] Options =>
         [
+            .. At is null ? [] : new[] { "--at", $"{At:O}" },
             .. Id is null ? [] : new[] { "--id", Id },
             .. Prefix == "" ? [] : new[] { "--prefix", Prefix },
             .. Mode is null ? [] : new[] { Mode },

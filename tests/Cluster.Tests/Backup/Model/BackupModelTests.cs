@@ -16,10 +16,11 @@ public sealed class BackupModelTests(BackupClusters clusters, ITestOutputHelper 
         : Seeded.RunAsync(TestSize.Number("AKKAKV_BACKUP_SEEDS", 3), seed => RunAsync(new Random(seed), BackupBug.None));
 
     [Theory]
-    [InlineData(BackupBug.ResumesRestore, 2, "skipped keys")]
+    [InlineData(BackupBug.ResumesRestore, 3, "skipped keys")]
     [InlineData(BackupBug.RepeatOverwrites, 1, "overwritten without --overwrite")]
-    [InlineData(BackupBug.TrustsFiles, 3, "cannot be restored|was not kept")]
+    [InlineData(BackupBug.TrustsFiles, 6, "cannot be restored|was not kept")]
     [InlineData(BackupBug.TakesLatest, 4, "several clusters")]
+    [InlineData(BackupBug.IgnoresTime, 7, "another backup than")]
     public async Task Planted_bug_should_be_found(BackupBug bug, int firstSeed, string violation)
     {
         // The first seed usually finds the bug, but runs are not deterministic, so the search continues if it does not.

@@ -19,6 +19,7 @@ public sealed class BackupClusters : IAsyncLifetime
 internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = BackupBug.None) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _keys = new();
     private readonly Dictionary<string, byte[]> _originals = [];
     private int _current;
 
@@ -27,6 +28,9 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
     /// <inheritdoc cref="RestoreProxy.IsEarlierRelease"/>
     public bool IsEarlierRelease { get; set; }
 
+    /// <summary>The digit of which the encryption key consists; null for no key.</summary>
+    public char? Key { get; set; }
+
     /// <summary>The names of the target's files, in order.</summary>
     public List<string> Files =>
     [
@@ -34,7 +38,11 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
             .Select(file => Path.GetRelativePath(_folder.Path, file).Replace('\\', '/')).Order(StringComparer.Ordinal),
     ];
 
-    public void Dispose() => _folder.Dispose();
+    public void Dispose()
+    {
+        _folder.Dispose();
+        _keys.Dispose();
+    }
 
     /// <summary>Continues with an empty cluster that has another ID than the current one.</summary>
     public async Task ReplaceClusterAsync()
@@ -61,6 +69,7 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
     public async Task<CliRun> RestoreAsync(Fault io, Fault requests, params string[] options)
     {
         await using var proxy = new RestoreProxy(Cluster.Address, requests) { Bug = bug, IsEarlierRelease = IsEarlierRelease };
+        if (bug == BackupBug.IgnoresTime && options is ["--at", _, .. var others]) options = others;
         return await RunAsync(
             target => new FaultyTarget(target, io) { ListsOnlyLast = bug == BackupBug.TakesLatest },
             ["restore", _folder.Path, "--server", await proxy.StartAsync(), .. options]);
@@ -78,7 +87,8 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
                 backup.TryGetProperty("clusterId", out var cluster) ? cluster.GetString() : null,
                 backup.TryGetProperty("parentId", out var parent) ? parent.GetString() : null,
                 IsIntact: !backup.TryGetProperty("problem", out _),
-                IsPartial: backup.TryGetProperty("partialReason", out _))),
+                IsPartial: backup.TryGetProperty("partialReason", out _),
+                backup.TryGetProperty("completedAt", out var time) ? time.GetDateTime() : null)),
         ];
     }
 
@@ -88,14 +98,14 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
         .Select(finding => finding.GetProperty("what").GetString())
         .SingleOrDefault();
 
-    private static async Task<CliRun> RunAsync(Func<IBackupTarget, IBackupTarget> wrap, string[] words)
+    private async Task<CliRun> RunAsync(Func<IBackupTarget, IBackupTarget> wrap, string[] words)
     {
         using var output = new MemoryStream();
         using var error = new StringWriter();
         using var stop = new StopSignals();
         var terminal = new Terminal { Input = Stream.Null, Output = output, Error = error, Stop = stop };
         var environment = new BackupEnvironment(location => wrap(BackupEnvironment.Of(terminal).OpenTarget(location))) { ChunkEntries = 3 };
-        string[] args = ["backup", .. words, "--json"];
+        string[] args = ["backup", .. words, "--json", .. Key is { } digit ? ["--key-file", _keys.Write("key", new string(digit, 64))] : Array.Empty<string>()];
         var parsed = CommandLineReader.Read(new RootCommand { BackupCommand.Create(terminal, environment) }, args);
         ExitCode exitCode;
         try
@@ -113,4 +123,4 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
 }
 
 /// <summary>A backup as <c>list</c> or <c>verify</c> shows it.</summary>
-internal sealed record ListedBackup(string Id, string? ClusterId, string? ParentId, bool IsIntact, bool IsPartial);
+internal sealed record ListedBackup(string Id, string? ClusterId, string? ParentId, bool IsIntact, bool IsPartial, DateTime? CompletedAt);

@@ -12,6 +12,10 @@ internal sealed class FakeExportSource : IExportSource
     private readonly Dictionary<ReplicaId, SortedDictionary<byte[], byte[]>> _rows = [];
     private readonly Dictionary<int, Action> _events = [];
 
+    /// <summary>For each member's rows, including removed ones, the number of flushes before their last change.</summary>
+    private readonly Dictionary<(ReplicaId Member, string Key), int> _changedAt = [];
+    private int _flushes;
+
     public FakeExportSource(Func<RingDocument, RingDocument>? change = null)
     {
         var document = Rings.Of([.. Enumerable.Range(1, 5).Select(number => new ReplicaId((ulong)number))]) with
@@ -52,6 +56,9 @@ internal sealed class FakeExportSource : IExportSource
 
     public bool HasTrees { get; set; } = true;
 
+    /// <summary>True if streams ignore the requested tokens and runs.</summary>
+    public bool IsEarlierRelease { get; set; }
+
     /// <summary>The result of a linearizable read; null if none is expected.</summary>
     public Register? Chosen { get; set; }
 
@@ -63,13 +70,20 @@ internal sealed class FakeExportSource : IExportSource
 
     public void Store(string key, byte[] record, params ReplicaId[] members)
     {
-        foreach (var member in members) _rows[member][RowKey.Of(Encoding.UTF8.GetBytes(key))] = record;
+        foreach (var member in members)
+            (_rows[member][RowKey.Of(Encoding.UTF8.GetBytes(key))], _changedAt[(member, key)]) = (record, _flushes);
     }
 
     public void Remove(string key, params ReplicaId[] members)
     {
-        foreach (var member in members) _rows[member].Remove(RowKey.Of(Encoding.UTF8.GetBytes(key)));
+        foreach (var member in members)
+        {
+            if (_rows[member].Remove(RowKey.Of(Encoding.UTF8.GetBytes(key)))) _changedAt[(member, key)] = _flushes;
+        }
     }
+
+    /// <summary>Moves all rows into older runs.</summary>
+    public void Flush(int runs) => _flushes += runs;
 
     public bool IsReachable(ReplicaId replica) => !Down.Contains(replica);
 
@@ -79,6 +93,8 @@ internal sealed class FakeExportSource : IExportSource
         await Task.CompletedTask;
         if (Step(source, isGated: request.FenceEpoch is not null) is { } refusal) throw new RefusalException(refusal);
         var rows = request.Filter == RowFilter.None ? [] : Scan(source, request.Bounds.From, request.Bounds.Until);
+        if (!IsEarlierRelease && request.NewestRuns is { } runs) rows = Newest(source, runs);
+        if (!IsEarlierRelease) rows.RemoveAll(row => !request.Tokens.Any(range => range.Contains(RowKey.TokenOf(row.RowKey.Span))));
         foreach (var frame in rows.Chunk(3))
         {
             StreamedRows += frame.Length;
@@ -113,6 +129,14 @@ internal sealed class FakeExportSource : IExportSource
     [
         .. _rows[member].Where(row => from.Span.SequenceCompareTo(row.Key) <= 0 && until.Span.SequenceCompareTo(row.Key) > 0)
             .Select(row => new ReplicaRow(row.Key, row.Value)),
+    ];
+
+    private List<ReplicaRow> Newest(ReplicaId member, int runs) =>
+    [
+        .. _changedAt.Where(change => change.Key.Member == member && change.Value >= _flushes - runs)
+            .Select(change => RowKey.Of(Encoding.UTF8.GetBytes(change.Key.Key)))
+            .Order(_rows[member].Comparer)
+            .Select(rowKey => new ReplicaRow(rowKey, _rows[member].GetValueOrDefault(rowKey))),
     ];
 
     private TreeHashes Hashes(ReplicaId member, TreeQuery query)

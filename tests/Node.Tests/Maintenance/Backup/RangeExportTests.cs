@@ -2,6 +2,7 @@ using System.Text;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
 using static AkkaKv.Node.Tests.FakeExportSource;
+using static AkkaKv.Node.Tests.IncrementalExports;
 using Record = AkkaKv.Protocol.Record;
 
 namespace AkkaKv.Node.Tests;
@@ -238,6 +239,98 @@ public sealed class RangeExportTests
         Assert.Equal(expected, await ExportAsync(cluster, limitBytes: random.Next(1, 2_000)));
     });
 
+    [Theory]
+    [InlineData(0, 3, 3)]
+    [InlineData(3, 3, 3)]
+    [InlineData(20, 2, 20)]
+    public async Task Incremental_export_should_read_only_the_changes(int flushes, int fewestRows, int mostRows)
+    {
+        var (cluster, backup) = (new FakeExportSource(), new IncrementalExports(Snapshot));
+        for (var key = 0; key < 500; key++) cluster.Store($"k{key}", Bytes(key % 10 == 9 ? Deleted : Old), A, B, C);
+        cluster.Store("\0akkakv/last-backup", Bytes(Old), A, B, C);
+        cluster.Store("strong/k", Accepted(round: 1, "chosen"), A, B, C);
+        await backup.UpdateAsync(cluster);
+        cluster.Flush(20);
+        var before = cluster.StreamedRows;
+        Assert.Equal(451, (await backup.UpdateAsync(cluster)).Count);
+        Assert.Equal(before, cluster.StreamedRows);
+        cluster.Store("k1", Bytes(New), A, B, C);
+        cluster.Store("k2", Bytes(Deleted), A, B, C);
+        cluster.Remove("k3", A, B, C);
+        cluster.Flush(flushes);
+
+        var rows = await backup.UpdateAsync(cluster);
+
+        Assert.Equal(("new", false, false, 449), (rows["k1"], rows.ContainsKey("k2"), rows.ContainsKey("k3"), rows.Count));
+        Assert.InRange(cluster.StreamedRows - before, fewestRows, mostRows);
+    }
+
+    [Fact]
+    public async Task Before_image_should_be_replaced_in_the_next_backup_although_its_record_is_unchanged()
+    {
+        var (cluster, backup) = (new FakeExportSource(), new IncrementalExports(Snapshot));
+        var image = new Register { IsDeleted = false, Value = "image"u8.ToArray(), Revision = 1 };
+        var register = image with { Value = "current"u8.ToArray(), Revision = 2, Image = new BeforeImage(Snapshot, image) };
+        cluster.Store("other", Bytes(Old), A, B, C);
+        cluster.Store("strong/k", RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(2, 1), register)), A, B, C);
+        Assert.Equal("image", (await backup.UpdateAsync(cluster))["strong/k"]);
+
+        backup.Snapshot++;
+
+        Assert.Equal("current", (await backup.UpdateAsync(cluster))["strong/k"]);
+    }
+
+    [Fact]
+    public Task Incremental_export_should_find_a_write_whenever_it_is_handed_off_or_an_owner_fails() => AtEveryStepAsync(async (cluster, step) =>
+    {
+        foreach (var isHandoff in new[] { true, false })
+        {
+            var (other, backup) = (isHandoff ? cluster : new FakeExportSource(), new IncrementalExports(Snapshot));
+            var start = new FakeExportSource();
+            start.Store("k", Bytes(Old), A, B, C);
+            await backup.UpdateAsync(start);
+            other.Store("k", Bytes(Old), A, B);
+            other.Store("k", Bytes(New), C, isHandoff ? D : A);
+            if (isHandoff) other.Down.Add(C);
+            other.BeforeStep(step, () =>
+            {
+                if (isHandoff) other.Store("k", Bytes(New), B);
+                else other.Down.Add(A);
+                other.Remove("k", D);
+            });
+
+            Assert.Equal("new", (await backup.UpdateAsync(other))["k"]);
+        }
+    });
+
+    [Fact]
+    public Task Incremental_exports_should_equal_a_full_export() => Seeded.RunAsync(150, async seed =>
+    {
+        var (random, backup) = (new Random(seed), new IncrementalExports(Snapshot));
+        var cluster = new FakeExportSource { Chosen = new Register { IsDeleted = false, Value = "decided"u8.ToArray(), Revision = 7 } };
+        Record[] versions = [Old, New, Deleted, Write(Old, C, "other")];
+        var keys = random.Next(1, 300);
+        for (var key = 0; key < keys; key++) cluster.Store($"k{key}", Bytes(Old), A, B, C);
+        for (var round = 0; round < 6; round++)
+        {
+            for (var change = random.Next(20); change > 0; change--)
+            {
+                var (isStrong, version) = (random.Next(4) == 0, random.Next(versions.Length));
+                var key = isStrong ? $"strong/{random.Next(5)}" : $"k{random.Next(keys + 5)}";
+                ReplicaId[] members = random.Next(2) == 0 ? [A, B, C] : [.. new[] { A, B, C, D, E }.Where(_ => random.Next(3) == 0)];
+                if (random.Next(4) == 0) cluster.Remove(key, members);
+                else cluster.Store(key, isStrong ? Accepted((ulong)version + 1, $"round {version}") : Bytes(versions[version]), members);
+                cluster.Flush(random.Next(8) / 6);
+            }
+
+            (cluster.Self, cluster.HasTrees, cluster.IsEarlierRelease) = (random.Next(2) == 0 ? B : E, random.Next(8) > 0, random.Next(8) == 0);
+            cluster.Down.Clear();
+            if (random.Next(4) == 0) cluster.Down.Add(random.Next(2) == 0 ? A : C);
+            var limitBytes = random.Next(2) == 0 ? random.Next(1, 3_000) : ExportedRange.LimitBytes;
+            Assert.Equal(await ExportAsync(cluster), await backup.UpdateAsync(cluster, limitBytes));
+        }
+    });
+
     /// <summary>Repeats a test with a change before each request in turn, until the export makes no further request.</summary>
     private static async Task AtEveryStepAsync(Func<FakeExportSource, int, Task> test)
     {
@@ -269,7 +362,8 @@ public sealed class RangeExportTests
     private static async Task<byte[]> ResponseAsync(RangeExport export, TokenRange range, EntryDigest[] known)
     {
         byte[] response = [];
-        await export.RunAsync(range, Snapshot, known, body => Task.FromResult(response = body.ToArray()), CancellationToken.None);
+        var request = new ExportRequest(range, Snapshot, Array.ConvertAll(known, TokenState.Of));
+        await export.RunAsync(request, body => Task.FromResult(response = body.ToArray()), CancellationToken.None);
         return response;
     }
 
@@ -277,9 +371,6 @@ public sealed class RangeExportTests
     {
         for (ReadOnlyMemory<byte> rest = response.AsMemory(ExportedRange.Bytes); !rest.IsEmpty;) yield return BackupEntry.Read(ref rest);
     }
-
-    private static string Describe(Record record) =>
-        string.Join('|', record.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span)).Order());
 
     private static byte[] Bytes(Record record) => RecordCodec.Encode(record);
 

@@ -51,6 +51,21 @@ public sealed class RowStreamTests : IDisposable
         Assert.Equal((0, true, 9UL, floor), (only.Rows.Length, only.IsEnd, only.PurgeNumber, only.Floor));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(2)]
+    public async Task Stream_should_deliver_only_the_requested_tokens(int? newestRuns)
+    {
+        var all = _rows.Keys;
+        var request = Everything with { Tokens = [Range(5, 9), Range(20, 20), Range(90, 99)], NewestRuns = newestRuns };
+
+        Assert.Equal([.. all[5..10], all[20], .. all[90..]], await KeysAsync(request));
+        Assert.Equal([all[9], all[20]], await KeysAsync(request with { After = Convert.FromHexString(all[8]), Until = Convert.FromHexString(all[90]) }));
+        await Assert.ThrowsAsync<RefusalException>(() => KeysAsync(request with { Tokens = [Range(5, 9), Range(9, 10)] }));
+
+        TokenRange Range(int first, int last) => new(RowKey.TokenOf(Convert.FromHexString(all[first])), RowKey.TokenOf(Convert.FromHexString(all[last])));
+    }
+
     [Fact]
     public async Task Source_should_charge_its_reads_to_the_class_of_the_request()
     {

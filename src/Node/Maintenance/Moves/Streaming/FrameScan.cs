@@ -48,7 +48,7 @@ internal static class FrameScan
             frames = 0;
             if (request.Filter == RowFilter.None || from.Span.SequenceCompareTo(until.Span) >= 0) break;
             var bytes = 0L;
-            foreach (var row in rows.ScanTransient(from, until))
+            foreach (var row in Scan(rows, request, from, until))
             {
                 if (IsSent(request, row.Key, row.Value)) found.Add(row.Key.Span, row.Value.Span);
                 bytes += row.Key.Length + row.Value.Length;
@@ -64,6 +64,25 @@ internal static class FrameScan
 
         // The floor is read after the rows, so it covers every strong key that a purge has removed from them.
         ReplicaRows Frame(bool isEnd) => new(found.Take(), isEnd) { PurgeNumber = purgeNumber, Floor = purges.FloorOf(partition) };
+    }
+
+    private static IEnumerable<StorageRow> Scan(
+        IReplicaRows rows, RowStreamRequest request, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    {
+        if (request.Tokens.IsEmpty) return rows.ScanTransient(from, until);
+        var ranges = new List<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)>();
+        foreach (var tokens in request.Tokens)
+        {
+            (ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) = (RowKey.First(tokens.First), RowKey.EndOf(tokens.Last));
+            (first, end) = (IsBefore(first, from) ? from : first, IsBefore(until, end) ? until : end);
+            if (IsBefore(first, end)) ranges.Add((first, end));
+        }
+
+        return request.NewestRuns is { } runs
+            ? rows.ScanNewest(ranges, runs)
+            : ranges.SelectMany(range => rows.ScanTransient(range.From, range.Until));
+
+        static bool IsBefore(ReadOnlyMemory<byte> left, ReadOnlyMemory<byte> right) => left.Span.SequenceCompareTo(right.Span) < 0;
     }
 
     /// <summary>A record that is too large to send does not block a move. The old owner keeps the partition because of it.</summary>

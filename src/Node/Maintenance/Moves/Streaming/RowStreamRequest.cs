@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
@@ -20,6 +22,9 @@ internal sealed record RowStreamRequest(RepairRange Partition)
     /// <summary>Large enough to amortize the cost of a frame, and small enough to stay in the CPU cache while it is processed.</summary>
     public const int MaximumFrameBytes = 256 * 1024;
 
+    /// <summary>The limit for <see cref="Tokens"/>.</summary>
+    public const int MaximumRanges = 4096;
+
     /// <summary>The first row key, to read only part of the partition; empty for no bound.</summary>
     public ReadOnlyMemory<byte> From { get; init; }
 
@@ -30,6 +35,15 @@ internal sealed record RowStreamRequest(RepairRange Partition)
     public ReadOnlyMemory<byte> After { get; init; }
 
     public RowFilter Filter { get; init; }
+
+    /// <summary>The tokens to read, as disjoint ranges in ascending order; empty for all. Earlier releases ignore them.</summary>
+    public ImmutableArray<TokenRange> Tokens { get; init; } = [];
+
+    /// <summary>
+    /// If set, together with <see cref="Tokens"/>, only recent rows are read (<see cref="IStorageEngine.ScanNewest"/>), and a removed row
+    /// has an empty record. Earlier releases ignore it.
+    /// </summary>
+    public int? NewestRuns { get; init; }
 
     /// <summary>The share of each side's time that the stream uses.</summary>
     public WorkClass Work { get; init; }

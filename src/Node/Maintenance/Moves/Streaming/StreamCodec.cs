@@ -86,11 +86,23 @@ internal static class StreamCodec
             Until = wire.Until.Memory,
             After = wire.After.Memory,
             Filter = (RowFilter)wire.Filter,
+            Tokens = ReadRanges(wire.TokenRanges),
+            NewestRuns = wire.HasNewestRuns ? (int)Math.Min(wire.NewestRuns, int.MaxValue) : null,
             Work = Enum.IsDefined((WorkClass)wire.WorkClass) ? (WorkClass)wire.WorkClass : WorkClass.Move,
             FenceEpoch = wire.HasFenceEpoch ? (long)wire.FenceEpoch : null,
             PurgeNumber = wire.PurgeNumber,
             FrameBytes = (int)Math.Clamp(wire.FrameBytes, 1, RowStreamRequest.MaximumFrameBytes),
         };
+    }
+
+    private static ImmutableArray<TokenRange> ReadRanges(IList<ulong> bounds)
+    {
+        if (bounds.Count % 2 != 0 || bounds.Count > 2 * RowStreamRequest.MaximumRanges)
+            throw new InvalidDataException($"the request has {bounds.Count} range bounds");
+        ImmutableArray<TokenRange> ranges = [.. bounds.Chunk(2).Select(pair => new TokenRange(new Token(pair[0]), new Token(pair[1])))];
+        return ranges.Where((range, index) => range.First > range.Last || (index > 0 && range.First <= ranges[index - 1].Last)).Any()
+            ? throw new InvalidDataException("the token ranges overlap or are out of order")
+            : ranges;
     }
 
     public static RestoreLoad ReadLoad(ReadOnlyMemory<byte> body)
@@ -141,6 +153,8 @@ internal static class StreamCodec
             PurgeNumber = request.PurgeNumber,
             FrameBytes = (uint)request.FrameBytes,
         };
+        foreach (var (first, last) in request.Tokens) wire.TokenRanges.Add([first.Value, last.Value]);
+        if (request.NewestRuns is { } runs) wire.NewestRuns = (uint)runs;
         if (request.FenceEpoch is { } epoch) wire.FenceEpoch = (ulong)epoch;
         return wire;
     }

@@ -1,0 +1,11 @@
+namespace AkkaKv.Node;
+
+/// <summary>A backup's request for a token range.</summary>
+/// <param name="Range">The tokens.</param>
+/// <param name="Snapshot">The backup's snapshot. The response counts only if that still exists afterward.</param>
+/// <param name="Known">The states of the caller's previous backup in that range, in token order.</param>
+internal sealed record ExportRequest(TokenRange Range, ulong Snapshot, TokenState[] Known)
+{
+    /// <summary>True if the response must end with the states that have changed.</summary>
+    public bool WantsStates { get; init; }
+}

@@ -1,0 +1,56 @@
+using AkkaKv.Cluster.Tests;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Cli.Tests;
+
+/// <summary>Incremental backups of real nodes, which find the changes with their Merkle trees.</summary>
+[Trait("Category", "Slow")]
+public sealed class IncrementalBackupTests : IDisposable
+{
+    private const string Settings = """cluster { partitions = 16, consistency.strong = ["s/"] }""";
+
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Backup_should_record_changes_wherever_they_are_stored_and_undo_a_deletion()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(4, Settings);
+        var random = new Random(1);
+        await cluster.PutAsync([.. Enumerable.Range(0, 300).Select(key => ($"{(key % 3 == 0 ? "s" : "k")}/{key}", random.GetHexString(500)))]);
+        await BackUpAsync(cluster, isIncremental: false);
+
+        await cluster.PutAsync(("k/1", "in a memtable"), ("s/0", "in a memtable"), ("k/new", "added"));
+        await cluster.SendAsync<Deleted>(new Delete("k/2"));
+        await BackUpAsync(cluster);
+
+        await cluster.PutAsync(("k/4", "compacted"), ("s/3", "compacted"));
+        foreach (var key in new[] { "k/5", "s/6" }) await cluster.SendAsync<Deleted>(new Delete(key));
+        await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () => (await cluster.RunAsync("compact")).ExitCode == ExitCode.Success, "the keys are purged");
+        var good = await BackUpAsync(cluster);
+
+        var expected = await cluster.RowsAsync();
+        foreach (var key in new[] { "k/7", "s/9", "k/8", "s/12" }) await cluster.SendAsync<Deleted>(new Delete(key));
+        (string, string)[] newer = [("k/8", "newer"), ("s/12", "newer"), ("k/10", "newer")];
+        await cluster.PutAsync(newer);
+        await BackUpAsync(cluster);
+        await cluster.JsonAsync("backup", "restore", _folder.Path, "--at", good, "--missing-only");
+        foreach (var (key, value) in newer) expected[key] = value;
+        Assert.Equal(expected, await cluster.RowsAsync());
+
+        await cluster.StopNodeAsync(3);
+        await cluster.PutAsync(("k/11", "while a node is down"), ("s/15", "while a node is down"));
+        await BackUpAsync(cluster);
+    }
+
+    /// <summary>Checks the new backup against the cluster, and returns the time of its completion.</summary>
+    private async Task<string> BackUpAsync(InProcessCluster cluster, bool isIncremental = true)
+    {
+        var backup = await cluster.JsonAsync("backup", "create", _folder.Path);
+        using var target = new DirectoryTarget(_folder.Path);
+        Assert.Equal(isIncremental, backup.TryGetProperty("parentId", out _));
+        Assert.Equal(await cluster.RowsAsync(), await TestBackups.ReadAsync(target));
+        return backup.GetProperty("completedAt").GetString()!;
+    }
+}
