@@ -74,6 +74,24 @@ public sealed class BlockingCommandTests() : RedisScenario(hasTransactions: true
         Assert.Contains("Bulk 1-1", Client.Wait(reply), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("XREAD COUNT 1 BLOCK 0 STREAMS a b $ $", "XADD b 1-1 name job")]
+    [InlineData("BLPOP a b 0", "RPUSH b job")]
+    [InlineData("BLMPOP 0 2 a b LEFT COUNT 1", "RPUSH b job other")]
+    [InlineData("BZMPOP 0 2 a b MIN", "ZADD b 1 job")]
+    public void Key_of_another_type_should_not_hide_the_other_keys(string command, string write)
+    {
+        var reply = Client.SendAsync(command);
+        Sleep(100);
+        Other.Run("SADD a member");
+        Sleep(2_000);
+        Assert.False(reply.IsCompleted);
+
+        Other.Run(write);
+
+        Assert.Matches(@"Bulk b, .*Bulk job[\],]", Client.Wait(reply));
+    }
+
     [Fact]
     public void Outage_should_be_reported_in_the_ways_after_which_workers_reconnect()
     {

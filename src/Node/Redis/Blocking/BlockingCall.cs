@@ -10,8 +10,11 @@ internal sealed record BlockingRule(Func<CommandArguments, long?> ParseTimeout)
     /// <summary>True if only the first key is a source.</summary>
     public bool Moves { get; init; }
 
-    /// <summary>True if, as in Redis, the command keeps waiting when a key gets a value of another type.</summary>
-    public bool IgnoresOtherTypes { get; init; }
+    /// <summary>
+    /// Returns the command's words for each of its keys alone. If set, a key that gets a value of another type is ignored while the command
+    /// waits, as in Redis.
+    /// </summary>
+    public Func<CommandArguments, IEnumerable<ReadOnlyMemory<byte>[]>>? SplitByKey { get; init; }
 
     /// <summary>Runs first, and returns the arguments for all attempts.</summary>
     public MultiKeyCommand? Pin { get; init; }
@@ -68,25 +71,41 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
     {
         if (Rule.Pin is { } pin)
         {
-            var pinned = await AttemptAsync(pin).ConfigureAwait(false);
+            var pinned = await AttemptAsync(pin, arguments).ConfigureAwait(false);
             if (pinned.IsError) return pinned;
             arguments = new CommandArguments([.. pinned.Items.ToArray().Select(word => word.Bytes)]);
         }
 
-        var reply = await AttemptAsync(command).ConfigureAwait(false);
-        while (reply.Kind is RespKind.Null or RespKind.NullArray)
+        var reply = await AttemptAsync(command, arguments).ConfigureAwait(false);
+        while (IsNil(reply))
         {
             var cause = await Services.CallEngineAsync(_ => Services.Waiters.WaitAsync(waiter)).ConfigureAwait(false);
             if (cause == WakeCause.Timeout || session.Connection.HasClientLeft) return RespValue.NullArray;
             if (cause == WakeCause.Tick) continue;
-            reply = await AttemptAsync(command).ConfigureAwait(false);
-            waiter.HasSeenOtherType = Rule.IgnoresOtherTypes && reply.Bytes.Equals(RedisErrors.WrongType.Bytes);
-            if (waiter.HasSeenOtherType) reply = RespValue.Null;
+            reply = await AttemptAsync(command, arguments).ConfigureAwait(false);
+            waiter.HasSeenOtherType = Rule.SplitByKey is not null && IsWrongType(reply);
+            if (waiter.HasSeenOtherType) reply = await AttemptEachKeyAsync().ConfigureAwait(false);
         }
 
         return reply;
     }
 
-    private ValueTask<RespValue> AttemptAsync(MultiKeyCommand step) =>
-        session.Pipeline.RunAsync(new MultiKeyCall(session, step, arguments));
+    /// <summary>Returns the reply for the first key that has the right type and something to return; nil if there is none.</summary>
+    private async ValueTask<RespValue> AttemptEachKeyAsync()
+    {
+        foreach (var words in Rule.SplitByKey!(arguments))
+        {
+            var reply = await AttemptAsync(command, new CommandArguments(words)).ConfigureAwait(false);
+            if (!IsNil(reply) && !IsWrongType(reply)) return reply;
+        }
+
+        return RespValue.Null;
+    }
+
+    private ValueTask<RespValue> AttemptAsync(MultiKeyCommand step, CommandArguments words) =>
+        session.Pipeline.RunAsync(new MultiKeyCall(session, step, words));
+
+    private static bool IsNil(RespValue reply) => reply.Kind is RespKind.Null or RespKind.NullArray;
+
+    private static bool IsWrongType(RespValue reply) => reply.Bytes.Equals(RedisErrors.WrongType.Bytes);
 }

@@ -35,10 +35,25 @@ internal static class PopCommands
             _ = TimeoutOf(arguments);
             return attempt(keys, arguments);
         });
-        var moves = positions == _two;
-        return command with { Blocking = new BlockingRule(TimeoutOf) { Consumes = true, Moves = moves, IgnoresOtherTypes = !moves } };
+        var (moves, isCounted) = (positions == _two, positions != _beforeTimeout);
+        return command with
+        {
+            Blocking = new(TimeoutOf) { Consumes = true, Moves = moves, SplitByKey = moves ? null : isCounted ? SplitCounted : SplitListed },
+        };
 
         long? TimeoutOf(CommandArguments arguments) => arguments.Timeout(timeoutAt.GetOffset(arguments.Count));
+    }
+
+    /// <summary>Splits <c>name key... timeout</c>.</summary>
+    private static IEnumerable<ReadOnlyMemory<byte>[]> SplitListed(CommandArguments arguments) =>
+        arguments.From(1).SkipLast(1).Select(key => new[] { arguments[0], key, arguments[arguments.Count - 1] });
+
+    /// <summary>Splits <c>name timeout count key... options</c>.</summary>
+    private static IEnumerable<ReadOnlyMemory<byte>[]> SplitCounted(CommandArguments arguments)
+    {
+        var count = (int)arguments.Integer(2);
+        foreach (var key in arguments.From(3).Take(count))
+            yield return [arguments[0], arguments[1], "1"u8.ToArray(), key, .. arguments.From(3 + count)];
     }
 
     private static MultiKeyCommand PopOne(string name, Func<KeyState, RespValue[]> pop) =>

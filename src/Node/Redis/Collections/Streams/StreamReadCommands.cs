@@ -22,13 +22,20 @@ internal static class StreamReadCommands
             Blocking = new(TimeoutOf)
             {
                 Pin = CollectionCommand.OnKeys("xread", -4, CommandTraits.None, _keys, PinLastIds),
-                IgnoresOtherTypes = true,
+                SplitByKey = SplitByKey,
             },
         },
         CollectionCommand.OnKeys("xreadgroup", -7, CommandTraits.Write, _keys, Read) with { Blocking = new(TimeoutOf) },
     ];
 
     private static long? TimeoutOf(CommandArguments arguments) => Parse(arguments).Timeout;
+
+    private static IEnumerable<ReadOnlyMemory<byte>[]> SplitByKey(CommandArguments arguments)
+    {
+        var options = Parse(arguments);
+        for (var at = options.First; at < options.First + options.Streams; at++)
+            yield return [.. arguments.From(0).Take(options.First), arguments[at], arguments[at + options.Streams]];
+    }
 
     private static KeyPositions KeysOf(CommandArguments arguments)
     {
