@@ -6,11 +6,13 @@ namespace AkkaKv.Benchmarks;
 internal sealed record BackupOptions
 {
     public const string Usage = """
-        backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--json FILE] [--directory DIR]
+        backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--compact] [--schedule N] [--json FILE] [--directory DIR]
           --rows         Number of keys (default 4,000,000)
           --value-bytes  Size of each random value (default 1,000)
-          --rate         Client requests per second during the backups, half of them writes (default 2,000)
+          --rate         Client requests per second during the full backup, half of them writes (default 2,000)
           --unthrottled  Turn off akkakv.transfer.adaptive, so that the backups do not slow down for the clients
+          --compact      Purge the deleted keys and rewrite all tables before the incremental backup
+          --schedule     Then take this many backups, each after 0.05% of the keys have changed, and compare with a full restore
           --json         Also write the results to a JSON file
           --directory    Holds the nodes' data and the backups (default: the temporary directory)
         """;
@@ -23,12 +25,16 @@ internal sealed record BackupOptions
 
     public bool IsUnthrottled { get; init; }
 
+    public bool Compacts { get; init; }
+
+    public int ScheduledBackups { get; init; }
+
     public string? JsonFile { get; init; }
 
     public string Directory { get; init; } = Path.GetTempPath();
 
     /// <summary>Three replicas with room for compaction, the backups, and the commit logs. Only one cluster exists at a time.</summary>
-    public long RequiredDiskBytes => (5L * Rows * (ValueBytes + 120)) + (3L << 30);
+    public long RequiredDiskBytes => ((ScheduledBackups > 0 ? 8L : 5L) * Rows * (ValueBytes + 120)) + (3L << 30);
 
     /// <exception cref="ArgumentException">An option is unknown or invalid.</exception>
     public static BackupOptions Parse(IReadOnlyList<string> args)
@@ -43,6 +49,8 @@ internal sealed record BackupOptions
                 "--value-bytes" => options with { ValueBytes = Integer(LargeRows.MinimumValueBytes, 1 << 20) },
                 "--rate" => options with { RequestsPerSecond = Integer(1, 1_000_000) },
                 "--unthrottled" => options with { IsUnthrottled = true },
+                "--compact" => options with { Compacts = true },
+                "--schedule" => options with { ScheduledBackups = Integer(1, 1_439) },
                 "--json" => options with { JsonFile = Path.GetFullPath(Next()) },
                 "--directory" => options with { Directory = Path.GetFullPath(Next()) },
                 _ => throw new ArgumentException($"Unknown option {option}.\n{Usage}"),

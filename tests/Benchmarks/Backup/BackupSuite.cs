@@ -1,10 +1,13 @@
+extern alias cli;
+
 using AkkaKv.Protocol;
+using Cli = cli::AkkaKv.Cli;
 
 namespace AkkaKv.Benchmarks;
 
 /// <summary>
-/// Takes a full and an incremental backup of three nodes under client load, restores them to five nodes, and compares every row on all of
-/// its replicas. A row must have the last value that was acknowledged before the incremental backup began, or a later one.
+/// Takes a full backup of three nodes under client load and incremental ones, restores them to five nodes, and compares every row on all
+/// of its replicas.
 /// </summary>
 internal sealed class BackupSuite(BackupOptions options, FigureLog log, string folder, CancellationToken stop)
 {
@@ -44,7 +47,10 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
             try
             {
                 var suite = new BackupSuite(options, log, root, stop);
-                await suite.RestoreAsync(await suite.BackUpAsync());
+                var expected = await suite.BackUpAsync();
+                Directory.Delete(Path.Combine(root, "source"), recursive: true);
+                if (options.ScheduledBackups > 0) await suite.RestoreAsync("restore of the full backup", ["--id", expected.FullId], null);
+                await suite.RestoreAsync("restore", [], expected);
             }
             catch (InvalidOperationException failure) when (!stop.IsCancellationRequested)
             {
@@ -72,53 +78,104 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
         PageCache.Fill(cluster.Tables);
         var idle = await RunLoadAsync(cluster, new LoadLength(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(5), int.MaxValue));
         log.Cost("client p99 without a backup", idle.Latencies.MillisecondsAt(0.99), "ms");
-        await CreateAsync(cluster, "full backup");
+        var full = await CreateFullAsync(cluster);
+        await CreateInProcessAsync(cluster);
 
-        // The load no longer picks the deleted rows.
-        var live = cluster.Client.Count = options.Rows - (options.Rows / 100);
+        // Half of the changes are deletions. Later writes no longer pick those rows.
+        var live = cluster.Client.Count = options.Rows - (options.Rows / 200);
         await cluster.SweepAsync(options.Rows - live, PhaseLimit, number => cluster.Client.DeleteAsync(live + number));
-        var acknowledged = Enumerable.Range(0, options.Rows).Select(cluster.Rows.Acknowledged).ToArray();
-        PageCache.Evict(cluster.Tables);
-        await CreateAsync(cluster, "incremental backup");
+        await OverwriteAsync(cluster, options.Rows / 200);
+        if (options.Compacts) await MeasuredCommand.RunAsync(cluster.Servers, ["compact"], stop);
+        await CreateIncrementalAsync(cluster);
+
+        if (options.ScheduledBackups > 0) await RunScheduleAsync(cluster);
         foreach (var wrong in cluster.Client.WrongReads) log.Failure("source", wrong);
-        return new Expected(cluster.Rows, acknowledged, live);
+        return new Expected(cluster.Rows, [.. Enumerable.Range(0, options.Rows).Select(cluster.Rows.Acknowledged)], live, full);
     }
 
-    private async Task CreateAsync(LargeCluster cluster, string phase)
+    private async Task<string> CreateFullAsync(LargeCluster cluster)
     {
-        log.Progress(phase);
-        var (before, size) = (await cluster.CountersAsync(), Directory.Exists(_backups) ? BackupBytes : 0);
+        const string Phase = "full backup";
+        log.Progress(Phase);
         var running = MeasuredCommand.RunAsync(cluster.Servers, ["backup", "create", _backups], stop);
         var load = await RunLoadAsync(cluster, new LoadLength(TimeSpan.Zero, PhaseLimit, int.MaxValue) { Until = running });
         var command = await running;
-        Record(phase, command, cluster.LiveBytes);
-        log.Cost($"{phase}: size", (BackupBytes - size) / 1e6, "MB");
-        log.Cost($"{phase}: disk reads of the nodes", (await cluster.CountersAsync() - before).Read / 1e6, "MB");
-        log.Cost($"{phase}: client p99", load.Latencies.MillisecondsAt(0.99), "ms");
-        log.Rate($"{phase}: client requests", load.Done, "requests");
+        Record(Phase, command, cluster.LiveBytes);
+        log.Cost($"{Phase}: size", BackupBytes / 1e6, "MB");
+        log.Cost($"{Phase}: client p99", load.Latencies.MillisecondsAt(0.99), "ms");
+        log.Rate($"{Phase}: client requests", load.Done, "requests");
+        return command.Json.GetProperty("id").GetString()!;
     }
+
+    /// <summary>Runs without clients or compactions and from a cold page cache, so the disk reads are those of the backup.</summary>
+    private async Task CreateIncrementalAsync(LargeCluster cluster)
+    {
+        const string Phase = "incremental backup";
+        await cluster.SettleAsync();
+        log.Progress(Phase);
+        PageCache.Evict(cluster.Tables.Concat(BackupFiles));
+        var (before, size) = (await cluster.CountersAsync(), BackupBytes);
+        var command = await MeasuredCommand.RunAsync(cluster.Servers, ["backup", "create", _backups], stop);
+        var read = (await cluster.CountersAsync() - before).Read;
+        Record(Phase, command, cluster.LiveBytes);
+        log.Cost($"{Phase}: size", (BackupBytes - size) / 1e6, "MB");
+        log.Cost($"{Phase}: disk reads of the nodes", read / 1e6, "MB");
+        log.Cost($"{Phase}: disk reads of the CLI", command.ReadBytes / 1e6, "MB");
+        log.Cost($"{Phase}: all reads, as a share of one copy of the tables", 100 * (read + command.ReadBytes) / cluster.TableBytes, "%");
+    }
+
+    private async Task RunScheduleAsync(LargeCluster cluster)
+    {
+        var (size, seconds) = (BackupBytes, new List<double>());
+        for (var run = 0; run < options.ScheduledBackups; run++)
+        {
+            if (run % 100 == 0) log.Progress($"scheduled backup {run + 1}");
+            await OverwriteAsync(cluster, options.Rows / 2_000);
+            var started = TimeProvider.System.GetTimestamp();
+            await CreateInProcessAsync(cluster);
+            seconds.Add(TimeProvider.System.GetElapsedTime(started).TotalSeconds);
+        }
+
+        log.Cost("scheduled backups: median time", seconds.Order().ElementAt(seconds.Count / 2), "s");
+        log.Cost("scheduled backups: longest time", seconds.Max(), "s");
+        log.Cost("scheduled backups: size", (BackupBytes - size) / 1e6, "MB");
+    }
+
+    /// <summary>Saves the start of a process, which would take longer than a small backup.</summary>
+    private async Task CreateInProcessAsync(LargeCluster cluster)
+    {
+        using var output = new MemoryStream();
+        using var signals = new Cli.StopSignals();
+        var terminal = new Cli.Terminal { Input = Stream.Null, Output = output, Error = Console.Error, Stop = signals };
+        string[] arguments = ["backup", "create", _backups, "--json", "--server", string.Join(',', cluster.Servers.HttpAddresses)];
+        if (await Cli.CliApplication.RunAsync(arguments, terminal) != Cli.ExitCode.Success || output.ToArray().AsSpan().IndexOf("parentId"u8) < 0)
+            throw new InvalidOperationException("A backup has failed, or was not incremental.");
+    }
+
+    private Task<Sweep> OverwriteAsync(LargeCluster cluster, int rows) => cluster.SweepAsync(
+        rows, PhaseLimit, _ => cluster.Client.OperateAsync(Mixed, lane: 0, Random.Shared.Next(cluster.Client.Count), isWrite: true));
 
     private Task<LoadWindow> RunLoadAsync(LargeCluster cluster, LoadLength length) =>
         cluster.MeasureAsync("client load", cluster.Load.RunPacedAsync(Mixed, options.RequestsPerSecond, length, cluster.Stop));
 
-    private async Task RestoreAsync(Expected expected)
+    private async Task RestoreAsync(string phase, string[] choice, Expected? expected)
     {
-        Directory.Delete(Path.Combine(folder, "source"), recursive: true);
-        var launch = new NodeLaunch(Program: null, $"cluster.expect = {TargetNodes}") { Nodes = TargetNodes };
-        await using var servers = await AkkaKvServers.StartAsync(launch, Path.Combine(folder, "target"), stop);
+        var (launch, target) = (new NodeLaunch(Program: null, $"cluster.expect = {TargetNodes}") { Nodes = TargetNodes }, Path.Combine(folder, "target"));
+        if (Directory.Exists(target)) Directory.Delete(target, recursive: true);
+        await using var servers = await AkkaKvServers.StartAsync(launch, target, stop);
         await servers.WaitUntilHealthyAsync(stop);
         PageCache.Evict(BackupFiles);
 
-        log.Progress("restoring");
-        var command = await MeasuredCommand.RunAsync(servers, ["backup", "restore", _backups], stop);
-        Record("restore", command, (double)expected.Live * expected.Rows.RowBytes);
-        log.Cost("restore: time spent verifying", command.Json.GetProperty("verifySeconds").GetDouble(), "s");
-        log.Cost("restore: disk reads of the CLI", command.ReadBytes / 1e6, "MB");
-        log.Cost("restore: disk writes of the nodes", servers.WrittenBytes / 1e6, "MB");
-        log.Cost("restore: peak memory of the largest node", servers.Running.Max(node => node.PeakMemoryBytes) / 1e6, "MB");
-        if (command.Json.GetProperty("keys").GetInt64() is var keys && keys != expected.Live)
-            log.Failure("restore", $"{keys} keys were restored instead of {expected.Live}.");
-        await CompareAsync(servers, expected);
+        log.Progress(phase);
+        var command = await MeasuredCommand.RunAsync(servers, ["backup", "restore", _backups, .. choice], stop);
+        var keys = command.Json.GetProperty("keys").GetInt64();
+        Record(phase, command, (double)keys * options.ValueBytes);
+        log.Cost($"{phase}: time spent verifying", command.Json.GetProperty("verifySeconds").GetDouble(), "s");
+        log.Cost($"{phase}: disk reads of the CLI", command.ReadBytes / 1e6, "MB");
+        log.Cost($"{phase}: disk writes of the nodes", servers.WrittenBytes / 1e6, "MB");
+        log.Cost($"{phase}: peak memory of the largest node", servers.Running.Max(node => node.PeakMemoryBytes) / 1e6, "MB");
+        if (keys != (expected?.Live ?? options.Rows)) log.Failure(phase, $"{keys} keys were restored, which is the wrong number.");
+        if (expected is not null) await CompareAsync(servers, expected);
     }
 
     private async Task CompareAsync(AkkaKvServers servers, Expected expected)
@@ -143,7 +200,7 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
         }
     }
 
-    /// <summary>The rate counts each live key and its value once, however much the command transfers.</summary>
+    /// <summary>The rate counts each live value once, however much the command transfers.</summary>
     private void Record(string phase, MeasuredCommand command, double liveBytes)
     {
         log.Cost($"{phase}: time", command.Seconds, "s");
@@ -154,5 +211,6 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
     /// <param name="Rows">All versions that were written.</param>
     /// <param name="Acknowledged">Each row's version when the last backup began.</param>
     /// <param name="Live">The number of rows that were not deleted.</param>
-    private sealed record Expected(LargeRows Rows, int[] Acknowledged, int Live);
+    /// <param name="FullId">The full backup.</param>
+    private sealed record Expected(LargeRows Rows, int[] Acknowledged, int Live, string FullId);
 }
