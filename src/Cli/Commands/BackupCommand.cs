@@ -20,7 +20,7 @@ internal static class BackupCommand
 
     public static Argument<string> TargetArgument() => new("TARGET")
     {
-        Description = "A directory, or s3://BUCKET/PREFIX with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, "
+        Description = "A directory, or s3://BUCKET/PREFIX with AWS credentials (keys, a profile or a role) "
             + "and AWS_REGION or AWS_ENDPOINT_URL",
     };
 

@@ -94,7 +94,7 @@ public sealed class BackupEncryptionTests : IDisposable
     public async Task Golden_backup_should_be_readable_with_its_key_in_either_encoding()
     {
         using var folder = new TemporaryFolder();
-        using var target = new DirectoryTarget(Path.Combine(Command.Repository, "tests", "Cluster.Tests", "testdata", "backup-encrypted"));
+        using var target = new DirectoryTarget(Path.Combine(Command.Repository, "tests", "Cluster.Tests", "testdata", "backup-3560c28"));
 
         foreach (var text in new[] { $"{Secret}\r\n", Convert.ToBase64String(Convert.FromHexString(Secret)) })
         {
