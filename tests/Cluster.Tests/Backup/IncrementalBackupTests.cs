@@ -1,3 +1,4 @@
+using System.Globalization;
 using AkkaKv.Cluster.Tests;
 using AkkaKv.Protocol;
 
@@ -20,6 +21,7 @@ public sealed class IncrementalBackupTests : IDisposable
         var random = new Random(1);
         await cluster.PutAsync([.. Enumerable.Range(0, 300).Select(key => ($"{(key % 3 == 0 ? "s" : "k")}/{key}", random.GetHexString(500)))]);
         await BackUpAsync(cluster, isIncremental: false);
+        var readByFull = await BytesReadAsync(cluster);
 
         await cluster.PutAsync(("k/1", "in a memtable"), ("s/0", "in a memtable"), ("k/new", "added"));
         await cluster.SendAsync<Deleted>(new Delete("k/2"));
@@ -29,6 +31,7 @@ public sealed class IncrementalBackupTests : IDisposable
         foreach (var key in new[] { "k/5", "s/6" }) await cluster.SendAsync<Deleted>(new Delete(key));
         await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () => (await cluster.RunAsync("compact")).ExitCode == ExitCode.Success, "the keys are purged");
         var good = await BackUpAsync(cluster);
+        Assert.InRange(await BytesReadAsync(cluster) - readByFull, 1, readByFull / 8);
 
         var expected = await cluster.RowsAsync();
         foreach (var key in new[] { "k/7", "s/9", "k/8", "s/12" }) await cluster.SendAsync<Deleted>(new Delete(key));
@@ -42,6 +45,14 @@ public sealed class IncrementalBackupTests : IDisposable
         await cluster.StopNodeAsync(3);
         await cluster.PutAsync(("k/11", "while a node is down"), ("s/15", "while a node is down"));
         await BackUpAsync(cluster);
+    }
+
+    private static async Task<long> BytesReadAsync(InProcessCluster cluster)
+    {
+        using var http = new HttpClient();
+        var lines = (await http.GetStringAsync(new Uri($"{cluster.Address}/metrics"))).Split('\n');
+        var sample = lines.Single(line => line.StartsWith("akkakv_backup_read_bytes_total", StringComparison.Ordinal));
+        return long.Parse(sample[(sample.LastIndexOf('}') + 1)..].Trim().Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
     /// <summary>Checks the new backup against the cluster, and returns the time of its completion.</summary>

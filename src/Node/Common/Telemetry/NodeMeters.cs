@@ -132,6 +132,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> StreamedBytes => field ??= _meter.CreateCounter<long>(
         "akkakv.transfer.served", "By", "Bytes that this node read for other nodes' row streams");
 
+    public Counter<long> BackupBytes => field ??= _meter.CreateCounter<long>(
+        "akkakv.backup.read", "By", "Bytes of rows that this node read from owners, including itself, for backups");
+
     public Counter<long> PulledPartitions => field ??= _meter.CreateCounter<long>(
         "akkakv.transfer.partitions", "{partition}", "Partitions fully streamed to this node");
 

@@ -10,8 +10,9 @@ namespace AkkaKv.Node;
 internal sealed record ReadRegister(ReadOnlyMemory<byte> Key, long RingEpoch, Action<Register?, RequestFailure?> Then)
     : INoSerializationVerificationNeeded;
 
-/// <summary>Connects exports to this node's streams, lanes and coordinators. Thread-safe.</summary>
-internal sealed class NodeExportSource(NodeParts parts, RequestPath path, NodeStreams streams, ReplicaClient replicaClient) : IExportSource
+/// <summary>Connects exports to this node's streams, lanes, Merkle tree and coordinators. Thread-safe.</summary>
+internal sealed class NodeExportSource(
+    NodeParts parts, RequestPath path, NodeStreams streams, ReplicaClient replicaClient, RepairServer repair) : IExportSource
 {
     /// <summary>Longer than a coordinator's own deadline. A stopped coordinator never responds.</summary>
     private static readonly TimeSpan RegisterTimeout = TimeSpan.FromSeconds(20);
@@ -29,11 +30,20 @@ internal sealed class NodeExportSource(NodeParts parts, RequestPath path, NodeSt
     public IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation)
     {
         request = request with { Work = WorkClass.Backup };
-        return source == Self ? streams.Server.ReadLocallyAsync(request, cancellation) : streams.ReadAsync(source, request, cancellation);
+        var frames = source == Self
+            ? streams.Server.ReadLocallyAsync(request, cancellation)
+            : streams.ReadAsync(source, request, cancellation);
+        return frames.Select(frame =>
+        {
+            parts.Context.Meters.BackupBytes.Add(StreamCodec.BytesOf(frame));
+            return frame;
+        });
     }
 
     public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
-        replicaClient.AskAsync(replica, request, ringEpoch, cancellation);
+        replica == Self && request is TreeQuery query
+            ? repair.AskAsync(query, ringEpoch, cancellation)
+            : replicaClient.AskAsync(replica, request, ringEpoch, cancellation);
 
     public async Task<Register> ReadRegisterAsync(ReadOnlyMemory<byte> key, long ringEpoch, CancellationToken cancellation)
     {
