@@ -4,6 +4,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv;
 
 /// <summary>Read-modify-write operations.</summary>
+/// <remarks>
+/// Strong keys need no merge function. If an ordinary key has concurrent values (siblings), an update merges them with the given function
+/// or with <see cref="IMergeable{T}"/>. With neither, it throws <see cref="AkkaKvException"/> and leaves the siblings in place.
+/// </remarks>
 public static class AkkaKvUpdateExtensions
 {
     extension(IAkkaKvClient client)
@@ -17,16 +21,14 @@ public static class AkkaKvUpdateExtensions
         /// <param name="cancellationToken">Stops the wait, not a write.</param>
         /// <returns>The value after this update.</returns>
         /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
-        public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, CancellationToken cancellationToken = default)
-            where T : IMergeable<T> =>
-            client.UpdateAsync(key, change, null, cancellationToken);
+        public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, CancellationToken cancellationToken = default) =>
+            client.UpdateAsync(key, change, options: null, cancellationToken);
 
         /// <inheritdoc cref="UpdateAsync{T}(IAkkaKvClient, string, Func{T, T}, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
         public Task<T> UpdateAsync<T>(
-            string key, Func<T?, T> change, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
-            where T : IMergeable<T> =>
-            UpdateQueue.Of(client).UpdateAsync(key, change, static (older, newer) => older.Merge(newer), options, cancellationToken);
+            string key, Func<T?, T> change, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
+            client.UpdateAsync(key, change, DefaultMerge<T>(key), options, cancellationToken);
 
         /// <summary>Reads a key, changes its value and writes it back, using the given function to merge siblings.</summary>
         /// <param name="key">The key.</param>
@@ -42,9 +44,49 @@ public static class AkkaKvUpdateExtensions
 
         /// <inheritdoc cref="UpdateAsync{T}(IAkkaKvClient, string, Func{T, T}, Func{T, T, T}, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
-        public Task<T> UpdateAsync<T>(
+        public async Task<T> UpdateAsync<T>(
             string key, Func<T?, T> change, Func<T, T, T> merge, AkkaKvWriteOptions? options,
+            CancellationToken cancellationToken = default)
+        {
+            ArgumentNullException.ThrowIfNull(change);
+            var result = await UpdateQueue.Of(client)
+                .UpdateAsync(key, (value, update) => update.Put(change(value)), merge, options, cancellationToken).ConfigureAwait(false);
+            return result.Value!;
+        }
+
+        // These functions take two parameters, because a different return type alone would make calls such as "_ => new()" ambiguous.
+
+        /// <summary>Reads a key, then stores a value, deletes the key or aborts. Retries conflicts until the timeout.</summary>
+        /// <param name="key">The key.</param>
+        /// <param name="decide">Chooses an action from the current value, or from the default if there is none. May run repeatedly.</param>
+        /// <param name="cancellationToken">Stops the wait, not a write.</param>
+        /// <returns>The action, and the value after this update.</returns>
+        /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+        public Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
+            string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, CancellationToken cancellationToken = default) =>
+            client.UpdateAsync(key, decide, options: null, cancellationToken);
+
+        /// <summary>Reads a key, then stores a value, deletes the key or aborts. The options' TTL applies only to a stored value.</summary>
+        /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+        [OverloadResolutionPriority(1)]
+        public Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
+            string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, AkkaKvWriteOptions? options,
             CancellationToken cancellationToken = default) =>
-            UpdateQueue.Of(client).UpdateAsync(key, change, merge, options, cancellationToken);
+            client.UpdateAsync(key, decide, DefaultMerge<T>(key), options, cancellationToken);
+
+        /// <summary>Reads a key and merges its siblings, older first, then stores a value, deletes the key or aborts.</summary>
+        /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+        public Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
+            string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, Func<T, T, T> merge, AkkaKvWriteOptions? options = null,
+            CancellationToken cancellationToken = default) =>
+            UpdateQueue.Of(client).UpdateAsync(key, decide, merge, options, cancellationToken);
     }
+
+    private static Func<T, T, T> DefaultMerge<T>(string key) => (older, newer) => older is IMergeable<T> mergeable
+        ? mergeable.Merge(newer)
+        : throw new AkkaKvException(
+            new BadRequest(
+                $"The key has concurrent values (siblings), and {typeof(T)} has no merge function. Nothing was changed. Pass a merge "
+                + "function to UpdateAsync, or implement IMergeable<T>. Strong keys do not get siblings."),
+            key);
 }

@@ -2,8 +2,10 @@ namespace AkkaKv.Protocol;
 
 /// <summary>One call of <c>UpdateAsync</c>. The queue's lock guards the settable properties.</summary>
 /// <param name="options">The caller's options.</param>
-/// <param name="apply">Runs the caller's function on the previous update's put or, if that is null, on the reply to the read.</param>
-internal sealed class PendingUpdate(AkkaKvWriteOptions options, Func<ClientReply, Put?, Put> apply)
+/// <param name="apply">
+/// Runs the caller's function on the previous update's write or, if that is null, on the reply to the read. Returns null to abort.
+/// </param>
+internal sealed class PendingUpdate(AkkaKvWriteOptions options, Func<ClientReply, WriteRequest?, WriteRequest?> apply)
 {
     private readonly ExecutionContext? _callerContext = ExecutionContext.Capture();
 
@@ -26,12 +28,12 @@ internal sealed class PendingUpdate(AkkaKvWriteOptions options, Func<ClientReply
         (options.Consistency, options.IsStrict, options.Timeout)
         == (other.Options.Consistency, other.Options.IsStrict, other.Options.Timeout);
 
-    /// <summary>Computes the new value, with the caller's culture and async-local state.</summary>
-    public Put Apply(ClientReply read, Put? previous)
+    /// <summary>Computes the put or delete, with the caller's culture and async-local state.</summary>
+    public WriteRequest? Apply(ClientReply read, WriteRequest? previous)
     {
         if (_callerContext is null) return apply(read, previous);
-        Put put = null!;
-        ExecutionContext.Run(_callerContext, _ => put = apply(read, previous), null);
-        return put;
+        WriteRequest? write = null;
+        ExecutionContext.Run(_callerContext, _ => write = apply(read, previous), null);
+        return write;
     }
 }

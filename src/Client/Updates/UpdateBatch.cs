@@ -14,10 +14,10 @@ internal static class UpdateBatch
         {
             var get = new Get(KeyText.ToBytes(key)) { Timeout = updates[0].Options.Timeout, IsStrict = updates[0].Options.IsStrict };
             var read = await RequestBuilder.SendAsync(client, get, CancellationToken.None).ConfigureAwait(false);
-            var (put, applied) = Apply(updates, read);
-            var (reply, retry) = put is null
+            var (write, applied) = Apply(updates, read);
+            var (reply, retry) = write is null
                 ? default
-                : await WriteSender.SendAsync(client, Superseding(put, read), CancellationToken.None).ConfigureAwait(false);
+                : await WriteSender.SendAsync(client, write, CancellationToken.None).ConfigureAwait(false);
             var failure = reply as RequestFailure;
             // A single update may have made the write invalid. Smaller batches isolate it.
             if (failure is PreconditionFailed || (failure is ValueTooLarge or RequestTooLarge or BadRequest && applied.Count > 1))
@@ -39,19 +39,23 @@ internal static class UpdateBatch
         return null;
     }
 
-    private static (Put? Put, List<(PendingUpdate Update, Exception? Error)> Applied) Apply(List<PendingUpdate> updates, ClientReply read)
+    /// <summary>Returns the conditional write that has the effect of all applied updates, or null if they change nothing.</summary>
+    private static (WriteRequest? Write, List<(PendingUpdate Update, Exception? Error)> Applied) Apply(
+        List<PendingUpdate> updates, ClientReply read)
     {
-        Put? put = null;
+        WriteRequest? write = null;
+        var wasDeleted = false;
         var applied = new List<(PendingUpdate, Exception?)>();
         var encodedBytes = 0L;
         foreach (var update in updates)
         {
             try
             {
-                var next = update.Apply(read, put);
-                put = next with { TimeToLive = next.TimeToLive ?? put?.TimeToLive };
+                var next = update.Apply(read, write);
+                write = next is Put put ? put with { TimeToLive = put.TimeToLive ?? (write as Put)?.TimeToLive } : next ?? write;
+                wasDeleted |= next is Delete;
                 applied.Add((update, null));
-                encodedBytes += put.Value.Length;
+                encodedBytes += (next as Put)?.Value.Length ?? 0;
                 if (encodedBytes >= MaximumEncodedBytes) break;
             }
             catch (Exception e)
@@ -60,15 +64,21 @@ internal static class UpdateBatch
             }
         }
 
-        return (put, applied);
+        if (write is Put last && !wasDeleted && read is Found found) write = KeepingExpiry(last, found);
+        return (write is null ? null : Superseding(write, read), applied);
     }
 
-    /// <summary>The put that replaces what was read, and keeps its expiry unless it has one of its own.</summary>
-    private static Put Superseding(Put put, ClientReply read)
+    /// <summary>The write that replaces exactly what was read; null if it would delete a missing key.</summary>
+    private static WriteRequest? Superseding(WriteRequest write, ClientReply read) => read switch
     {
-        if (read is not Found found)
-            return put with { Context = ((NotFound)read).Context, Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
-        put = put with { Context = found.Context, Condition = new WriteCondition(WriteConditionKind.ETagIs, found.ETag) };
+        Found found => write with { Context = found.Context, Condition = new WriteCondition(WriteConditionKind.ETagIs, found.ETag) },
+        _ when write is Delete => null,
+        _ => write with { Context = ((NotFound)read).Context, Condition = new WriteCondition(WriteConditionKind.DoesNotExist) },
+    };
+
+    /// <summary>Gives a put the expiry of the value that it replaces, unless it has one of its own.</summary>
+    private static Put KeepingExpiry(Put put, Found found)
+    {
         if (put.TimeToLive is not null || SiblingOrder.LastToExpire(found) is not { TimeToLive: { } left } last) return put;
         // Redis commands can set an expiry time beyond the longest TTL.
         var longest = RequestLimits.MaximumTimeToLive.TotalMilliseconds;

@@ -23,40 +23,51 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
     /// <summary>The queue of a client.</summary>
     public static UpdateQueue Of(IAkkaKvClient client) => ByClient.GetValue(client, static owner => new UpdateQueue(owner));
 
-    /// <summary>Applies an update after the earlier updates of its key, and returns the value that it produced.</summary>
+    /// <summary>Applies an update after the earlier updates of its key, and returns what it did.</summary>
     /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
-    public async Task<T> UpdateAsync<T>(
-        string key, Func<T?, T> change, Func<T, T, T> merge, AkkaKvWriteOptions? options, CancellationToken cancellationToken)
+    public async Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
+        string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, Func<T, T, T> merge, AkkaKvWriteOptions? options,
+        CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(change);
+        ArgumentNullException.ThrowIfNull(decide);
         ArgumentNullException.ThrowIfNull(merge);
         if (options is { IfMatch: not null } or { Context.Length: > 0 })
             throw new ArgumentException("UpdateAsync uses the context and ETag that it reads. Omit IfMatch and Context.", nameof(options));
         cancellationToken.ThrowIfCancellationRequested();
 
         var (keyBytes, serializer) = (KeyText.ToBytes(key), client.Options.Serializer);
-        T result = default!;
-        await RunAsync(key, new PendingUpdate(options ?? new(), Apply), cancellationToken).ConfigureAwait(false);
+        options ??= new();
+        AkkaKvUpdateResult<T> result = null!;
+        await RunAsync(key, new PendingUpdate(options, Apply), cancellationToken).ConfigureAwait(false);
         return result;
 
-        Put Apply(ClientReply read, Put? previous)
+        WriteRequest? Apply(ClientReply read, WriteRequest? previous)
         {
             cancellationToken.ThrowIfCancellationRequested();
             // Each function gets its own decoded copy, so that it cannot modify another caller's result.
-            result = change(previous is not null ? ValueCodec.Decode<T>(serializer, keyBytes, previous.Value, previous.ContentType)
-                : read is Found found ? SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge)
-                : default);
-            if (HashOf(read, previous) is not { } hash) return RequestBuilder.Put(client, keyBytes, result, options);
-            var put = RequestBuilder.Put(client, keyBytes, ValueCodec.EncodeHash(serializer, result, hash), options);
+            var (exists, value) = (previous, read) switch
+            {
+                (Put earlier, _) => (true, ValueCodec.Decode<T>(serializer, keyBytes, earlier.Value, earlier.ContentType)),
+                (null, Found found) => (true, SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge)),
+                _ => (false, default(T)),
+            };
+            result = decide(value, new AkkaKvUpdate<T>(exists, value))
+                ?? throw new InvalidOperationException("The update function returned null. Return the result of Put, Delete or Abort.");
+            if (result.Action == AkkaKvUpdateAction.Abort) return null;
+            if (result.Action == AkkaKvUpdateAction.Delete)
+                return new Delete(keyBytes) { W = options.Consistency, IsStrict = options.IsStrict, Timeout = options.Timeout };
+            if (HashOf(read, previous) is not { } hash) return RequestBuilder.Put(client, keyBytes, result.Value, options);
+            var put = RequestBuilder.Put(client, keyBytes, ValueCodec.EncodeHash(serializer, result.Value, hash), options);
             return put with { ContentType = HashValue.ContentType };
         }
     }
 
     /// <summary>The value that an update starts from, if it is a Redis hash. Redis clients need it to remain one.</summary>
-    private static ReadOnlyMemory<byte>? HashOf(ClientReply read, Put? previous)
+    private static ReadOnlyMemory<byte>? HashOf(ClientReply read, WriteRequest? previous)
     {
+        if (previous is Delete) return null;
         var latest = (read as Found)?.Versions.Where(version => !version.IsDeleted).MaxBy(version => version.WrittenAt);
-        var (value, contentType) = previous is null ? (latest?.Value, latest?.ContentType) : (previous.Value, previous.ContentType);
+        var (value, contentType) = previous is Put put ? (put.Value, put.ContentType) : (latest?.Value, latest?.ContentType);
         return HashValue.IsHash(contentType) ? value : null;
     }
 

@@ -51,7 +51,9 @@ public sealed partial class PublicSurfaceTests
         Assert.Contains(" namespace AkkaKv.Protocol class Found: public bool IsSloppy { get; init; }", before);
         // The web SDK exported the node's empty Program class, which conflicted with the one of an embedding application.
         var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))))
-            .Except([" class Program", " class Program: public Program() { }"]);
+            .Except([" class Program", " class Program: public Program()"])
+            // Removing a constraint breaks no caller.
+            .Except([" namespace AkkaKv class AkkaKvUpdateExtensions: where T : AkkaKv.IMergeable<T>"]);
         Assert.True(!gone.Any(), string.Join('\n', gone));
 
         // Compiled programs look for each type in the assembly that had it, so a moved type must be forwarded.
@@ -82,7 +84,8 @@ public sealed partial class PublicSurfaceTests
             }
             else
             {
-                yield return $"{types.Peek().Name}: {text}";
+                // An empty body follows a method's constraints if it has any, so it is not part of the signature.
+                yield return $"{types.Peek().Name}: {(text.EndsWith(" { }", StringComparison.Ordinal) ? text[..^4] : text)}";
             }
         }
     }

@@ -95,9 +95,74 @@ public sealed class UpdateQueueTests
         Assert.Null(await kv.GetAsync<int?>(Key));
     }
 
+    [Fact]
+    public async Task Batched_updates_should_see_earlier_deletes_and_aborts()
+    {
+        await using var kv = CreateClient();
+        await kv.Store.PutAsync(Key, 5, new AkkaKvWriteOptions { TimeToLive = TimeSpan.FromMinutes(1) });
+        var first = IncrementAsync(kv);
+        var aborted = kv.UpdateAsync<int>(Key, (_, update) => update.Abort());
+        var deleted = kv.UpdateAsync<int>(Key, (_, update) => update.Delete());
+        var created = kv.UpdateAsync<int>(Key, (value, update) => update.Put(update.Exists ? -1 : value + 1));
+        var last = kv.UpdateAsync<int>(Key, (_, update) => update.Abort());
+        kv.Gate.SetResult();
+
+        Assert.Equal(6, await first);
+        Assert.Equal([6, 0, 1, 1], (await Task.WhenAll(aborted, deleted, created, last)).Select(result => result.Value));
+        Assert.Equal(2, kv.Writes);
+        // The new value does not inherit the expiry of the deleted one.
+        _time.Advance(TimeSpan.FromMinutes(2));
+        Assert.Equal(1, await kv.GetAsync<int>(Key));
+    }
+
+    [Fact]
+    public async Task Delete_should_be_decided_again_after_a_conflict()
+    {
+        await using var kv = CreateClient();
+        await kv.Store.PutAsync(Key, 0);
+        var pending = kv.UpdateAsync<int>(Key, (value, update) => value == 0 ? update.Delete() : update.Abort());
+        await kv.Store.PutAsync(Key, 10);
+        kv.Gate.SetResult();
+
+        Assert.Equal((AkkaKvUpdateAction.Abort, 10), ((await pending).Action, await kv.GetAsync<int>(Key)));
+    }
+
+    [Fact]
+    public async Task Siblings_should_be_kept_unless_the_update_can_merge_them()
+    {
+        await using var kv = new InMemoryAkkaKv();
+        await using (var other = kv.Partition())
+            await Task.WhenAll(kv.PutAsync("n", 1), other.PutAsync("n", 2), kv.PutAsync("best", new Best(7)), other.PutAsync("best", new Best(3)));
+
+        var error = await Assert.ThrowsAsync<AkkaKvException>(() => kv.UpdateAsync<int>("n", value => value + 1));
+        Assert.Contains("Pass a merge function", error.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<AkkaKvException>(() => kv.UpdateAsync<int>("n", (_, update) => update.Delete()));
+        Assert.Equal(2, (await kv.UpdateAsync<int>("n", (_, update) => update.Abort(), Math.Max)).Value);
+        Assert.Equal([1, 2], (await kv.GetEntryAsync<int>("n")).Siblings.Order());
+
+        await kv.UpdateAsync<int>("n", (_, update) => update.Delete(), Math.Max);
+        Assert.False((await kv.GetEntryAsync<int>("n")).Exists);
+        Assert.Equal(new Best(7), (await kv.UpdateAsync<Best>("best", (best, update) => update.Put(best!))).Value);
+    }
+
+    [Fact]
+    public async Task Calls_without_a_return_type_should_not_be_ambiguous()
+    {
+        await using var kv = new InMemoryAkkaKv();
+        Assert.Equal(new Best(1), await kv.UpdateAsync<Best>("best", _ => new(1)));
+        Assert.Equal(new Best(2), await kv.UpdateAsync<Best>("best", _ => new(2), null, default(CancellationToken)));
+        Assert.Equal(0, await kv.UpdateAsync<int>("n", _ => default, Math.Max, default));
+        await Assert.ThrowsAsync<FormatException>(() => kv.UpdateAsync<Best>("best", _ => throw new FormatException()));
+    }
+
     private static Task<int> IncrementAsync(IAkkaKvClient kv) => kv.UpdateAsync<int>(Key, value => value + 1, Math.Max);
 
     private GatedClient CreateClient() => new(new AkkaKvOptions { TimeProvider = _time });
+
+    private sealed record Best(int Score) : IMergeable<Best>
+    {
+        public Best Merge(Best other) => other.Score > Score ? other : this;
+    }
 
     /// <summary>Holds back writes of <see cref="Key"/> until the gate opens.</summary>
     private sealed class GatedClient(AkkaKvOptions options) : IAkkaKvClient
@@ -112,7 +177,7 @@ public sealed class UpdateQueueTests
 
         public async Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default)
         {
-            if (request is Put put && KeyText.Of(put.Key) == Key)
+            if (request is WriteRequest write && KeyText.Of(write.Key) == Key)
             {
                 Writes++;
                 await Gate.Task;
