@@ -10,11 +10,9 @@ namespace AkkaKv;
 /// </remarks>
 public sealed class AkkaKvLease : IAsyncDisposable
 {
-    /// <summary>Renewals per lease duration. One lost request must not end the lease.</summary>
-    private const int Renewals = 3;
-
     private readonly IAkkaKvClient _client;
     private readonly Acquire _request;
+    private readonly LeaseTiming _timing;
     private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _disposed = new();
     private readonly Task _renewing;
@@ -23,9 +21,9 @@ public sealed class AkkaKvLease : IAsyncDisposable
     private long _since;
     private int _isDisposed;
 
-    internal AkkaKvLease(IAkkaKvClient client, string key, Acquire request, long since)
+    internal AkkaKvLease(IAkkaKvClient client, string key, Acquire request, LeaseTiming timing, long since)
     {
-        (_client, Key, _request, _since) = (client, key, request, since);
+        (_client, Key, _request, _timing, _since) = (client, key, request, timing, since);
         _lost = new CancellationTokenSource(Remaining, Time);
         Lost = _lost.Token;
         _renewing = RenewAsync();
@@ -53,7 +51,7 @@ public sealed class AkkaKvLease : IAsyncDisposable
     {
         get
         {
-            var left = _request.Duration - Time.GetElapsedTime(Volatile.Read(ref _since));
+            var left = _request.Duration - _timing.Margin - Time.GetElapsedTime(Volatile.Read(ref _since));
             return left > TimeSpan.Zero ? left : TimeSpan.Zero;
         }
     }
@@ -64,15 +62,25 @@ public sealed class AkkaKvLease : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 1) return;
-        await _disposed.CancelAsync().ConfigureAwait(false);
-        await _renewing.ConfigureAwait(false);
+        await StopRenewingAsync().ConfigureAwait(false);
         // Release a lost lease too, without waiting: the last renewal may have succeeded even though its response was late.
-        var released = _client.SendAsync(new Release(_request.Key, _request.Holder), CancellationToken.None);
+        var released = SendReleaseAsync(CancellationToken.None);
         if (!Lost.IsCancellationRequested) await released.ConfigureAwait(false);
         // Disposing would drop cancellation callbacks that have not run yet.
         if (!Lost.IsCancellationRequested) _lost.Dispose();
         _disposed.Dispose();
     }
+
+    /// <summary>Ends the renewals without releasing the lease, which then expires.</summary>
+    internal async Task StopRenewingAsync()
+    {
+        await _disposed.CancelAsync().ConfigureAwait(false);
+        await _renewing.ConfigureAwait(false);
+    }
+
+    /// <summary>Releases the lease in the cluster. This cannot affect a later lease, because each one has its own holder ID.</summary>
+    internal Task<ClientReply> SendReleaseAsync(CancellationToken cancellationToken) =>
+        _client.SendAsync(new Release(_request.Key, _request.Holder), cancellationToken);
 
     private async Task RenewAsync()
     {
@@ -81,8 +89,8 @@ public sealed class AkkaKvLease : IAsyncDisposable
             while (!Lost.IsCancellationRequested)
             {
                 // An overdue renewal is retried at a short interval.
-                var due = (Duration / Renewals) - Time.GetElapsedTime(_since);
-                await Task.Delay(due > Duration / 30 ? due : Duration / 30, Time, _disposed.Token).ConfigureAwait(false);
+                var (due, retry) = (_timing.RenewalInterval - Time.GetElapsedTime(_since), _timing.RenewalInterval / 10);
+                await Task.Delay(due > retry ? due : retry, Time, _disposed.Token).ConfigureAwait(false);
                 var sent = Time.GetTimestamp();
                 switch (await _client.SendAsync(_request with { Timeout = TimeoutOf(Remaining) }, _disposed.Token).ConfigureAwait(false))
                 {

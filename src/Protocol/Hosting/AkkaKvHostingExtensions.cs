@@ -51,6 +51,18 @@ public static class AkkaKvHostingExtensions
             .AddHocon(AkkaKvPersistence.DefaultConfig(), HoconAddMode.Append);
     }
 
+    /// <summary>
+    /// Adds an Akka.Coordination lease on strong keys. Pass the same options as the <c>LeaseImplementation</c> of a cluster singleton, a
+    /// shard region or the <c>lease-majority</c> split brain resolver. The host fails to start if the key prefix is not strong.
+    /// </summary>
+    /// <param name="builder">The actor system builder.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    public static AkkaConfigurationBuilder WithAkkaKvLease(this AkkaConfigurationBuilder builder, AkkaKvLeaseOptions? options = null)
+    {
+        (options ?? new AkkaKvLeaseOptions()).Apply(builder);
+        return builder;
+    }
+
     /// <summary>Resolves the client from the host's services. Throws if none is registered.</summary>
     internal static IAkkaKvClient ClientOf(ActorSystem system, string? serviceKey) =>
         FindClient(system, serviceKey) ?? throw new InvalidOperationException(serviceKey is null
