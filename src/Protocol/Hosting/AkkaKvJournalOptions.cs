@@ -72,6 +72,15 @@ public sealed class AkkaKvJournalOptions : JournalOptions
     /// <summary>How often a live query polls for new persistence IDs. The default is 30 seconds.</summary>
     public TimeSpan? IdsRefreshInterval { get; set; }
 
+    /// <summary>
+    /// True to maintain an index of all events, which <c>AllEvents</c> and <c>CurrentAllEvents</c> require. Every persist then costs as
+    /// much as a tagged one. The default is false.
+    /// </summary>
+    public bool? AllEvents { get; set; }
+
+    /// <summary>How often a live <c>AllEvents</c> query looks for events that are not in the index. The default is 10 minutes.</summary>
+    public TimeSpan? BackfillInterval { get; set; }
+
     /// <summary>True to store named types as version 0.1.0 did, with only System.Text.Json's own rules. The default is false.</summary>
     public bool? PlainJson { get; set; }
 
@@ -107,11 +116,12 @@ public sealed class AkkaKvJournalOptions : JournalOptions
             types.Add($"{HoconText.Quote(name)}.tag", tag);
         }
 
-        var query = new HoconText().Add("refresh-interval", RefreshInterval).Add("ids-refresh-interval", IdsRefreshInterval);
+        var query = new HoconText().Add("refresh-interval", RefreshInterval).Add("ids-refresh-interval", IdsRefreshInterval)
+            .Add("backfill-interval", BackfillInterval);
         if (IsDefaultPlugin && PluginId != AkkaKvPersistence.JournalId) query.Add("write-plugin", PluginId);
         return $$"""
 
-            {{new HoconText().Add(NamedTypeSerializer.PlainJsonPath, PlainJson switch { true => "on", false => "off", null => null })}}
+            {{new HoconText().Add(NamedTypeSerializer.PlainJsonPath, PlainJson)}}
             {{NamedTypes.Path}} {
             {{types}}}
             {{AkkaKvReadJournal.Identifier}} {
@@ -132,5 +142,6 @@ public sealed class AkkaKvJournalOptions : JournalOptions
         .Add("read-ahead", ReadAhead)
         .Add("head-interval", HeadInterval)
         .Add("claims", Claims)
+        .Add("all-events", AllEvents)
         .Add("plugin-dispatcher", PluginDispatcher))).Append(SharedHocon());
 }

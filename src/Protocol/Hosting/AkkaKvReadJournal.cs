@@ -12,8 +12,9 @@ using PersistenceSettings = AkkaKv.Protocol.PersistenceSettings;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// An Akka.Persistence.Query read journal that queries the events stored by <see cref="AkkaKvJournal"/> by persistence ID or tag. Live
-/// queries keep emitting new events. <c>Current...</c> queries complete after the last event that existed when they started.
+/// An Akka.Persistence.Query read journal that queries the events stored by <see cref="AkkaKvJournal"/> by persistence ID, by tag, or
+/// all together. Live queries keep emitting new events. <c>Current...</c> queries complete after the last event that existed when they
+/// started.
 /// </summary>
 /// <remarks>
 /// <para>An offset is a <see cref="Sequence"/> that is unique within its tag. A consumer that stores each event's offset and resumes from
@@ -31,7 +32,7 @@ namespace AkkaKv.Hosting;
 /// </code>
 /// </example>
 public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery,
-    ICurrentEventsByPersistenceIdQuery, IEventsByTagQuery, ICurrentEventsByTagQuery
+    ICurrentEventsByPersistenceIdQuery, IEventsByTagQuery, ICurrentEventsByTagQuery, IAllEventsQuery, ICurrentAllEventsQuery
 {
     /// <summary>The read journal's plugin ID.</summary>
     public const string Identifier = "akka.persistence.query.journal.akkakv";
@@ -43,6 +44,7 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     private readonly LogReader _events;
     private readonly TagReader _tags;
     private readonly IdReader _ids;
+    private readonly AllEventsReader? _allEvents;
 
     /// <summary>Called by <see cref="AkkaKvReadJournalProvider"/>.</summary>
     internal AkkaKvReadJournal(ExtendedActorSystem system, Config config)
@@ -58,7 +60,12 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
         _events = new LogReader("journal", requests, settings, Guid.NewGuid);
         _tags = new TagReader(new LogReader(TagIndex.Kind, requests, settings, Guid.NewGuid), _events, requests, settings);
         _ids = new IdReader(requests, settings);
+        var backfillInterval = Interval(config, "backfill-interval", TimeSpan.FromMinutes(10));
+        _allEvents = settings.AllEvents ? new AllEventsReader(requests, settings, Guid.NewGuid, backfillInterval) : null;
     }
+
+    private AllEventsReader AllEventsReader => _allEvents ?? throw new InvalidOperationException(
+        "Queries of all events need an index, which is disabled. Set AllEvents in the journal's options, or all-events = on in its HOCON.");
 
     /// <summary>The reference configuration. Akka.Persistence.Query calls this method, so the application need not add it.</summary>
     public static Config DefaultConfiguration() => AkkaKvPersistence.DefaultConfig();
@@ -74,11 +81,11 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
 
     /// <summary>Streams an actor's events in an inclusive range of sequence numbers. Completes only after the end of the range.</summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
-        Envelopes(() => ByIdAsync(persistenceId, fromSequenceNr, toSequenceNr, _refresh));
+        Envelopes(() => _events.EventsAsync(persistenceId, fromSequenceNr, toSequenceNr, _refresh, default));
 
     /// <summary>Streams an actor's existing events in an inclusive range of sequence numbers, then completes.</summary>
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
-        Envelopes(() => ByIdAsync(persistenceId, fromSequenceNr, toSequenceNr, null));
+        Envelopes(() => _events.EventsAsync(persistenceId, fromSequenceNr, toSequenceNr, null, default));
 
     /// <summary>Streams the events with a tag after an offset, or from the start if the offset is null. Never completes.</summary>
     /// <exception cref="ArgumentException">The offset is neither a <see cref="Sequence"/> nor <see cref="NoOffset"/>.</exception>
@@ -88,6 +95,28 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     /// <exception cref="ArgumentException">The offset is neither a <see cref="Sequence"/> nor <see cref="NoOffset"/>.</exception>
     public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => ByTag(tag, offset, null);
 
+    /// <summary>
+    /// Streams all events after an offset, or from the start if the offset is null. Never completes. Events that were written without
+    /// <c>all-events</c> are indexed in the background, at the start and after each <c>backfill-interval</c>.
+    /// </summary>
+    /// <exception cref="ArgumentException">The offset is neither a <see cref="Sequence"/> nor <see cref="NoOffset"/>.</exception>
+    /// <exception cref="InvalidOperationException">The journal's <c>all-events</c> setting is off.</exception>
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset offset) => All(offset, _refresh);
+
+    /// <summary>
+    /// Streams all existing events after an offset, or from the start if the offset is null, then completes. First scans the whole cluster
+    /// to index the events that were written without <c>all-events</c>.
+    /// </summary>
+    /// <exception cref="ArgumentException">The offset is neither a <see cref="Sequence"/> nor <see cref="NoOffset"/>.</exception>
+    /// <exception cref="InvalidOperationException">The journal's <c>all-events</c> setting is off.</exception>
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset offset) => All(offset, null);
+
+    /// <summary>The stored events with a tag, or all of them if the tag is null. <see cref="Decode"/> turns them into envelopes.</summary>
+    internal IAsyncEnumerable<FoundEvent> ReadAsync(string? tag, long after, bool isLive, CancellationToken cancellationToken) =>
+        tag is null
+            ? AllEventsReader.ReadAsync(after, isLive ? _refresh : null, cancellationToken)
+            : _tags.ReadAsync(UnicodeText.Checked(tag, "tag"), after, isLive ? _refresh : null, cancellationToken);
+
     private static TimeSpan Interval(Config config, string key, TimeSpan byDefault)
     {
         var interval = config.GetTimeSpan(key, byDefault, allowInfinite: false);
@@ -96,31 +125,25 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
             : throw new ConfigurationException($"{Identifier}.{key} is {interval.TotalMilliseconds} ms; it must be from 10 ms to 1 day.");
     }
 
+    private static long NumberOf(Offset? offset) => offset switch
+    {
+        Sequence sequence => Math.Clamp(sequence.Value, 0, long.MaxValue - 1),
+        NoOffset or null => 0,
+        _ => throw new ArgumentException(
+            $"{offset.GetType().Name} offsets are not supported. Use an event's offset, Offset.Sequence(n), or Offset.NoOffset().",
+            nameof(offset)),
+    };
+
     private Source<EventEnvelope, NotUsed> ByTag(string tag, Offset? offset, TimeSpan? refresh)
     {
-        var after = offset switch
-        {
-            Sequence sequence => Math.Clamp(sequence.Value, 0, long.MaxValue - 1),
-            NoOffset or null => 0,
-            _ => throw new ArgumentException(
-                $"{offset.GetType().Name} offsets are not supported. Use an event's offset, Offset.Sequence(n), or Offset.NoOffset().",
-                nameof(offset)),
-        };
+        var after = NumberOf(offset);
         return Envelopes(() => _tags.ReadAsync(UnicodeText.Checked(tag, "tag"), after, refresh, default));
     }
 
-    private async IAsyncEnumerable<FoundEvent> ByIdAsync(
-        string id, long from, long to, TimeSpan? refresh,
-        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellationToken = default)
+    private Source<EventEnvelope, NotUsed> All(Offset? offset, TimeSpan? refresh)
     {
-        await foreach (var part in _events.ReadAsync(id, Math.Max(1, from), to, refresh, cancellationToken).ConfigureAwait(false))
-        {
-            foreach (var one in part.Entries.SelectMany(entry => entry.Events))
-            {
-                if (one.SequenceNr >= from && one.SequenceNr <= to && one.SequenceNr > part.Head.DeletedTo)
-                    yield return new FoundEvent(id, one, one.SequenceNr);
-            }
-        }
+        var (reader, after) = (AllEventsReader, NumberOf(offset));
+        return Envelopes(() => reader.ReadAsync(after, refresh, default));
     }
 
     private Source<EventEnvelope, NotUsed> Envelopes(Func<IAsyncEnumerable<FoundEvent>> events) =>
@@ -129,7 +152,8 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     /// <summary>Reads one element ahead, so that a stream completes after its last element without waiting for more demand.</summary>
     private static Source<T, NotUsed> WithLookahead<T>(Source<T, NotUsed> source) => source.Buffer(1, OverflowStrategy.Backpressure);
 
-    private IEnumerable<EventEnvelope> Decode(FoundEvent found)
+    /// <summary>Deserializes an event and applies its adapter. All resulting envelopes have the same offset.</summary>
+    internal IEnumerable<EventEnvelope> Decode(FoundEvent found)
     {
         var payload = _payloads.Decode(found.Event.Payload);
         // An adapter may turn one event into several, or into none.

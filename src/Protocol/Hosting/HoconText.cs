@@ -10,6 +10,8 @@ internal sealed class HoconText
 
     public HoconText Add(string key, string? value) => value is null ? this : Line(key, Quote(value));
 
+    public HoconText Add(string key, bool? value) => value is not { } isOn ? this : Line(key, isOn ? "on" : "off");
+
     public HoconText Add(string key, int? value) =>
         value is not { } number ? this : Line(key, number.ToString(CultureInfo.InvariantCulture));
 

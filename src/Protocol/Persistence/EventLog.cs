@@ -7,7 +7,8 @@ namespace AkkaKv.Protocol;
 /// <para>Events that arrive together share a row. A row is written by a single put, so it is atomic. Only a log's last row can be undecided
 /// (<see cref="LogRows"/>), and a recovery settles it before replaying. A writer with a stale view of the log finds the next row already
 /// taken.</para>
-/// <para>Tagged events are assigned their tag index offsets before the row is written (<see cref="TagIndex"/>).</para>
+/// <para>Tagged events are assigned their tag index offsets before the row is written (<see cref="TagIndex"/>). If the index of all
+/// events is enabled, every event also gets an offset there (<see cref="AllEventsIndex"/>).</para>
 /// <para>Operations on the same persistent actor are serialized, except for replays and the removal of deleted rows.</para>
 /// <para>The head row lags the log by up to <see cref="PersistenceSettings.HeadInterval"/> events and is never ahead of it. It preserves
 /// the highest sequence number after all rows are deleted.</para>
@@ -19,6 +20,7 @@ internal sealed class EventLog
     private readonly RowRegister _register;
     private readonly LogRows _rows;
     private readonly TagIndex _tags;
+    private readonly AllEventsIndex? _allEvents;
     private readonly LogEnds _ends;
     private readonly KeyedAsyncLock _locks = new();
 
@@ -29,6 +31,7 @@ internal sealed class EventLog
         _register = new RowRegister(requests, newWriter);
         _rows = new LogRows("journal", requests, settings);
         _tags = new TagIndex(requests, settings, newWriter);
+        _allEvents = settings.AllEvents ? new AllEventsIndex(requests, settings, newWriter) : null;
         _ends = new LogEnds(settings.Claims);
     }
 
@@ -44,6 +47,14 @@ internal sealed class EventLog
             var operation = _requests.Begin(cancellationToken);
             // Take removes the known end. If anything fails from here on, the next operation reads it again.
             var end = _ends.Take(persistenceId) ?? await FindEndAsync(persistenceId, operation).ConfigureAwait(false);
+            // A writer that still has its claim wrote the last row itself, so that row is indexed.
+            if (_allEvents is not null && end.Last > 0 && end.Claim == LogClaim.None)
+            {
+                await _allEvents.BackfillAsync(persistenceId, cancellationToken).ConfigureAwait(false);
+                // A long log can take longer than the timeout of a persist.
+                operation = _requests.Begin(cancellationToken);
+            }
+
             foreach (var entry in entries)
             {
                 if (entry.Events[0].SequenceNr <= end.Last) throw new SecondWriterException(persistenceId, entry.Events[0].SequenceNr);
@@ -142,7 +153,10 @@ internal sealed class EventLog
             (claim, seen) = claimed.Value;
         }
 
-        await _tags.AddAsync(persistenceId, row, entry, claim.Generation, operation).ConfigureAwait(false);
+        var indexed = _tags.AddAsync(persistenceId, row, entry, claim.Generation, operation);
+        if (_allEvents is not null)
+            indexed = Task.WhenAll(indexed, _allEvents.AddAsync(persistenceId, row, entry, claim.Generation, operation));
+        await indexed.ConfigureAwait(false);
         if (!await _register.ProposeAsync(key, claim, entry, seen, operation).ConfigureAwait(false))
             throw new SecondWriterException(persistenceId, row);
         end = end with { Last = entry.Last, Generation = claim.Generation, Claim = claim };

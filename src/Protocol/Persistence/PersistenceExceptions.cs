@@ -53,6 +53,13 @@ public sealed class TagBusyException : Exception
             + "Restart the actor. If this happens often, give each process its own tag.")
     {
     }
+
+    /// <summary>Creates the exception for the index of all events.</summary>
+    internal TagBusyException()
+        : base("Timed out appending to the index of all events, because other processes are writing to it or its replicas are slow. "
+            + "Restart the actor. If this happens often, turn all-events off, and give each process its own tag.")
+    {
+    }
 }
 
 /// <summary>A row is missing from the middle of a log: too few replicas have it, or another client deleted it.</summary>

@@ -42,6 +42,9 @@ internal sealed record PersistenceSettings
     /// <summary>The maximum number of logs whose end and claim are cached.</summary>
     public int Claims { get; init; } = 10_000;
 
+    /// <summary>True to maintain the index of all events.</summary>
+    public bool AllEvents { get; init; }
+
     /// <summary>The maximum number of snapshots kept per persistent actor.</summary>
     public int Snapshots { get; init; } = 16;
 
@@ -67,6 +70,7 @@ internal sealed record PersistenceSettings
             ReadAhead = Number(config, "read-ahead", defaults.ReadAhead, 1, MultiRequest.MaximumEntries),
             HeadInterval = Number(config, "head-interval", defaults.HeadInterval, 1, 1_000_000),
             Claims = Number(config, "claims", defaults.Claims, 1, 10_000_000),
+            AllEvents = config.GetBoolean("all-events", defaults.AllEvents),
             Snapshots = Number(config, "snapshots", defaults.Snapshots, 2, 1000),
         };
     }

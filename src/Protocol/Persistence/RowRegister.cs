@@ -108,13 +108,14 @@ internal sealed class RowRegister(PersistenceRequests requests, Func<Guid> newWr
     /// acknowledged, and none will be without a new claim. Throws <see cref="SecondWriterException"/> if other writers keep making higher
     /// claims.
     /// </summary>
+    /// <remarks>A row without an entry gets <c>proposal</c>, or is abandoned if that is null.</remarks>
     public async Task<JournalRow> SettleAsync(
-        byte[] key, ulong generation, RowState seen, string persistenceId, long row, PersistenceOperation operation)
+        byte[] key, ulong generation, RowState seen, string persistenceId, long row, PersistenceOperation operation, Entry? proposal = null)
     {
         for (var attempt = 0; attempt < AttemptLimit; attempt++)
         {
             if (await ClaimAsync(key, generation, seen, operation).ConfigureAwait(false) is not var (claim, state)) break;
-            var entry = state.Accepted?.Entry;
+            var entry = state.Accepted?.Entry ?? proposal;
             if (await ProposeAsync(key, claim, entry, state, operation).ConfigureAwait(false)) return new JournalRow(claim, claim, entry);
             seen = await ReadAsync(key, operation).ConfigureAwait(false);
         }

@@ -96,8 +96,32 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     public Task<JournalRow> SettleAsync(string id, long row, RowState state, ulong generation, CancellationToken cancellationToken) =>
         _register.SettleAsync(Rows.KeyOf(id, row), generation, state, id, row, requests.Begin(cancellationToken));
 
+    /// <summary>Streams an actor's events in an inclusive range of sequence numbers, which are also their offsets.</summary>
+    public async IAsyncEnumerable<FoundEvent> EventsAsync(
+        string id, long from, long to, TimeSpan? refresh, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var part in ReadAsync(id, Math.Max(1, from), to, refresh, cancellationToken).ConfigureAwait(false))
+        {
+            foreach (var one in part.Entries.SelectMany(entry => entry.Events))
+            {
+                if (one.SequenceNr >= from && one.SequenceNr <= to && one.SequenceNr > part.Head.DeletedTo)
+                    yield return new FoundEvent(id, one, one.SequenceNr);
+            }
+        }
+    }
+
+    /// <summary>The content of the last decided row; null if there is none, or if it was removed.</summary>
+    public async Task<Entry?> LastAsync(string id, CancellationToken cancellationToken)
+    {
+        var head = await Rows.ReadHeadAsync(id, requests.Begin(cancellationToken)).ConfigureAwait(false);
+        var from = await Rows.RowOfAsync(id, head.Highest, head).ConfigureAwait(false);
+        Entry? last = null;
+        await foreach (var part in PartsAsync(id, from, head, cancellationToken).ConfigureAwait(false)) last = part.Entries[^1];
+        return last;
+    }
+
     /// <summary>The number of the current last entry, or 0.</summary>
-    private async Task<long> EndAsync(string id, CancellationToken cancellationToken)
+    public async Task<long> EndAsync(string id, CancellationToken cancellationToken)
     {
         var head = await Rows.ReadHeadAsync(id, requests.Begin(cancellationToken)).ConfigureAwait(false);
         var end = head.Highest;

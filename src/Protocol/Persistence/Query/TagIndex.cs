@@ -11,8 +11,9 @@ namespace AkkaKv.Protocol;
 /// (<see cref="TagReader"/>). In the reverse order, a crash between the two steps would leave an event that no tag query could find.</para>
 /// <para>Pending references within a process share a row. Processes take turns: a writer that finds another writer's claim gives it time to
 /// finish before making a higher claim.</para>
+/// <para><see cref="AllEventsIndex"/> is the same structure under another kind of row, so that no tag can collide with it.</para>
 /// </remarks>
-internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter)
+internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter, string kind = TagIndex.Kind)
 {
     /// <summary>The kind of the indexes' rows.</summary>
     public const string Kind = "tag";
@@ -20,12 +21,12 @@ internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings
     /// <summary>
     /// The maximum number of offsets in a row, unless a single write needs more. A reader that resumes mid-row searches back this far.
     /// </summary>
-    private const int RowOffsets = 256;
+    public const int RowOffsets = 256;
 
     /// <summary>How many times a writer polls for a competing writer to finish before taking over.</summary>
     private const int PollLimit = 16;
 
-    private readonly LogRows _rows = new(Kind, requests, settings);
+    private readonly LogRows _rows = new(kind, requests, settings);
     private readonly RowRegister _register = new(requests, newWriter);
     private readonly LogEnds _ends = new(settings.Claims);
     private readonly Dictionary<string, Queue<Waiting>> _queues = new(StringComparer.Ordinal);
@@ -56,18 +57,29 @@ internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings
         await Task.WhenAll(entry.Offsets.Select(async offset =>
         {
             var events = entry.Events.Count(one => one.Tags.Contains(offset.Tag));
-            var waiting = new Waiting(new Reference { PersistenceId = persistenceId, Row = row, Events = events, Generation = generation });
-            Enqueue(offset.Tag, waiting);
-            try
-            {
-                offset.First = await requests.WithinAsync(waiting.Offset.Task, operation).ConfigureAwait(false);
-            }
-            catch (TimeoutException)
-            {
-                throw new TagBusyException(offset.Tag);
-            }
+            var reference = new Reference { PersistenceId = persistenceId, Row = row, Events = events, Generation = generation };
+            offset.First = await AddAsync(offset.Tag, reference, operation).ConfigureAwait(false);
         })).ConfigureAwait(false);
     }
+
+    /// <summary>Appends a reference to an index, and returns its first offset.</summary>
+    /// <exception cref="TagBusyException">Appending timed out.</exception>
+    /// <exception cref="AkkaKvException">The cluster failed.</exception>
+    public async Task<long> AddAsync(string tag, Reference reference, PersistenceOperation operation)
+    {
+        var waiting = new Waiting(reference);
+        Enqueue(tag, waiting);
+        try
+        {
+            return await requests.WithinAsync(waiting.Offset.Task, operation).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            throw Busy(tag);
+        }
+    }
+
+    private TagBusyException Busy(string tag) => kind == Kind ? new TagBusyException(tag) : new TagBusyException();
 
     private void Enqueue(string tag, Waiting waiting)
     {
@@ -200,7 +212,7 @@ internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings
                 return (new JournalRow(claim, claim, entry), entry == own ? claim : LogClaim.None);
         }
 
-        throw new TagBusyException(tag);
+        throw Busy(tag);
     }
 
     /// <summary>A reference that waits for its offset.</summary>

@@ -9,6 +9,13 @@ namespace AkkaKv.Protocol;
 /// <param name="Offset">Its offset in the tag's index, or its sequence number.</param>
 internal readonly record struct FoundEvent(string PersistenceId, Event Event, long Offset);
 
+/// <summary>A reference in an index, and the journal row that it points to.</summary>
+/// <param name="Reference">The reference.</param>
+/// <param name="First">The offset of its first event.</param>
+/// <param name="Entry">The row's final content; null if it was abandoned or removed. Not meaningful for a backfill reference.</param>
+/// <param name="DeletedTo">The actor's events up to this one are deleted.</param>
+internal readonly record struct ResolvedReference(Reference Reference, long First, Entry? Entry, long DeletedTo);
+
 /// <summary>Reads the events of a tag in the order of their offsets.</summary>
 /// <remarks>
 /// <para><see cref="TagIndex"/> appends a reference before its events are written, so a reader may find a reference without events. Either
@@ -29,6 +36,24 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
     public async IAsyncEnumerable<FoundEvent> ReadAsync(
         string tag, long after, TimeSpan? refresh, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        await foreach (var (reference, first, entry, deletedTo) in ResolveAsync(tag, after, refresh, cancellationToken)
+            .ConfigureAwait(false))
+        {
+            if (entry?.Offsets.FirstOrDefault(offset => offset.Tag == tag)?.First != first) continue;
+            var offset = first;
+            foreach (var one in entry.Events.Where(one => one.Tags.Contains(tag)))
+            {
+                if (offset > after && one.SequenceNr > deletedTo) yield return new FoundEvent(reference.PersistenceId, one, offset);
+                offset++;
+            }
+        }
+    }
+
+    /// <summary>The references of an index that end after an offset, each as soon as its row is decided.</summary>
+    /// <exception cref="AkkaKvException">The cluster failed.</exception>
+    public async IAsyncEnumerable<ResolvedReference> ResolveAsync(
+        string tag, long after, TimeSpan? refresh, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         var parts = indexes.ReadAsync(tag, after + 1, long.MaxValue, refresh, cancellationToken);
         await foreach (var part in parts.ConfigureAwait(false))
         {
@@ -36,15 +61,10 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
             {
                 foreach (var (place, row) in places.Zip(await ReadRowsAsync(places, cancellationToken).ConfigureAwait(false)))
                 {
-                    var entry = row.IsKnown ? row.Entry : await AwaitAsync(place.Reference, cancellationToken).ConfigureAwait(false);
-                    if (entry?.Offsets.FirstOrDefault(offset => offset.Tag == tag)?.First != place.First) continue;
-                    var offset = place.First;
-                    foreach (var one in entry.Events.Where(one => one.Tags.Contains(tag)))
-                    {
-                        if (offset > after && one.SequenceNr > row.Head.DeletedTo)
-                            yield return new FoundEvent(place.Reference.PersistenceId, one, offset);
-                        offset++;
-                    }
+                    var entry = row.IsKnown || place.Reference.BackfillRow > 0
+                        ? row.Entry
+                        : await AwaitAsync(place.Reference, cancellationToken).ConfigureAwait(false);
+                    yield return new ResolvedReference(place.Reference, place.First, entry, row.Head.DeletedTo);
                 }
             }
         }
