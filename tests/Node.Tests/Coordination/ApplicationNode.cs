@@ -73,6 +73,13 @@ internal sealed class ApplicationNode : IAsyncDisposable
     /// <summary>From now on, requests to the store get no response.</summary>
     public void DisconnectFromStore() => _store.IsCutOff = true;
 
+    /// <summary>Leaves the cluster gracefully, then closes the client, as an application does when it exits.</summary>
+    public async Task ExitAsync()
+    {
+        await Eventually.CompletesAsync(_host.StopAsync(), "the host stops");
+        DisconnectFromStore();
+    }
+
     public async ValueTask DisposeAsync()
     {
         // A graceful exit would wait for unreachable members.

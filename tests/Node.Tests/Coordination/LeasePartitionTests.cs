@@ -72,6 +72,21 @@ public sealed class LeasePartitionTests(StrongKeyCluster store) : IClassFixture<
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
+    public async Task Node_that_exits_should_hand_over_without_waiting_for_its_leases_to_expire()
+    {
+        _lease.HeartbeatTimeout = TimeSpan.FromHours(1);
+        await using var first = await StartWorkersAsync("first", null, _lease);
+        await using var second = await StartWorkersAsync("second", first, _lease);
+
+        await first.ExitAsync();
+        KeepAddressingEntity(second);
+
+        await Eventually.HoldsAsync(() => _instances.AllRunOn("second"), "both actors start on the second node");
+        Assert.Empty(_instances.Duplicates);
+    }
+
+    [Fact]
     public Task Lease_majority_should_keep_the_minority_if_only_it_reaches_the_store() => ResolvePartitionAsync(majorityReachesStore: false);
 
     [Fact]
@@ -105,9 +120,12 @@ public sealed class LeasePartitionTests(StrongKeyCluster store) : IClassFixture<
         first.Cluster.Down(second.Cluster.SelfAddress);
         second.Cluster.Down(first.Cluster.SelfAddress);
         await Task.WhenAll(ApplicationNode.FormClusterAsync(first), ApplicationNode.FormClusterAsync(second));
-        // An entity starts when it gets a message. Repeat it, because the region may still route to the other side.
-        second.System.Scheduler.ScheduleTellRepeatedly(TimeSpan.Zero, RetryInterval, second.Actors.Get<ShardRegion>(), Entity, ActorRefs.NoSender);
+        KeepAddressingEntity(second);
     }
+
+    /// <summary>An entity starts when it gets a message. The message is repeated, because the region may still route to the old node.</summary>
+    private static void KeepAddressingEntity(ApplicationNode node) =>
+        node.System.Scheduler.ScheduleTellRepeatedly(TimeSpan.Zero, RetryInterval, node.Actors.Get<ShardRegion>(), Entity, ActorRefs.NoSender);
 
     private async Task<ApplicationNode> StartWorkersAsync(string name, ApplicationNode? seed, AkkaKvLeaseOptions? lease, object? stopMessage = null)
     {
