@@ -25,9 +25,9 @@ internal sealed class LeaseGrant(AkkaKvLease lease, ILoggingAdapter log)
         IsGivenUp = true;
         foreach (var registration in _callbacks.Values) registration.Unregister();
         await lease.StopRenewingAsync().ConfigureAwait(false);
+        var reply = await lease.SendReleaseAsync(cancellationToken).ConfigureAwait(false);
         // A failed precondition means that the key already has another holder.
-        if (await lease.SendReleaseAsync(cancellationToken).ConfigureAwait(false) is not (RequestFailure failure and not PreconditionFailed))
-            return true;
+        if (reply is not RequestFailure failure || failure is PreconditionFailed) return true;
         log.Warning("Could not release the lease '{0}', so it will expire: {1}", lease.Key, failure.Message);
         return false;
     }

@@ -11,7 +11,7 @@ using Google.Protobuf;
 namespace AkkaKv.Protocol.Tests;
 
 /// <summary>Queries of all events, in a journal that is shared by writers with and without the index.</summary>
-public sealed class AllEventsTests : IAsyncLifetime
+public sealed class AllEventsTests : IAsyncLifetime, IDisposable
 {
     private readonly TestHosts _hosts = new();
     private InMemoryAkkaKv _store = null!;
@@ -31,6 +31,8 @@ public sealed class AllEventsTests : IAsyncLifetime
     }
 
     public Task DisposeAsync() => _hosts.StopAsync();
+
+    public void Dispose() => _store.DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     [Fact]
     public async Task Index_should_be_off_by_default()

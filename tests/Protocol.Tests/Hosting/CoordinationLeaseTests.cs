@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace AkkaKv.Protocol.Tests;
 
 /// <summary>The Akka.Coordination lease with its default timeouts, on a fake clock.</summary>
-public sealed class CoordinationLeaseTests : IAsyncLifetime
+public sealed class CoordinationLeaseTests : IAsyncLifetime, IDisposable
 {
     private const string Key = "lock/akka/job";
 
@@ -32,6 +32,8 @@ public sealed class CoordinationLeaseTests : IAsyncLifetime
     }
 
     public Task DisposeAsync() => _hosts.StopAsync();
+
+    public void Dispose() => _store.DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     [Fact]
     public async Task Lease_should_have_one_owner_until_it_is_released()

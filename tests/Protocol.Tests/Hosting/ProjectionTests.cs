@@ -7,7 +7,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Protocol.Tests;
 
 /// <summary>A projection that concatenates events, so that its result shows any loss, duplicate or reordering.</summary>
-public sealed class ProjectionTests : IAsyncLifetime
+public sealed class ProjectionTests : IAsyncLifetime, IDisposable
 {
     private const string OffsetKey = "view/offset";
     private const string ResultKey = "view/text";
@@ -26,6 +26,8 @@ public sealed class ProjectionTests : IAsyncLifetime
     }
 
     public Task DisposeAsync() => _hosts.StopAsync();
+
+    public void Dispose() => _store.DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     [Fact]
     public async Task Restart_after_a_failed_handler_should_continue_with_the_failed_event()

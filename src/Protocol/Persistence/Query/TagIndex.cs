@@ -13,7 +13,8 @@ namespace AkkaKv.Protocol;
 /// finish before making a higher claim.</para>
 /// <para><see cref="AllEventsIndex"/> is the same structure under another kind of row, so that no tag can collide with it.</para>
 /// </remarks>
-internal sealed class TagIndex(PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter, string kind = TagIndex.Kind)
+internal sealed class TagIndex(
+    PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter, string kind = TagIndex.Kind)
 {
     /// <summary>The kind of the indexes' rows.</summary>
     public const string Kind = "tag";
