@@ -25,7 +25,7 @@ internal static class S3Failure
         AmazonS3Exception { ErrorCode: "SecondLevelDomainForbidden" or "VirtualHostDomainRequired" or "PathStyleDomainForbidden" } =>
             $"The service needs the bucket in the host name. Set {S3Address.PathStyleVariable}=false.",
         AmazonS3Exception { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized } =>
-            "Check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and their rights to list, read, write and delete objects.",
+            $"Check {address.Credentials.Source}, and the rights to list, read, write and delete objects.",
         _ when ChainOf(failure).Any(IsCertificateError) =>
             $"Set {S3Address.AuthoritiesVariable} to the CA that signed the service's certificate, and use a host name that the "
             + "certificate lists. --ca applies only to the nodes.",

@@ -56,7 +56,7 @@ internal sealed class S3Target : IBackupTarget
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(address.Region);
         }
 
-        _client = new AmazonS3Client(address.Credentials, config);
+        _client = new AmazonS3Client(new DeferredCredentials(address.Credentials, time), config);
     }
 
     public string Location => _address.ToString();
@@ -159,6 +159,8 @@ internal sealed class S3Target : IBackupTarget
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellation);
         try
         {
+            // The SDK cannot cancel the fetching of credentials, and would report its failure as one of the S3 service.
+            await _address.Credentials.GetAsync(_time, either.Token);
             return await operation(either.Token);
         }
         catch (Exception e) when (e is AmazonServiceException or AmazonClientException or HttpRequestException or IOException
@@ -169,6 +171,14 @@ internal sealed class S3Target : IBackupTarget
                 ExitCode.Failed, $"Cannot {verb} {Location}/{name}: {S3Failure.CauseOf(e)}.", S3Failure.NextStepAfter(e, _address),
                 "TargetFailed");
         }
+    }
+
+    /// <summary>Lets the client be created before the source of its credentials is contacted.</summary>
+    private sealed class DeferredCredentials(S3Credentials source, TimeProvider time) : AWSCredentials
+    {
+        public override ImmutableCredentials GetCredentials() => GetCredentialsAsync().GetAwaiter().GetResult();
+
+        public override Task<ImmutableCredentials> GetCredentialsAsync() => source.GetAsync(time, CancellationToken.None);
     }
 
     /// <summary>The SDK creates one client for each <see cref="AmazonS3Client"/>, and disposes it.</summary>
