@@ -13,6 +13,7 @@ public class LayeringTests
     [Theory]
     [InlineData("Storage", "")]
     [InlineData("Core", "")]
+    [InlineData("Aspire", "")]
     [InlineData("Client", "Core")]
     [InlineData("Protocol", "Client")]
     [InlineData("Testing", "Client")]

@@ -8,7 +8,7 @@ public partial class TidyTests
 {
     private const int MaxLineLength = 140;
 
-    private static readonly string[] Projects = ["Core", "Client", "Testing", "DistributedLock", "Protocol", "Storage", "Node", "Cli"];
+    private static readonly string[] Projects = ["Core", "Client", "Testing", "DistributedLock", "Protocol", "Storage", "Node", "Cli", "Aspire"];
 
     [Fact]
     public void Namespace_should_be_one_per_project()
@@ -23,6 +23,7 @@ public partial class TidyTests
         {
             // The convention for service registration.
             (_, _, "AkkaKvServiceCollectionExtensions.cs") => "Microsoft.Extensions.DependencyInjection",
+            ("Aspire", _, _) => "Aspire.Hosting",
             ("Client", "Api", _) => "AkkaKv",
             ("Core" or "Client", _, _) => "AkkaKv.Protocol",
             ("Protocol", "Hosting", _) => "AkkaKv.Hosting",
