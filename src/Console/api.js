@@ -6,6 +6,9 @@ import { credentialHeaders } from './credentials.js';
 const ROOT = new URL('.', location.href);
 const TIMEOUT = 15_000;
 
+/** The content type that marks a held lock in a listing. */
+const LOCK_TYPE = 'text/vnd.akkakv.lease';
+
 /** The node returned an error response. The message includes the next step. */
 export class HttpError extends Error {
   constructor(status, { error, message }) {
@@ -22,7 +25,10 @@ export class NoResponseError extends Error {
   }
 }
 
-/** Sends a request and returns the response. Throws HttpError for an unexpected status, or NoResponseError if there is no response. */
+/**
+ * Sends a request and returns the response. Throws HttpError for an unexpected status, or NoResponseError if there is no response. The
+ * timeout includes reading the body; with null, only the signal ends the request.
+ */
 async function send(method, path, options = {}) {
   const { query = {}, body, signal, timeout = TIMEOUT, expect = [200, 204], credentials = credentialHeaders() } = options;
   // Without the leading dot, "kv:get" would be parsed as a URL with the scheme "kv".
@@ -31,10 +37,10 @@ async function send(method, path, options = {}) {
   url.search = Object.entries(query).filter(([, value]) => value != null).map(([name, value]) => `${name}=${value}`).join('&');
   // With X-Requested-With, a 401 has no Basic challenge, so the browser does not show its own dialog.
   const headers = { ...options.headers, ...credentials, 'X-Requested-With': 'akkakv-console' };
-  const limit = AbortSignal.timeout(timeout);
+  const limits = [signal, timeout && AbortSignal.timeout(timeout)].filter(Boolean);
   let response;
   try {
-    response = await fetch(url, { method, headers, body, cache: 'no-cache', signal: signal ? AbortSignal.any([signal, limit]) : limit });
+    response = await fetch(url, { method, headers, body, cache: 'no-cache', signal: AbortSignal.any(limits) });
   } catch (error) {
     if (signal?.aborted) throw error;
     throw new NoResponseError();
@@ -103,7 +109,7 @@ const hex = byte => byte.toString(16).padStart(2, '0');
 export const explain = async key => (await send('GET', 'cluster/explain', { query: { key: encoded(key) } })).json();
 
 /**
- * Returns a page of keys with their version counts, and the next page's cursor (null after the last page).
+ * Returns a page of keys with their version counts and ETags, and the next page's cursor (null after the last page).
  * @param position In key order, the previous page's cursor or the key to start from. In token order, only the cursor.
  */
 export async function list(prefix, order, { cursor, from }, signal) {
@@ -111,21 +117,22 @@ export async function list(prefix, order, { cursor, from }, signal) {
   const query = texts({ order: order === 'key' ? order : null, prefix: prefix || null, from, values: false, cursor, limit: 1000 });
   const response = await send('GET', 'kv', { query, signal });
   const lines = (await response.text()).split('\n').filter(line => line !== '');
-  const rows = lines.map(line => JSON.parse(line)).map(row => ({ key: keyOf(row), versions: row.siblings?.length ?? 1 }));
+  const rows = lines.map(line => JSON.parse(line))
+    .map(row => ({ key: keyOf(row), versions: row.siblings?.length ?? 1, etag: row.etag, isLock: row.contentType === LOCK_TYPE }));
   return { rows, cursor: response.headers.get('X-AkkaKv-Cursor') };
 }
 
 /** True if a listing failed only because key order is unavailable: the indexes are being built, or a node runs an older release. */
 export const isOrderUnavailable = error => error.error === 'IndexNotReady' || error.message.includes("parameter 'order'");
 
-/** Returns a key's versions and the context that supersedes exactly those. Unlike GET, this route includes content types. */
+/** Returns a key's versions, their ETag and the context that supersedes them. Unlike GET, this route includes content types. */
 export async function read(key) {
   const name = key.text === undefined ? { key64: key.base64 } : { key: key.text };
   const body = JSON.stringify({ keys: [name] });
   const response = await send('POST', 'kv:get', { headers: { 'Content-Type': 'application/json' }, body });
   const [found] = (await response.json()).replies;
   if (found.error) throw new HttpError(found.status, found);
-  return { versions: found.status === 404 ? [] : found.siblings ?? [found], context: found.context };
+  return { versions: found.status === 404 ? [] : found.siblings ?? [found], context: found.context, etag: found.etag };
 }
 
 /** True if a key is a held lock. A read shows a lock as plain text, and only a listing marks it. False if listing is unavailable. */
@@ -133,18 +140,60 @@ export async function isLock(key) {
   try {
     const response = await send('GET', 'kv', { query: { order: 'key', prefix: encoded(key), limit: 1 } });
     const row = JSON.parse((await response.text()).split('\n')[0]);
-    return idOf(keyOf(row)) === idOf(key) && row.contentType === 'text/vnd.akkakv.lease';
+    return idOf(keyOf(row)) === idOf(key) && row.contentType === LOCK_TYPE;
   } catch {
     return false;
   }
 }
 
 /** Replaces the versions that were read and returns the new version. Takes bytes, because fetch adds a content type for a string. */
-export async function write(key, value, { context, contentType, ttl }) {
-  const headers = { ...contentType && { 'Content-Type': contentType }, ...context && { 'X-AkkaKv-Context': context } };
+export async function write(key, value, { context, ifMatch, contentType, ttl }) {
+  const headers = {
+    ...contentType && { 'Content-Type': contentType },
+    ...context && { 'X-AkkaKv-Context': context },
+    ...ifMatch && { 'If-Match': `"${ifMatch}"` },
+  };
   const response = await send('PUT', 'kv', { query: { key: encoded(key), ttl }, headers, body: value });
   return response.headers.get('X-AkkaKv-Version');
 }
 
 export const remove = (key, { context }) =>
   send('DELETE', 'kv', { query: { key: encoded(key) }, headers: context ? { 'X-AkkaKv-Context': context } : {} });
+
+/** Deletes a key from the listing of a prefix, which the node records in its audit log. Returns false if the key has changed since. */
+export async function removeListed({ key, etag }, prefix) {
+  const headers = { 'If-Match': `"${etag}"`, 'X-AkkaKv-Prefix-Length': new TextEncoder().encode(prefix).length };
+  const response = await send('DELETE', 'kv', { query: { key: encoded(key) }, headers, expect: [204, 412, 423] });
+  if (response.ok) return true;
+  // A failed condition without an ETag means that the key no longer has a value.
+  const { error } = await response.json().catch(() => ({}));
+  return error === 'PreconditionFailed' && !response.headers.has('ETag');
+}
+
+/** Calls a listener when a watch is established, and after each change of the key. Throws when the watch ends. */
+export async function watch(key, onEvent, signal) {
+  const silence = new AbortController();
+  let timer = setTimeout(() => silence.abort(), TIMEOUT);
+  try {
+    // EventSource cannot send credentials. A watch reports the expiry only of values that it has delivered, hence "existing".
+    const query = { key: encoded(key), existing: true, values: false };
+    const response = await send('GET', 'kv:watch', { query, signal: AbortSignal.any([signal, silence.signal]), timeout: null });
+    const silenceLimit = 2 * (Number(response.headers.get('X-AkkaKv-Keep-Alive')) || TIMEOUT);
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    for (let rest = ''; ;) {
+      clearTimeout(timer);
+      timer = setTimeout(() => silence.abort(), silenceLimit);
+      const { value, done } = await reader.read();
+      if (done) throw new NoResponseError();
+      const events = (rest + value).split('\n\n');
+      rest = events.pop();
+      const failure = events.find(event => /^event: failure$/m.test(event));
+      if (failure) throw new HttpError(503, JSON.parse(failure.match(/^data: (.*)$/m)[1]));
+      if (events.some(event => /^event: /m.test(event))) onEvent();
+    }
+  } catch (error) {
+    throw error instanceof HttpError ? error : new NoResponseError();
+  } finally {
+    clearTimeout(timer);
+  }
+}

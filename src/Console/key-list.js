@@ -1,9 +1,11 @@
 // Lists keys by prefix, a bounded number at a time. It reads them in key order, or scans the cluster if the key indexes are unavailable.
 
 import * as api from './api.js';
-import { h, patch } from './dom.js';
+import { h, patch, show } from './dom.js';
 import { byName, count, number } from './format.js';
+import { guardedWrite } from './guard.js';
 import { live } from './live.js';
+import { PrefixDialog } from './prefix-dialog.js';
 import { linkTo } from './routes.js';
 
 const PAUSE = 300;
@@ -39,6 +41,7 @@ export class KeyList {
   #list = h('ul');
   #more = h('button', { type: 'button', hidden: true, onclick: () => this.#read() }, 'Load more keys');
   #refresh = h('button', { type: 'button', onclick: () => this.#reload() }, 'Refresh list');
+  #deletion = h('div');
 
   constructor() {
     const open = event => {
@@ -46,7 +49,8 @@ export class KeyList {
       if (this.#input.value !== '') location.hash = linkTo('keys', { prefix: this.#input.value, key: this.#input.value });
     };
     this.element = h('section', { class: 'key-list', 'aria-label': 'Keys' },
-      h('form', { onsubmit: open }, this.#input), this.#crumb, this.#list, h('div', { class: 'row after' }, this.#more, this.#refresh));
+      h('form', { onsubmit: open }, this.#input), this.#crumb, this.#list,
+      h('div', { class: 'row after' }, this.#more, this.#refresh, this.#deletion));
   }
 
   /** Lists the keys with a prefix and highlights the selected key. @param chosen The selected key's ID. */
@@ -61,6 +65,7 @@ export class KeyList {
     const isKnown = this.#prefix !== null && this.#isComplete && prefix.startsWith(this.#prefix);
     this.#prefix = prefix;
     if (this.#input.value !== prefix) this.#input.value = prefix;
+    this.#offerDeletion(prefix);
     if (isKnown) {
       this.#rows = this.#rows.filter(({ key }) => key.text?.startsWith(prefix));
       this.#draw();
@@ -74,6 +79,13 @@ export class KeyList {
     this.#rows = this.#rows.filter(({ key }) => api.idOf(key) !== api.idOf(changed));
     if (versions > 0 && (changed.text ?? '').startsWith(this.#prefix)) this.#rows.push({ key: changed, versions });
     this.#draw();
+  }
+
+  /** Deleting every key is left to the CLI. */
+  #offerDeletion(prefix) {
+    const onclick = () => new PrefixDialog(prefix, () => this.#reload()).open();
+    const isOffered = prefix !== '' && live.identity.canWrite({ text: prefix });
+    show(this.#deletion, isOffered && guardedWrite({ text: prefix }, h('button', { type: 'button', onclick }, 'Delete prefix')));
   }
 
   #type() {

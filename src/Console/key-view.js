@@ -1,15 +1,18 @@
-// Shows one key: its value, its versions and the state of each replica.
+// Shows one key: its value, its versions and the state of each replica. It follows the key's changes, except while the user edits it.
+// Every write uses the versions that the user saw when starting it, never those of a later read.
 
 import * as api from './api.js';
 import { elementTable, summaryFacts, summaryOf } from './collection.js';
-import { confirmed, h, patch, announce, show } from './dom.js';
+import { confirmed, h, announce, show } from './dom.js';
 import { bytes, time } from './format.js';
 import { guardedWrite } from './guard.js';
 import { checkJson } from './json-text.js';
+import { KeyWatch } from './key-watch.js';
 import { downMembers, live } from './live.js';
 import { MergeView } from './merge-view.js';
 import { RingView } from './ring-view.js';
 import { policyLabel } from './rules.js';
+import { secondsUntil, TtlForm } from './ttl-form.js';
 import { bytesOf, draftOf, readable } from './value.js';
 import { writtenAt } from './versions.js';
 
@@ -24,59 +27,114 @@ const drafts = new Map();
 export class KeyView {
   #key;
   #onChange;
+  #watch;
+  #ttlForm;
+
+  /** The latest read, and the one that the page shows. They differ if the key has changed during an edit. */
   #found = null;
+  #shown = null;
   #isLock = false;
+  #isEditing = false;
+  #isSaving = false;
+
+  /** Reads run one at a time, so that an older result cannot replace a newer one. */
+  #reading = Promise.resolve();
+
+  /** Identifies the buttons on the page. A live update keeps them, so that it does not take the focus or lose a click. */
+  #actionsFor = null;
 
   /** The explain response, or the reason that it is unavailable. */
   #explained = null;
   #obstacle = '';
+  #canExplain = !live.identity.isKeysOnly;
   #ringView = null;
   #title = h('h1', { class: 'mono' });
   #actions = h('div', { class: 'row' });
   #error = h('p', { class: 'bad', role: 'alert' });
+  #paused = h('p', { class: 'notice', role: 'status', hidden: true });
+  #outdated = h('p', { class: 'notice', role: 'status', hidden: true },
+    'This key has changed since you started editing. Your edit is based on the earlier value. ',
+    h('button', { class: 'plain', type: 'button', onclick: () => this.#discard() }, 'Discard the edit and show the current value'));
   #body = h('div');
   #side = h('div');
 
-  /** @param onChange Called with the key's version count after a write or delete. */
+  /** @param onChange Called with the key's version count when that changes. */
   constructor(key, onChange) {
     [this.#key, this.#onChange] = [key, onChange];
+    this.#watch = new KeyWatch(key, () => this.#follow(), error => this.#showWatchState(error));
+    this.#ttlForm = new TtlForm(key, seconds => this.#setTtl(seconds));
     show(this.#title, api.nameOf(key));
     const refresh = h('button', { type: 'button', onclick: () => this.#load() }, 'Refresh key');
     this.element = h('div', {},
-      h('header', { class: 'key-head' }, this.#title, h('div', { class: 'row' }, this.#actions, refresh)), this.#error,
+      h('header', { class: 'key-head' }, this.#title, h('div', { class: 'row' }, this.#actions, refresh)),
+      this.#error, this.#paused, this.#outdated, this.#ttlForm.element,
       h('div', { class: 'key-grid' }, this.#body, this.#side));
+    if (live.identity.canRead(key)) this.#watch.resume();
     this.#load();
   }
 
-  /** Reads the key again. An unsaved edit is kept. */
+  /** Reads the key again and redraws it. An unsaved edit is kept. */
   async #load() {
     if (!live.identity.canRead(this.#key)) {
       show(this.#error, 'You do not have read access to this key.');
       return;
     }
 
-    // The explain route requires access to the cluster status. The value is shown even without it.
-    const explaining = live.identity.isKeysOnly ? null : api.explain(this.#key).catch(error => {
-      const isLocked = error.status === 401;
-      this.#obstacle = isLocked ? 'Sign in on the Cluster page to see the replicas of this key.' : error.message;
-      return null;
-    });
     try {
-      this.#found = await api.read(this.#key);
+      await this.#read();
     } catch (error) {
       show(this.#error, error.message);
       return;
     }
 
-    const { versions } = this.#found;
-    this.#isLock = versions.length === 1 && !versions[0].contentType && await api.isLock(this.#key);
-    this.#explained = await explaining;
     this.#draw();
   }
 
-  #draw() {
+  /** Reads the key after its watch has reported a change, and redraws it unless that would disturb the user. */
+  async #follow() {
+    await this.#read();
+    if (this.#isSaving) return;
+    if (!this.#isEditing && !isSame(this.#shown, this.#found)) return this.#draw({ keepsError: this.#shown !== null });
+    this.#outdated.hidden = isSame(this.#shown, this.#found);
+    this.#showSide();
+  }
+
+  #read() {
+    const read = async () => {
+      const explaining = this.#explain();
+      const found = await api.read(this.#key);
+      const { versions } = found;
+      const isLock = versions.length === 1 && !versions[0].contentType && await api.isLock(this.#key);
+      const explained = await explaining;
+      if (this.#found && this.#found.versions.length !== versions.length) this.#onChange(versions.length);
+      [this.#found, this.#isLock, this.#explained] = [found, isLock, explained];
+    };
+    return this.#reading = this.#reading.then(read, read);
+  }
+
+  /** The explain route requires access to the cluster status. The value is shown even without it. */
+  async #explain() {
+    try {
+      return this.#canExplain ? await api.explain(this.#key) : null;
+    } catch (error) {
+      // Repeating a denied request would fill the audit log.
+      this.#canExplain = ![401, 403].includes(error.status);
+      this.#obstacle = error.status === 401 ? 'Sign in on the Cluster page to see the replicas of this key.' : error.message;
+      return null;
+    }
+  }
+
+  #showWatchState(error) {
+    this.#paused.hidden = error === null;
+    const text = error === null ? '' : `Live updates are paused, so this value may be out of date. ${error.message}`;
+    if (this.#paused.textContent !== text) show(this.#paused, text);
+  }
+
+  #draw({ keepsError = false } = {}) {
     const { versions } = this.#found;
-    show(this.#error);
+    [this.#shown, this.#isEditing, this.#outdated.hidden] = [this.#found, false, true];
+    if (!keepsError) show(this.#error);
+    if (!this.#hasPlainValue) this.#ttlForm.close();
     if (versions.length > 1) this.#merge();
     else if (summaryOf(versions[0])) this.#showCollection();
     else if (!this.#isLock && (drafts.has(api.idOf(this.#key)) || versions.length === 0)) this.#edit();
@@ -84,9 +142,20 @@ export class KeyView {
     this.#showSide();
   }
 
+  get #hasPlainValue() {
+    const { versions } = this.#found;
+    return versions.length === 1 && !summaryOf(versions[0]) && !this.#isLock;
+  }
+
+  /** @param purpose Equal for buttons that behave the same; null to always replace them. */
+  #showActions(purpose, ...buttons) {
+    if (purpose === null || purpose !== this.#actionsFor) show(this.#actions, buttons);
+    this.#actionsFor = purpose;
+  }
+
   #showCollection() {
     const [version] = this.#found.versions;
-    show(this.#actions, guardedWrite(this.#key, h('button', { type: 'button', onclick: () => this.#delete() }, 'Delete')));
+    this.#showActions('collection', guardedWrite(this.#key, h('button', { type: 'button', onclick: () => this.#delete() }, 'Delete')));
     show(this.#body,
       elementTable(summaryOf(version)),
       h('p', { class: 'dim after' }, 'Only the first elements are shown, and long ones are shortened. Use a Redis client to change them.'),
@@ -105,8 +174,9 @@ export class KeyView {
       : draftOf(version) ? '' : version.value64 === undefined
       ? 'This value cannot be edited here, because the editor would change its line endings.'
       : 'Binary values cannot be edited here.';
-    show(this.#actions, guardedWrite(this.#key, h('div', { class: 'row' },
+    this.#showActions(`value ${obstacle}`, guardedWrite(this.#key, h('div', { class: 'row' },
       h('button', { type: 'button', disabled: obstacle !== '', onclick: () => this.#edit() }, 'Edit'),
+      h('button', { type: 'button', disabled: this.#isLock, onclick: () => this.#ttlForm.open(this.#shown.versions[0]) }, 'Edit TTL'),
       h('button', { type: 'button', onclick: () => this.#delete() }, 'Delete'))));
     show(this.#body,
       value,
@@ -131,12 +201,19 @@ export class KeyView {
   /** Opens the editor for an existing or new value. */
   #edit() {
     const id = api.idOf(this.#key);
-    const { found, typed } = drafts.get(id) ?? { found: this.#found };
+    const { found, typed } = drafts.get(id) ?? { found: this.#shown };
     const [version] = found.versions;
+    // The empty editor of a missing key gives way to a new value until the user types.
+    this.#isEditing = version !== undefined || typed !== undefined;
+    [this.#shown, this.#outdated.hidden] = [found, isSame(found, this.#found)];
+    this.#ttlForm.close();
     const { text, restore } = version ? draftOf(version) : { text: '', restore: value => value };
     const field = h('textarea', {
       rows: 16, 'aria-label': 'Value', spellcheck: 'false', value: typed ?? text,
-      oninput: () => drafts.set(id, { found, typed: field.value }),
+      oninput: () => {
+        drafts.set(id, { found, typed: field.value });
+        this.#isEditing = true;
+      },
     });
     const save = () => this.#change(async () => {
       checkJson(field.value, version?.contentType);
@@ -146,13 +223,9 @@ export class KeyView {
       drafts.delete(id);
       return `Saved as version ${written}.`;
     });
-    const cancel = () => {
-      drafts.delete(id);
-      this.#draw();
-    };
-    show(this.#actions,
+    this.#showActions(null,
       guardedWrite(this.#key, h('button', { class: 'main', type: 'button', onclick: save }, 'Save')),
-      version && h('button', { type: 'button', onclick: cancel }, 'Cancel'));
+      version && h('button', { type: 'button', onclick: () => this.#discard() }, 'Cancel'));
     show(this.#body,
       !version && h('p', { class: 'notice' }, 'This key does not exist. Saving creates it.'),
       field,
@@ -160,20 +233,43 @@ export class KeyView {
     if (version) field.focus();
   }
 
+  #discard() {
+    drafts.delete(api.idOf(this.#key));
+    this.#draw();
+  }
+
+  /** Writes the displayed value again with another TTL, on the condition that it is still the current one. */
+  #setTtl(ttl) {
+    const { versions: [version], etag } = this.#shown;
+    return this.#change(async () => {
+      try {
+        await api.write(this.#key, bytesOf(version), { ifMatch: etag, contentType: version.contentType, ttl });
+      } catch (error) {
+        if (error.status !== 412) throw error;
+        throw new Error('The TTL was not changed, because the key has just changed. Check its current value and try again.');
+      }
+
+      this.#ttlForm.close();
+      return ttl === null ? 'The value no longer expires.' : `The value expires in ${Number(ttl)} s.`;
+    });
+  }
+
   #merge() {
-    const { versions } = this.#found;
+    const found = this.#found;
+    const { versions } = found;
     const merge = new MergeView(versions, this.#explained);
+    merge.element.addEventListener('input', () => this.#isEditing = true);
     const save = () => this.#change(async () => {
       const { deleted, value, contentType, expiresAt } = merge.result;
       if (deleted) {
-        await api.remove(this.#key, this.#found);
+        await api.remove(this.#key, found);
         return 'Siblings resolved: the key was deleted.';
       }
 
-      const written = await api.write(this.#key, value, { ...this.#found, contentType, ttl: secondsUntil(expiresAt) });
+      const written = await api.write(this.#key, value, { ...found, contentType, ttl: secondsUntil(expiresAt) });
       return `Siblings merged into version ${written}.`;
     });
-    show(this.#actions);
+    this.#showActions(null);
     show(this.#body,
       h('p', { class: 'notice' },
         h('strong', {}, `This key has ${versions.length} concurrent versions (siblings). `),
@@ -184,32 +280,34 @@ export class KeyView {
   }
 
   async #delete() {
-    const name = api.nameOf(this.#key);
+    const [name, found] = [api.nameOf(this.#key), this.#shown];
     const effect = this.#isLock
       ? 'This breaks the lock. Its holder only notices at the next renewal, and may run alongside the next holder until then.'
       : 'The value will be deleted from all replicas. This cannot be undone.';
     if (!await confirmed(`Delete ${name}?`, effect, 'Delete')) return;
     await this.#change(async () => {
-      await api.remove(this.#key, this.#found);
+      await api.remove(this.#key, found);
       return `Deleted ${name}.`;
     });
   }
 
   /** Applies a change with the buttons disabled, then reloads the key to pick up concurrent writes. */
   async #change(make) {
-    const buttons = [...this.#actions.querySelectorAll('button'), ...this.#body.querySelectorAll('button')];
+    const buttons = [...this.element.querySelectorAll('button')].filter(button => !button.disabled);
     for (const button of buttons) button.disabled = true;
+    this.#isSaving = true;
     try {
       announce(await make());
+      await this.#load();
     } catch (error) {
+      if (this.#isEditing) this.#outdated.hidden = isSame(this.#shown, this.#found);
+      else await this.#load();
       const hasNoResponse = error instanceof api.NoResponseError;
       show(this.#error, hasNoResponse ? 'No response. The change may have been applied; reload the key before retrying.' : error.message);
+    } finally {
+      this.#isSaving = false;
       for (const button of buttons) button.disabled = false;
-      return;
     }
-
-    await this.#load();
-    this.#onChange(this.#found.versions.length);
   }
 
   #showSide() {
@@ -235,13 +333,21 @@ export class KeyView {
         h('p', { class: 'dim after' }, `Partition ${partition}, token `, h('span', { class: 'mono' }, token))));
   }
 
-  /** Refreshes the ring, which may have loaded late or changed membership. */
+  /** Reconnects the watch if necessary, and refreshes the ring, which may have loaded late or changed membership. */
   update() {
+    if (live.identity.canRead(this.#key)) this.#watch.resume();
     if (!live.ring || !this.#explained) return;
     if (this.#ringView) this.#ringView.draw(live.ring, { down: downMembers() });
     else this.#showSide();
   }
+
+  close() {
+    this.#watch.stop();
+  }
 }
+
+/** True if two reads found the same versions. */
+const isSame = (one, other) => one !== null && one.etag === other.etag && one.versions.length === other.versions.length;
 
 const ownersOf = ({ replicas }) => replicas.filter(({ role }) => role === 'owner');
 
@@ -259,11 +365,4 @@ function replicaRow({ state, vector, reason }, ...name) {
     : state === 'nothing' ? ['dim', 'no data']
     : ['bad', `no response${reason ? `: ${reason}` : ''}`];
   return h('tr', {}, h('th', { scope: 'row' }, name), h('td', { class: className }, text));
-}
-
-/** The remaining TTL, so that an edit keeps the expiry time. */
-function secondsUntil(end) {
-  // Redis commands can set an expiry time beyond the longest TTL that a write accepts.
-  const longest = 36_500 * 24 * 60 * 60;
-  return end ? Math.min(longest, Math.max(0.001, (new Date(end) - Date.now()) / 1000)).toFixed(3) : null;
 }

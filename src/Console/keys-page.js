@@ -26,6 +26,7 @@ export class KeysPage {
     this.#shown = idOf(chosen);
     // On a phone, the key replaces the list.
     if (matchMedia('(max-width: 800px)').matches) scrollTo(0, 0);
+    this.#view?.close();
     this.#view = chosen && new KeyView(chosen, versions => this.#list.note(chosen, versions));
     show(this.#detail, chosen
       ? [h('a', { class: 'back', href: linkTo('keys', { prefix }) }, 'Back to keys'), this.#view.element]
@@ -38,5 +39,9 @@ export class KeysPage {
 
   update() {
     this.#view?.update();
+  }
+
+  close() {
+    this.#view?.close();
   }
 }

@@ -47,6 +47,7 @@ function update({ hasMoved = false } = {}) {
   const purpose = JSON.stringify([other || name, live.identity]);
   if (purpose !== madeFor) {
     madeFor = purpose;
+    page?.close?.();
     page = other ? OTHERS[other]() : new PAGE_TYPES[name](parameters);
     show(main, page.element);
     document.title = `${other === SIGN_IN ? 'Sign in' : PAGES[name]} – AkkaKv`;
