@@ -3,7 +3,7 @@
 
 import * as api from './api.js';
 import { elementTable, summaryFacts, summaryOf } from './collection.js';
-import { confirmed, h, announce, show } from './dom.js';
+import { confirmed, h, patch, announce, show } from './dom.js';
 import { bytes, time } from './format.js';
 import { guardedWrite } from './guard.js';
 import { checkJson } from './json-text.js';
@@ -51,10 +51,8 @@ export class KeyView {
   #title = h('h1', { class: 'mono' });
   #actions = h('div', { class: 'row' });
   #error = h('p', { class: 'bad', role: 'alert' });
-  #paused = h('p', { class: 'notice', role: 'status', hidden: true });
-  #outdated = h('p', { class: 'notice', role: 'status', hidden: true },
-    'This key has changed since you started editing. Your edit is based on the earlier value. ',
-    h('button', { class: 'plain', type: 'button', onclick: () => this.#discard() }, 'Discard the edit and show the current value'));
+  #paused = h('div', { role: 'status' });
+  #outdated = h('div', { role: 'status' });
   #body = h('div');
   #side = h('div');
 
@@ -95,7 +93,7 @@ export class KeyView {
     await this.#read();
     if (this.#isSaving) return;
     if (!this.#isEditing && !isSame(this.#shown, this.#found)) return this.#draw({ keepsError: this.#shown !== null });
-    this.#outdated.hidden = isSame(this.#shown, this.#found);
+    this.#showIfOutdated();
     this.#showSide();
   }
 
@@ -125,14 +123,20 @@ export class KeyView {
   }
 
   #showWatchState(error) {
-    this.#paused.hidden = error === null;
-    const text = error === null ? '' : `Live updates are paused, so this value may be out of date. ${error.message}`;
-    if (this.#paused.textContent !== text) show(this.#paused, text);
+    patch(this.#paused, error &&
+      h('p', { class: 'notice' }, 'Live updates are paused, so this value may be out of date. ', error.message));
+  }
+
+  #showIfOutdated() {
+    patch(this.#outdated, !isSame(this.#shown, this.#found) && h('p', { class: 'notice' },
+      'This key has changed since you started editing. Your edit is based on the earlier value. ',
+      h('button', { class: 'plain', type: 'button', onclick: () => this.#discard() }, 'Discard the edit and show the current value')));
   }
 
   #draw({ keepsError = false } = {}) {
     const { versions } = this.#found;
-    [this.#shown, this.#isEditing, this.#outdated.hidden] = [this.#found, false, true];
+    [this.#shown, this.#isEditing] = [this.#found, false];
+    show(this.#outdated);
     if (!keepsError) show(this.#error);
     if (!this.#hasPlainValue) this.#ttlForm.close();
     if (versions.length > 1) this.#merge();
@@ -204,8 +208,8 @@ export class KeyView {
     const { found, typed } = drafts.get(id) ?? { found: this.#shown };
     const [version] = found.versions;
     // The empty editor of a missing key gives way to a new value until the user types.
-    this.#isEditing = version !== undefined || typed !== undefined;
-    [this.#shown, this.#outdated.hidden] = [found, isSame(found, this.#found)];
+    [this.#shown, this.#isEditing] = [found, version !== undefined || typed !== undefined];
+    this.#showIfOutdated();
     this.#ttlForm.close();
     const { text, restore } = version ? draftOf(version) : { text: '', restore: value => value };
     const field = h('textarea', {
@@ -300,7 +304,7 @@ export class KeyView {
       announce(await make());
       await this.#load();
     } catch (error) {
-      if (this.#isEditing) this.#outdated.hidden = isSame(this.#shown, this.#found);
+      if (this.#isEditing) this.#showIfOutdated();
       else await this.#load();
       const hasNoResponse = error instanceof api.NoResponseError;
       show(this.#error, hasNoResponse ? 'No response. The change may have been applied; reload the key before retrying.' : error.message);
