@@ -20,7 +20,11 @@ public static class AkkaKvBuilderExtensions
     /// <param name="httpPort">The first HTTP port, with one per node; null for free ones.</param>
     /// <param name="remotePort">The first Akka port, with one per node; null for free ones.</param>
     public static IResourceBuilder<AkkaKvResource> AddAkkaKv(
-        this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 3, int? httpPort = null, int? remotePort = null)
+        this IDistributedApplicationBuilder builder,
+        [ResourceName] string name,
+        int nodes = 3,
+        int? httpPort = null,
+        int? remotePort = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);

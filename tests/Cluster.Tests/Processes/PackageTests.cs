@@ -1,27 +1,91 @@
 using System.Globalization;
-using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Text.Json;
 using AkkaKv.Cli.Tests;
 using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Packs the test build and installs the packages in an empty folder, as a user would.</summary>
+/// <summary>Installs the packages and the archive of a release in empty folders, as a user would.</summary>
 [Trait("Category", "Slow")]
-public sealed class PackageTests
+[Trait("Category", "Soak")]
+public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRelease>
 {
     [Fact]
-    [Trait("Category", "Soak")]
+    public async Task Checksums_should_cover_every_file()
+    {
+        var verified = await Command.RunAsync(release.Folder, "sha256sum", "--check", "--strict", "SHA256SUMS");
+
+        var files = Directory.EnumerateFiles(release.Folder, "*", SearchOption.AllDirectories)
+            .Select(path => Path.GetRelativePath(release.Folder, path)).Except(["SHA256SUMS"]);
+        Assert.Equal(files.Select(file => $"{file}: OK").Order(), verified.TrimEnd().Split('\n').Order());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Archive_should_run_a_cluster_without_an_installed_runtime(bool hasOwnProcesses)
+    {
+        using var folder = new TemporaryFolder();
+        await ExtractArchiveAsync(folder);
+        var port = LoopbackPorts.Reserve(6);
+        // The empty environment has no PATH, DOTNET_ROOT or home directory.
+        string[] akkakv = ["env", "-i", folder["akkakv"]];
+
+        await using var dev = new ChildProcess(
+            [.. akkakv, "dev", "--json", "--http-port", $"{port}", "--remote-port", $"{port + 3}", "--redis-port", "off",
+                .. hasOwnProcesses ? (string[])["--processes"] : []],
+            folder.Path);
+        await dev.WaitForLineAsync("\"event\":\"ready\"", TimeSpan.FromMinutes(3));
+
+        await RunAtAsync(port, "put", "name", "john");
+        Assert.Contains("john", await RunAtAsync(port + 2, "get", "name"), StringComparison.Ordinal);
+        using var http = new HttpClient();
+        Assert.Contains("<html", await http.GetStringAsync($"http://127.0.0.1:{port}/console"), StringComparison.Ordinal);
+        using var ready = JsonDocument.Parse(dev.Log.Split('\n').Single(line => line.Contains("\"event\":\"ready\"", StringComparison.Ordinal)));
+        var processes = ready.RootElement.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("processId").GetInt32()).ToHashSet();
+        Assert.Equal(hasOwnProcesses ? 3 : 1, processes.Count);
+        // A process maps every assembly and native library that it loads.
+        Assert.NotEmpty(RuntimeFilesOf(Environment.ProcessId));
+        Assert.All(processes, process => Assert.Equal(folder["akkakv"], new FileInfo($"/proc/{process}/exe").LinkTarget));
+        Assert.Empty(processes.SelectMany(RuntimeFilesOf));
+        dev.Terminate();
+        Assert.Equal(0, await dev.WaitForExitAsync(TimeSpan.FromMinutes(2)));
+
+        Task<string> RunAtAsync(int node, params string[] arguments) =>
+            Command.RunAsync(folder.Path, akkakv[0], [.. akkakv[1..], .. arguments, "--server", $"http://127.0.0.1:{node}"]);
+
+        static IEnumerable<string> RuntimeFilesOf(int process) => File.ReadLines($"/proc/{process}/maps").Where(line =>
+            line.EndsWith(".dll", StringComparison.Ordinal) || line.EndsWith("libcoreclr.so", StringComparison.Ordinal)
+            || line.EndsWith("libhostfxr.so", StringComparison.Ordinal));
+    }
+
+    /// <summary>The AWS SDK loads its STS client by name, so only a run shows that the executable contains it.</summary>
+    [Fact]
+    public async Task Archive_should_get_S3_credentials_from_web_identity()
+    {
+        using var folder = new TemporaryFolder();
+        await ExtractArchiveAsync(folder);
+        await using var aws = await FakeAws.StartAsync();
+
+        await Command.RunAsync(
+            folder.Path, "env", "-i", $"HOME={folder.Path}", "AWS_EC2_METADATA_DISABLED=true", $"AWS_ENDPOINT_URL={aws.Address}",
+            "AWS_ROLE_ARN=arn:aws:iam::123456789012:role/backup", $"AWS_WEB_IDENTITY_TOKEN_FILE={folder.Write("token", FakeAws.Token)}",
+            folder["akkakv"], "backup", "list", "s3://bucket/prod");
+
+        Assert.Equal(["web-identity session us-east-1"], aws.Signers.Distinct());
+    }
+
+    [Fact]
     public async Task Packages_should_do_their_main_job_in_an_empty_folder()
     {
         using var folder = new TemporaryFolder();
-        var configuration = typeof(PackageTests).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
-        var packages = folder["packages"];
-        // The tests reference only the newest target framework.
-        foreach (var project in (string[])["src/Protocol", "src/Testing", "src/DistributedLock"])
-            await Command.RunAsync(Command.Repository, "dotnet", "build", project, "-c", configuration, "-f", "net8.0", "--no-restore");
-        await Command.RunAsync(Command.Repository, "dotnet", "pack", "AkkaKv.sln", "-c", configuration, "--no-build", "-o", packages, "-nologo", "-v", "quiet");
+        var packages = release.Packages;
         Assert.Equal(
-            ["AkkaKv.Cli", "AkkaKv.Client", "AkkaKv.Core", "AkkaKv.DistributedLock", "AkkaKv.Hosting", "AkkaKv.Node", "AkkaKv.Storage", "AkkaKv.Testing"],
+            [
+                "AkkaKv.Aspire.Hosting", "AkkaKv.Cli", "AkkaKv.Client", "AkkaKv.Core", "AkkaKv.DistributedLock", "AkkaKv.Hosting", "AkkaKv.Node",
+                "AkkaKv.Storage", "AkkaKv.Testing",
+            ],
             Directory.EnumerateFiles(packages, "*.nupkg").Select(path => Path.GetFileName(path).Split(".0.", 2)[0]).Order(StringComparer.Ordinal));
 
         await Command.RunAsync(folder.Path, "dotnet", "tool", "install", "AkkaKv.Cli", "--tool-path", "tool", "--source", packages);
@@ -73,6 +137,13 @@ public sealed class PackageTests
             """));
         Assert.Empty(Directory.EnumerateFiles(folder["application"], "Akka.dll", SearchOption.AllDirectories));
 
+        // The resource model of an Aspire app host.
+        Assert.Equal("{kv.bindings.n1.url}", await RunAsync(folder, "apphost", "net10.0", ["AkkaKv.Aspire.Hosting"], """
+            using Aspire.Hosting;
+
+            Console.Write(DistributedApplication.CreateBuilder().AddAkkaKv("kv", nodes: 1).Resource.ConnectionStringExpression.ValueExpression);
+            """));
+
         // A .NET 8 application in C# 12, on the .NET 8 runtime.
         await using var cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/"]""");
         string[] clientPackages = ["AkkaKv.Hosting", "AkkaKv.DistributedLock", "AkkaKv.Testing"];
@@ -91,8 +162,16 @@ public sealed class PackageTests
             """, cluster.AddressOf(0).ToString(), cluster.Contacts[0]));
     }
 
+    private async Task ExtractArchiveAsync(TemporaryFolder folder)
+    {
+        var archives = Directory.GetFiles(release.Folder, $"akkakv-*-linux-{RuntimeInformation.OSArchitecture.ToString().ToLowerInvariant()}.tar.gz");
+        await Command.RunAsync(folder.Path, "tar", "--extract", "--strip-components=1", "--file", Assert.Single(archives));
+        Assert.Equal(["LICENSE", "akkakv"], Directory.GetFiles(folder.Path).Select(Path.GetFileName)
+            .Where(name => !name!.EndsWith(".so", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+    }
+
     /// <summary>Runs a program over installed packages, and returns what it printed. Its first argument is a folder for its data.</summary>
-    private static async Task<string> RunAsync(
+    private async Task<string> RunAsync(
         TemporaryFolder folder, string name, string framework, string[] packages, string program, params string[] arguments)
     {
         // Restore dependencies from the machine's cache, but keep the new packages out of it.
@@ -105,7 +184,7 @@ public sealed class PackageTests
                 <TargetFramework>{framework}</TargetFramework>
                 <SelfContained Condition="'{framework}' == 'net8.0'">true</SelfContained>
                 <ImplicitUsings>enable</ImplicitUsings>
-                <RestoreAdditionalProjectSources>{folder["packages"]}</RestoreAdditionalProjectSources>
+                <RestoreAdditionalProjectSources>{release.Packages}</RestoreAdditionalProjectSources>
                 <RestorePackagesPath>{folder["cache"]}</RestorePackagesPath>
                 <RestoreFallbackFolders>{cache}</RestoreFallbackFolders>
               </PropertyGroup>

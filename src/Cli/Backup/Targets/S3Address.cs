@@ -38,7 +38,8 @@ internal sealed partial record S3Address(string Bucket, string Prefix, string Re
         var url = Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL")
             ?? (credentials.Profile is null ? null : ProfileEndpoint());
         Uri? endpoint = null;
-        if (url is not null && !(Uri.TryCreate(url, UriKind.Absolute, out endpoint) && endpoint is { Scheme: "http" or "https", UserInfo: "" }))
+        if (url is not null
+            && !(Uri.TryCreate(url, UriKind.Absolute, out endpoint) && endpoint is { Scheme: "http" or "https", UserInfo: "" }))
             throw CliException.Usage("AWS_ENDPOINT_URL is not an HTTP or HTTPS URL.", "For example, use https://storage.example.com:9000.");
         if (endpoint is not null && !isLiteral) RejectMistakes(endpoint, bucket: parts[0]);
         var region = Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION") ?? credentials.Profile?.Region?.SystemName

@@ -1,0 +1,30 @@
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - name: Build
+        run: bash .ci/release
+      - name: Test the packages and the archive
+        env:
+          AKKAKV_RELEASE: ${{ github.workspace }}/artifacts/release
+        run: dotnet test tests/Cluster.Tests --filter FullyQualifiedName~PackageTests -- RunConfiguration.TreatNoTestsAsError=true
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: artifacts/release
+          if-no-files-found: error
