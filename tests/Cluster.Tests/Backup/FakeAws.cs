@@ -59,7 +59,12 @@ internal sealed partial class FakeAws : IAsyncDisposable
     /// <summary>Credentials in the format of a container agent, instance metadata and a credential process.</summary>
     public static string JsonCredentials(string key) => JsonSerializer.Serialize(new
     {
-        Version = 1, Code = "Success", AccessKeyId = key, SecretAccessKey = "secret", Token = "session", SessionToken = "session",
+        Version = 1,
+        Code = "Success",
+        AccessKeyId = key,
+        SecretAccessKey = "secret",
+        Token = "session",
+        SessionToken = "session",
         Expiration = Expiration(),
     });
 
