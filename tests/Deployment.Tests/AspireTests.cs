@@ -1,6 +1,5 @@
 using System.Net;
 using AkkaKv.Testing;
-using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
