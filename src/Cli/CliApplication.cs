@@ -66,6 +66,7 @@ internal static class CliApplication
         ReadyCommand.Create(terminal),
         ConfigCommand.Create(terminal),
         ClusterCommand.Create(terminal),
+        CertCommand.Create(terminal),
         UserCommand.Create(terminal),
         WhoAmICommand.Create(terminal),
         ImportCommand.Create(terminal),

@@ -35,13 +35,13 @@ internal sealed class ClientOptions
 
     private readonly Option<string?> _certificate = new("--client-cert")
     {
-        Description = $"Client certificate for mutual TLS, PEM or PKCS#12 [default: ${Access.CertificateVariable}]",
+        Description = $"Client certificate to log in with, PEM or PKCS#12 [default: ${Access.CertificateVariable}]",
         HelpName = "FILE",
     };
 
     private readonly Option<string?> _certificateKey = new("--client-key")
     {
-        Description = $"Private key of the client certificate, PEM [default: ${Access.KeyVariable}]",
+        Description = $"Private key of the client certificate, if in a separate file [default: ${Access.KeyVariable}]",
         HelpName = "FILE",
     };
 

@@ -17,11 +17,10 @@ internal static class NodeCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("node", "Run a single node. Shuts down gracefully on Ctrl-C or SIGTERM.");
-        var config = new Option<string>("--config", "-c")
+        var config = new Option<string?>("--config", "-c")
         {
-            Description = "The node's configuration file (HOCON)",
+            Description = "The node's configuration file (HOCON); optional with --set",
             HelpName = "FILE",
-            Required = true,
         };
         var overrides = new Option<string[]>("--set")
         {
@@ -42,10 +41,7 @@ internal static class NodeCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             terminal.Pipe?.IsOptional = true;
-            var path = parsed.GetRequiredValue(config);
-            if (!File.Exists(path))
-                throw new CliException(ExitCode.Usage, $"File not found: {path}.", error: "NoFile");
-            var settings = NodeSettings.FromFile(path, parsed.GetValue(overrides), terminal.Variables);
+            var settings = ReadSettings(parsed.GetValue(config), parsed.GetValue(overrides) ?? [], terminal);
             if (parsed.GetValue(untilInputCloses))
                 StopWhenInputCloses(terminal);
             try
@@ -64,6 +60,15 @@ internal static class NodeCommand
         });
         return command;
     }
+
+    private static NodeSettings ReadSettings(string? path, string[] overrides, Terminal terminal) => path switch
+    {
+        null when overrides.Length == 0 =>
+            throw CliException.Usage("node needs --config FILE.", "Or pass its settings with --set. Run `akkakv node --help` for usage."),
+        null => NodeSettings.FromOverrides(overrides, terminal.Variables),
+        _ when File.Exists(path) => NodeSettings.FromFile(path, overrides, terminal.Variables),
+        _ => throw new CliException(ExitCode.Usage, $"File not found: {path}.", error: "NoFile"),
+    };
 
     /// <summary>Runs a node until it stops. Returns false if it must be restarted.</summary>
     private static async Task<bool> RunAsync(NodeSettings settings, Terminal terminal, CancellationToken stop)

@@ -113,7 +113,8 @@ internal sealed class PrefixDeletion(KvClient client, Terminal terminal, string 
 
     private async ValueTask DeleteAsync((byte[] Key, string ETag) listed, CancellationToken cancellationToken)
     {
-        var request = KvRequest.Delete(listed.Key, Quorum, new WriteConditions(Match: $"\"{listed.ETag}\""));
+        var request = KvRequest.Delete(listed.Key, Quorum, new WriteConditions(Match: $"\"{listed.ETag}\""))
+            .InPrefix(Encoding.UTF8.GetByteCount(prefix));
         var response = await client.SendAsync(request, timeout, cancellationToken);
         // A failed condition without an ETag means that the key no longer has a value.
         if (response is { IsSuccess: true } or { Status: HttpStatusCode.PreconditionFailed, ETag: null, IsNodeError: true })

@@ -14,10 +14,10 @@ internal static class UserCommand
 
     public static Command Create(Terminal terminal) => new("user", "Manage users and access control.")
     {
-        SetPassword(terminal, "add", "Add a user. It has no rights until you grant them.", name => $"Added the user {name}."),
-        SetPassword(
-            terminal, "password", "Change a user's password. The old one stops working immediately.",
-            name => $"Changed the password of {name}."),
+        Init(terminal),
+        Add(terminal),
+        ChangePassword(terminal),
+        DropOldPassword(terminal),
         ChangeGrant(terminal, "grant", "Set a user's right to the keys with a prefix. It replaces any right to the same prefix."),
         ChangeGrant(terminal, "revoke", "Remove a user's grant for a prefix. Grants for other prefixes still apply."),
         AdminQuery.Of<UsersResponse>(
@@ -29,26 +29,75 @@ internal static class UserCommand
 
     private static Argument<string> NameArgument() => new("NAME") { Description = "The user's name" };
 
-    private static Command SetPassword(Terminal terminal, string verb, string description, Func<string, string> report)
+    private static Command Init(Terminal terminal)
     {
         var name = NameArgument();
-        var file = new Option<string?>("--password-file")
+        var command = new Command(
+            "init", "Add a new cluster's first administrator, and enforce access control. Clients that do not log in are then rejected.")
         {
-            Description = "File that contains the new password [default: a prompt, or standard input]",
-            HelpName = "FILE",
+            name,
         };
+        var password = new NewPasswordOptions(command, isOptional: true);
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "How long to wait for the cluster to form");
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            using var connection = client.Connect(parsed, terminal);
+            var user = parsed.GetRequiredValue(name);
+            var target = $"users:init?name={Encode(user)}{(password.IsOmitted(parsed) ? "&requireCertificate=true" : "")}";
+            var request = Post(target, await password.ReadAsync(parsed, terminal, cancellationToken)) with { AttemptLimit = ChangeTimeout };
+            var response = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
+            if (!response.IsSuccess) throw AdminQuery.Refusal(response);
+            var mode = AdminQuery.Read<UsersResponse>(response).Mode;
+            client.Show(parsed, terminal, response, _ => terminal.WriteLine($"Added the administrator {user}. Access control is {mode}."));
+            return (int)ExitCode.Success;
+        });
+        return command;
+    }
+
+    private static Command Add(Terminal terminal)
+    {
+        var name = NameArgument();
+        var command = new Command("add", "Add a user. It has no rights until you grant them.") { name };
+        var password = new NewPasswordOptions(command, isOptional: true);
         return Change(
-            new Command(verb, description) { name, file }, terminal,
-            async (parsed, cancellationToken) =>
+            command, terminal,
+            async (parsed, cancellationToken) => Post(
+                $"users:add?name={Encode(parsed.GetRequiredValue(name))}", await password.ReadAsync(parsed, terminal, cancellationToken)),
+            (parsed, _) => $"Added the user {parsed.GetRequiredValue(name)}.");
+    }
+
+    private static Command ChangePassword(Terminal terminal)
+    {
+        var name = NameArgument();
+        var keepOld = new Option<bool>("--keep-old") { Description = "Accept the old password too, until `akkakv user drop-old-password`" };
+        var command = new Command("password", "Change a user's password. Without --keep-old, the old one stops working immediately.")
+        {
+            name, keepOld,
+        };
+        var password = new NewPasswordOptions(command, isOptional: false);
+        return Change(
+            command, terminal,
+            async (parsed, cancellationToken) => Post(
+                $"users:password?name={Encode(parsed.GetRequiredValue(name))}{(parsed.GetValue(keepOld) ? "&keepOld=true" : "")}",
+                await password.ReadAsync(parsed, terminal, cancellationToken)),
+            (parsed, response) =>
             {
-                var password = await PasswordInput.ReadNewAsync(parsed.GetValue(file), terminal, cancellationToken);
-                return Post($"users:{verb}?name={Encode(parsed.GetRequiredValue(name))}") with
-                {
-                    Body = ApiJson.Serialize(new PasswordBody { Password = password }),
-                    ContentType = "application/json",
-                };
-            },
-            (parsed, _) => report(parsed.GetRequiredValue(name)));
+                var user = parsed.GetRequiredValue(name);
+                return response.Users.Any(each => each.Name == user && each.HasOldPassword)
+                    ? $"Changed the password of {user}. The old one works until you run `akkakv user drop-old-password {user}`."
+                    : parsed.GetValue(keepOld) ? $"{user} already has this password, and no other."
+                    : $"Changed the password of {user}.";
+            });
+    }
+
+    private static Command DropOldPassword(Terminal terminal)
+    {
+        var name = NameArgument();
+        return Change(
+            new Command("drop-old-password", "Finish a password rotation. Connections that use the old password lose access.") { name },
+            terminal,
+            (parsed, _) => Task.FromResult(Post($"users:drop-old-password?name={Encode(parsed.GetRequiredValue(name))}")),
+            (parsed, _) => $"{parsed.GetRequiredValue(name)} now has only its current password.");
     }
 
     private static Command ChangeGrant(Terminal terminal, string verb, string description)
@@ -144,6 +193,9 @@ internal static class UserCommand
 
     private static KvRequest Post(string target) => new() { Method = HttpMethod.Post, Target = "/cluster/" + target };
 
+    private static KvRequest Post(string target, string password) =>
+        Post(target) with { Body = ApiJson.Serialize(new PasswordBody { Password = password }), ContentType = "application/json" };
+
     private static string Encode(string text) => KvRequest.PercentEncode(Encoding.UTF8.GetBytes(text));
 
     private static void Print(UsersResponse response, IAnsiConsole console)
@@ -158,5 +210,7 @@ internal static class UserCommand
         var table = new Table().Border(TableBorder.Rounded).AddColumns("User", "Rights");
         foreach (var user in response.Users) table.AddRow(Markup.Escape(user.Name), Markup.Escape(GrantText.Of(user.Grants, "\n")));
         console.Write(table);
+        if (response.Users.Where(user => user.HasOldPassword).Select(user => user.Name).ToList() is [_, ..] rotating)
+            console.WriteLine($"These users still have an old password: {string.Join(", ", rotating)}.");
     }
 }

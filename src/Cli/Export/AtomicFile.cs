@@ -4,7 +4,7 @@ namespace AkkaKv.Cli;
 
 /// <summary>
 /// Replaces a file atomically by writing a temporary file in the same directory, syncing it, renaming it and syncing the directory. The
-/// new file keeps the old one's permissions. For a symbolic link, the target is replaced.
+/// new file keeps the old one's permissions, unless others are given. For a symbolic link, the target is replaced.
 /// </summary>
 internal sealed class AtomicFile : ExportTarget
 {
@@ -17,7 +17,7 @@ internal sealed class AtomicFile : ExportTarget
     private readonly FileStream _stream;
     private bool _isComplete;
 
-    public AtomicFile(string path, IFileSync sync)
+    public AtomicFile(string path, IFileSync sync, UnixFileMode? mode = null)
     {
         _sync = sync;
         _path = new FileInfo(path) is { LinkTarget: not null } link
@@ -31,19 +31,32 @@ internal sealed class AtomicFile : ExportTarget
             Share = FileShare.Read,
             BufferSize = 64 * 1024,
         };
-        if (OperatingSystem.IsWindows() || !File.Exists(_path))
+        if (OperatingSystem.IsWindows() || (mode is null && !File.Exists(_path)))
         {
             _stream = new FileStream(_temporaryPath, options);
             return;
         }
 
-        options.UnixCreateMode = File.GetUnixFileMode(_path);
+        options.UnixCreateMode = mode ?? File.GetUnixFileMode(_path);
         _stream = new FileStream(_temporaryPath, options);
         // The process's umask applies to new files, but not to this call.
         File.SetUnixFileMode(_stream.SafeFileHandle, options.UnixCreateMode.Value);
     }
 
     public override Stream Stream => _stream;
+
+    /// <summary>Syncs a directory, unless that is impossible there.</summary>
+    public static void SyncDirectory(string path, IFileSync sync)
+    {
+        try
+        {
+            sync.SyncDirectory(path);
+        }
+        catch (IOException error) when (error.HResult == AccessDenied || DiskSync.IsUnsupported(error.HResult))
+        {
+            // A write-only directory cannot be opened, and some shared folders cannot sync one. Neither means that a write has failed.
+        }
+    }
 
     public override async Task CompleteAsync()
     {
@@ -53,17 +66,13 @@ internal sealed class AtomicFile : ExportTarget
         _isComplete = true;
         try
         {
-            _sync.SyncDirectory(Path.GetDirectoryName(_path)!);
-        }
-        catch (IOException error) when (error.HResult == AccessDenied || DiskSync.IsUnsupported(error.HResult))
-        {
-            // A write-only directory cannot be opened, and some shared folders cannot sync one. Neither means that a write has failed.
+            SyncDirectory(Path.GetDirectoryName(_path)!, _sync);
         }
         catch (IOException error)
         {
             throw new CliException(
                 ExitCode.Failed, $"{_path} was written, but may not survive a power failure: {error.Message}",
-                "Check the disk, and export again.", "InputOutput");
+                "Check the disk, and run the command again.", "InputOutput");
         }
     }
 

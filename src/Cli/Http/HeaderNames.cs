@@ -6,6 +6,7 @@ internal static class HeaderNames
     public const string Version = "X-AkkaKv-Version";
     public const string WriteId = "X-AkkaKv-Write-Id";
     public const string Expiry = "X-AkkaKv-Expiry";
+    public const string PrefixLength = "X-AkkaKv-Prefix-Length";
     public const string Cursor = "X-AkkaKv-Cursor";
     public const string Siblings = "X-AkkaKv-Siblings";
     public const string UnseenReplaced = "X-AkkaKv-Unseen-Replaced";

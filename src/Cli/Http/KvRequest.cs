@@ -42,6 +42,10 @@ internal sealed record KvRequest
     public KvRequest ExpiringAt(DateTimeOffset time) =>
         this with { Headers = [.. Headers, (HeaderNames.Expiry, time.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture))] };
 
+    /// <summary>Marks a delete as part of the deletion of a prefix, which the node records in its audit log.</summary>
+    public KvRequest InPrefix(int lengthBytes) =>
+        this with { Headers = [.. Headers, (HeaderNames.PrefixLength, lengthBytes.ToString(CultureInfo.InvariantCulture))] };
+
     public static KvRequest Put(
         ReadOnlySpan<byte> key,
         ReadOnlyMemory<byte> value,

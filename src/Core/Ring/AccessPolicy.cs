@@ -43,8 +43,10 @@ internal sealed record PasswordHash(int Iterations, ImmutableArray<byte> Salt, I
     /// <summary>Bounds the time that one login can take, whatever a restored policy contains.</summary>
     public const int MaximumIterations = 10_000_000;
 
-    public bool Equals(PasswordHash? other) =>
-        other is not null && Iterations == other.Iterations && Salt.SequenceEqual(other.Salt) && Hash.SequenceEqual(other.Hash);
+    /// <summary>True if both hashes have the same salt and iteration count, so that one computation verifies both.</summary>
+    public bool IsComparableTo(PasswordHash other) => Iterations == other.Iterations && Salt.SequenceEqual(other.Salt);
+
+    public bool Equals(PasswordHash? other) => other is not null && IsComparableTo(other) && Hash.SequenceEqual(other.Hash);
 
     public override int GetHashCode() => Iterations;
 
@@ -55,6 +57,12 @@ internal sealed record PasswordHash(int Iterations, ImmutableArray<byte> Salt, I
 internal sealed record AccessUser(string Name, PasswordHash Password, ImmutableArray<AccessGrant> Grants)
 {
     public const int MaximumNameLength = 64;
+
+    /// <summary>
+    /// The previous password, which is still accepted during a rotation; otherwise null. It has the salt and the iteration count of
+    /// <see cref="Password"/>, so a login costs the same and does not reveal the rotation.
+    /// </summary>
+    public PasswordHash? OldPassword { get; init; }
 
     public bool IsClusterAdmin => Grants.Any(grant => grant.Prefix.IsEmpty && grant.Right == AccessRight.Admin);
 

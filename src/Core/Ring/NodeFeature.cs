@@ -87,4 +87,7 @@ public enum NodeFeature
 
     /// <summary>Strong keys may hold the intents of transactions. The ring requires it from the first transaction that needs one.</summary>
     Transactions = 26,
+
+    /// <summary>A user can keep its old password during a rotation. The ring requires this feature only while a user does.</summary>
+    PasswordRotation = 30,
 }

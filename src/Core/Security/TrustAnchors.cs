@@ -116,7 +116,7 @@ public static class TrustAnchors
     private static bool IsSelfIssued(X509Certificate2 certificate) =>
         certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData);
 
-    private static bool IsSameAuthority(X509Certificate2 left, X509Certificate2 right) =>
+    internal static bool IsSameAuthority(X509Certificate2 left, X509Certificate2 right) =>
         left.SubjectName.RawData.AsSpan().SequenceEqual(right.SubjectName.RawData)
         && left.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(right.PublicKey.ExportSubjectPublicKeyInfo());
 

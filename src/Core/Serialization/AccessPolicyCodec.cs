@@ -48,6 +48,7 @@ internal static class AccessPolicyCodec
         Salt = ByteString.CopyFrom(user.Password.Salt.AsSpan()),
         Hash = ByteString.CopyFrom(user.Password.Hash.AsSpan()),
         Grants = { user.Grants.Select(ToWire) },
+        OldHash = user.OldPassword is { } old ? ByteString.CopyFrom(old.Hash.AsSpan()) : ByteString.Empty,
     };
 
     private static AccessUser FromWire(Wire.AccessUser wire)
@@ -59,14 +60,16 @@ internal static class AccessPolicyCodec
                 Iterations: >= 1 and <= PasswordHash.MaximumIterations,
                 Salt.Length: PasswordHash.SaltBytes,
                 Hash.Length: PasswordHash.HashBytes,
+                OldHash.Length: 0 or PasswordHash.HashBytes,
             },
             $"the password hash of '{wire.Name}' is invalid");
         Require(
             wire.Grants.Count <= AccessPolicy.MaximumGrants && wire.Grants.All(IsValid), $"the grants of '{wire.Name}' are invalid");
-        return new AccessUser(
-            wire.Name,
-            new PasswordHash((int)wire.Iterations, [.. wire.Salt.Span], [.. wire.Hash.Span]),
-            [.. wire.Grants.Select(FromWire)]);
+        var password = new PasswordHash((int)wire.Iterations, [.. wire.Salt.Span], [.. wire.Hash.Span]);
+        return new AccessUser(wire.Name, password, [.. wire.Grants.Select(FromWire)])
+        {
+            OldPassword = wire.OldHash.IsEmpty ? null : password with { Hash = [.. wire.OldHash.Span] },
+        };
     }
 
     private static bool IsValid(Wire.AccessGrant grant) =>

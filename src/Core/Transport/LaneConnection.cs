@@ -41,9 +41,6 @@ internal abstract class LaneConnection : IDisposable
     /// <summary>The address of the other end; null if it is unknown.</summary>
     public IPAddress? RemoteAddress { get; protected init; }
 
-    /// <summary>True if this end accepted a TLS connection on which the other end presented no certificate.</summary>
-    public bool LacksCertificate { get; protected init; }
-
     /// <summary>Connects to a node and sends a hello.</summary>
     /// <param name="host">The node's host.</param>
     /// <param name="port">The node's lane port.</param>

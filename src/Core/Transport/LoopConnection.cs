@@ -81,11 +81,7 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
         {
             var session = new TlsSession { Records = { Network = new NetworkStream(socket) } };
             session.Stream.AuthenticateAsServer(tls);
-            var connection = new LoopConnection(socket, session, loop)
-            {
-                _needsPreface = false,
-                LacksCertificate = session.Stream.RemoteCertificate is null,
-            };
+            var connection = new LoopConnection(socket, session, loop) { _needsPreface = false };
             connection._waiting.Write(Preface);
             var hello = ReadHello(session.Stream, connection._received);
             session.Records.Network = null;

@@ -155,7 +155,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         try
         {
             _listener = new LaneListener(
-                settings.RemoteHost, settings.LanePort, _parts.Context.Self, settings.Security.Remote, _parts.Context.Access, _path,
+                settings.RemoteHost, settings.LanePort, _parts.Context.Self, settings.Security, _parts.Context.Access, _path,
                 clients, streams, log, _parts.Traffic.Descriptors, _parts.Traffic.Loops[0]);
             var port = settings.PublicLanePort != 0 ? settings.PublicLanePort : _listener.Port;
             _parts.Peers.Addresses.SetLanePort(_parts.Context.Self, port);

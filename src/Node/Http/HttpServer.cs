@@ -39,18 +39,20 @@ internal static class HttpServer
 
         void Prepare(ListenOptions listener)
         {
-            if (settings.Security.Https is { } certificate) listener.UseHttps(https => Present(https, certificate));
+            if (settings.Security.Https is { } certificate) listener.UseHttps(https => Present(https, certificate, settings.Security.Clients));
             listener.Use(Http10Reader.Install);
         }
     }
 
-    private static void Present(HttpsConnectionAdapterOptions https, ServerCertificate certificate)
+    private static void Present(HttpsConnectionAdapterOptions https, ServerCertificate certificate, ClientAuthorities? clients)
     {
         https.ServerCertificate = certificate.Current;
         https.ServerCertificateChain = PeerTls.IntermediatesOf(https.ServerCertificate);
-        https.OnAuthenticate = (_, handshake) =>
+        https.OnAuthenticate = (connection, handshake) =>
         {
             if (certificate.Renewed is { } renewed) (handshake.ServerCertificate, handshake.ServerCertificateContext) = (null, renewed);
+            // Requests inherit the features of their connection.
+            clients?.Request(handshake, connection.Features.Set);
         };
     }
 }

@@ -117,6 +117,11 @@ public sealed class PeerTls
         return false;
     }
 
+    /// <summary>True if peers with certificates from a CA would be accepted: it is one of the trusted CAs, or is below one.</summary>
+    internal bool TrustsAuthority(X509Certificate2 authority) =>
+        _current.Authorities.Any(trusted => TrustAnchors.IsSameAuthority(trusted, authority))
+        || (_current.Authorities.Count > 0 && IsSigned(authority, sent: null, out _));
+
     /// <summary>Creates a configuration with the same pinned certificates, which can be checked before <see cref="Replace"/>.</summary>
     /// <exception cref="ArgumentException">The private key is missing, or there is neither a CA nor a pinned certificate.</exception>
     internal PeerTls With(X509Certificate2 certificate, X509Certificate2Collection authorities) => new(certificate, authorities, _pinned);

@@ -23,6 +23,17 @@ public sealed class PrefixDeletionTests
     }
 
     [Fact]
+    public async Task Every_delete_should_carry_the_length_of_the_prefix_in_bytes()
+    {
+        await using var server = await OpenAsync();
+        foreach (var key in new[] { "é/1", "é/2" }) server.Store.Put(Encoding.UTF8.GetBytes(key), "v"u8.ToArray());
+
+        await RunAsync(server, answer: null, "--prefix", "é/", "--yes");
+
+        Assert.Equal(["3", "3"], server.Seen.Where(seen => seen.Method == "DELETE").Select(seen => seen.Headers["X-AkkaKv-Prefix-Length"]));
+    }
+
+    [Fact]
     public async Task Deletion_of_all_keys_should_need_more_than_yes()
     {
         await using var server = await OpenAsync();

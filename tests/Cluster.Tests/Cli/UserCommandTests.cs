@@ -24,6 +24,7 @@ public sealed class UserCommandTests
         var app = new CliRun.Setting { Environment = { ["AKKAKV_USER"] = "app", ["AKKAKV_PASSWORD_FILE"] = folder.Write("app", "app password") } };
 
         await FailsAsync("akkakv user grant NAME admin", anonymous, "user", "mode", "enforced");
+        await FailsAsync("no valid client certificate for 'root'", anonymous, "user", "init", "root", "--no-password");
         await PrintsAsync("Added the user root.", anonymous, "user", "add", "root", "--password-file", file);
         await PrintsAsync("Added the user app.", anonymous, "user", "add", "app");
         await PrintsAsync("root now has admin on all keys.", anonymous, "user", "grant", "root", "admin");
@@ -59,6 +60,11 @@ public sealed class UserCommandTests
 
         await PrintsAsync("app now has no rights.", root, "user", "revoke", "app", "write", "a&b+/");
         await FailsAsync("does not have the write right", app, "put", "a&b+/1", "2");
+        await PrintsAsync("The old one works until", root, "user", "password", "app", "--keep-old", "--password-file", file);
+        await PrintsAsync("still have an old password: app.", root, "user", "list");
+        await PrintsAsync("Caller:         app", app, "whoami");
+        await PrintsAsync("app now has only its current password.", root, "user", "drop-old-password", "app");
+        await FailsAsync("The user name or password is incorrect.", app, "whoami");
         await PrintsAsync("Changed the password of app.", root, "user", "password", "app", "--password-file", file);
         await FailsAsync("The user name or password is incorrect.", app, "whoami");
         await PrintsAsync("Removed the user app.", root, "user", "remove", "app");
@@ -84,6 +90,7 @@ public sealed class UserCommandTests
     [Theory]
     [InlineData("PREFIX is empty", "", "user", "grant", "app", "read", "")]
     [InlineData("There is no password in standard input", "", "user", "add", "app")]
+    [InlineData("cannot be combined", "", "user", "add", "app", "--no-password", "--password-file", "file")]
     [InlineData("AKKAKV_USER is set, but its password is not", "app", "get", "a")]
     [InlineData("must not contain a colon", "app:secret", "get", "a")]
     public async Task Ambiguous_input_should_send_nothing(string error, string user, params string[] args)

@@ -32,15 +32,22 @@ public sealed class RollbackTests
         await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [.. addresses.Select(url => url.ToString())], Timeout = Limit });
         await WriteAndCompareAsync();
         await using var held = await kv.AcquireAsync("strong/held", TimeSpan.FromHours(1));
+        await File.WriteAllTextAsync(cluster.PathOf("password"), "open sesame");
+        await File.WriteAllTextAsync(cluster.PathOf("next-password"), "next password");
+        await RunAsync("user", "add", "alice", "--password-file", cluster.PathOf("password"));
+        string[] rotate = ["user", "password", "alice", "--keep-old", "--password-file", cluster.PathOf("next-password")];
         for (var node = 0; node < Nodes; node++)
         {
+            // A released node would ignore the old password, so every node must refuse a rotation.
+            var refused = await CliRun.Of([.. rotate, "--timeout", "90s", .. cluster.ServerOptions]);
+            Assert.Contains(node == 0 ? "Unknown parameter 'keepOld'" : "Upgrade them", refused.Error, StringComparison.Ordinal);
             await cluster.UpgradeAsync(node);
             await WriteAndCompareAsync();
         }
 
         // Make the new nodes write rings, streamed partitions, compacted tables and the record of a backup.
-        await File.WriteAllTextAsync(cluster.PathOf("password"), "open sesame");
-        await RunAsync("user", "add", "alice", "--password-file", cluster.PathOf("password"));
+        await RunAsync(rotate);
+        await RunAsync("user", "drop-old-password", "alice");
         await ChangeRingAsync("replicas?count=2");
         await ChangeRingAsync("replicas?count=3");
         await RunAsync("compact");
@@ -63,6 +70,10 @@ public sealed class RollbackTests
         Assert.Contains("alice", await RunAsync("user", "list"), StringComparison.Ordinal);
         var released = await ReleasedBuild.ProgramAsync(ReleasedBuild.Third);
         await Command.RunAsync(Command.Repository, "dotnet", released, "backup", "verify", cluster.PathOf("backups"));
+
+        await RunAsync("user", "mode", "permissive");
+        var alice = new CliRun.Setting { Environment = { ["AKKAKV_USER"] = "alice", ["AKKAKV_PASSWORD"] = "next password" } };
+        Assert.Contains("alice", (await CliRun.In(alice, ["whoami", "--timeout", "90s", .. cluster.ServerOptions])).Text, StringComparison.Ordinal);
 
         async Task WriteAndCompareAsync()
         {

@@ -62,7 +62,7 @@ internal sealed class KvHttp(HttpClient client, Uri address)
     private async Task<KvResponse> SendAsync(HttpMethod method, string target, HttpContent? body, (string Name, string Value)[] headers)
     {
         var asItIs = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
-        using var request = new HttpRequestMessage(method, new Uri($"http://{Address.Authority}{target}", in asItIs)) { Content = body };
+        using var request = new HttpRequestMessage(method, new Uri($"{Address.Scheme}://{Address.Authority}{target}", in asItIs)) { Content = body };
         foreach (var (name, value) in headers)
         {
             if (name.StartsWith("Content-", StringComparison.Ordinal)) body!.Headers.TryAddWithoutValidation(name, value);

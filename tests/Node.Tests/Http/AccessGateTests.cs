@@ -185,6 +185,33 @@ public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
+    public async Task Deletion_by_prefix_should_be_audited_once_for_each_prefix_in_every_mode()
+    {
+        var log = new LogLines();
+        Parts.Context.Access.Audit.Logger = log;
+        var proxy = ("X-Forwarded-For", "192.0.2.7");
+
+        await Http.DeleteAsync("/kv/app/single", App, proxy);
+        foreach (var key in new[] { "app/a/1", "app/a/2", "app/b/1" })
+            Assert.Equal(HttpStatusCode.NoContent, (await Http.DeleteAsync($"/kv/{key}", App, proxy, Length("6"))).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await Http.DeleteAsync("/kv/shared/1", App, Length("7"))).Status);
+        foreach (var invalid in new[] { "6", "-1", "app/" })
+            Assert.Equal(HttpStatusCode.BadRequest, (await Http.DeleteAsync("/kv/app/1", App, Length(invalid))).Status);
+        await ChangeAsync(policy => policy.WithMode(AccessMode.Off));
+        await Http.DeleteAsync("/kv/other", Length("0"));
+
+        Assert.Equal(
+            [
+                "delete caller=user:app source=192.0.2.7 suppressed=0 prefix \"app/a/\"",
+                "delete caller=user:app source=192.0.2.7 suppressed=0 prefix \"app/b/\"",
+                "delete caller=anonymous source=127.0.0.1 suppressed=0 prefix \"\"",
+            ],
+            log.Lines.Where(line => line.Contains(" prefix ", StringComparison.Ordinal)));
+
+        static (string, string) Length(string bytes) => ("X-AkkaKv-Prefix-Length", bytes);
+    }
+
+    [Fact]
     public async Task Basic_password_should_be_accepted_in_latin_1_and_with_combining_accents()
     {
         await ChangeAsync(policy => policy.WithPassword("app", Passwords.Hash("d\u00E9j\u00E0 vu 42", iterations: 1)));

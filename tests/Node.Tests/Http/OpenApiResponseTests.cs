@@ -158,6 +158,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
     {
         await CheckAsync(200, "POST /cluster/users:add?name=app", """{"password":"first password"}""");
         await CheckAsync(400, "POST /cluster/users:password?name=app", """{"password":"short"}""");
+        await CheckAsync(200, "POST /cluster/users:drop-old-password?name=app");
+        await CheckAsync(409, "POST /cluster/users:init?name=root&requireCertificate=true", """{"password":"first password"}""");
         await CheckAsync(200, "POST /cluster/users:grant?name=app&right=read&prefix=%FF");
         await CheckAsync(200, "POST /cluster/access:mode?mode=permissive");
         await CheckAsync(401, "GET /kv/a", null, ("Authorization", "Basic ?"));

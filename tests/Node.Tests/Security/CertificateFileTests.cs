@@ -127,27 +127,6 @@ public sealed class CertificateFileTests : IDisposable
         Assert.NotNull(Settings(key: _directory["NEW"], more: "password = hush").Security.Remote);
     }
 
-    [ProgramFact("openssl")]
-    public async Task Documented_commands_should_create_certificates_that_pass_strict_verification()
-    {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "AkkaKv.sln"))) root = root.Parent!;
-        var page = await File.ReadAllTextAsync(Path.Combine(root.FullName, "docs", "operate", "security.md"));
-        var blocks = page.Split("```").Where(block => block.StartsWith("sh\n", StringComparison.Ordinal) && block.Contains("openssl req"));
-        await OpenSsl.RunAsync(_directory.Path, string.Concat(blocks.Select(block => block[2..])));
-
-        foreach (var purpose in new[] { "sslserver", "sslclient" })
-        {
-            await OpenSsl.RunAsync(
-                _directory.Path,
-                $"openssl verify -x509_strict -purpose {purpose} -verify_hostname kv1.example.net -CAfile cluster-ca.pem node.pem");
-        }
-
-        var tls = Settings(_directory["node.pem"], _directory["node.key"], _directory["cluster-ca.pem"]).Security.Remote!;
-        Assert.True(tls.Accepts(tls.Certificate, out var reason), reason);
-        Assert.Null(CertificateRules.ForAkka(tls.Certificate, DateTimeOffset.UtcNow));
-    }
-
     private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 
     private string EncryptedKey()

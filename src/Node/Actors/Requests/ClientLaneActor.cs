@@ -206,8 +206,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         var (connection, hello) = accepted;
         // A login belongs to one connection, so a connection that takes over a session opened through Akka inherits none.
-        var login = new LaneLogin(_node.Access, _node.Time, connection.RemoteAddress, isRequired: connection.LacksCertificate);
-        if (_connection is not null || _hasReceivedFrame || (connection.LacksCertificate && !_client.IsNobody()))
+        var login = new LaneLogin(_node.Access, _node.Time, connection.RemoteAddress, accepted.RequiresLogin, accepted.Certificate);
+        if (_connection is not null || _hasReceivedFrame || (accepted.RequiresLogin && !_client.IsNobody()))
         {
             login.AuditDenied("take over the session of another client");
             connection.EndWith(new LaneRefused(hello.Session, "the session belongs to another connection"));

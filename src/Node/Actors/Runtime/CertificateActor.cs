@@ -37,7 +37,7 @@ internal sealed class CertificateActor : ReceiveActor, IWithTimers
 
     private void Report(CertificateState state)
     {
-        var (name, section) = (_node.Settings.Name, $"akkakv.{state.Listener}.tls");
+        var (name, section) = (_node.Settings.Name, CertificateState.Describe(state.Listener));
         if (state.ReloadError is { } error)
         {
             _log.Warning("Cannot use the new files of {0}: {1}. The previous certificate remains in use", section, error);

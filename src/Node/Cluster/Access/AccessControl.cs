@@ -14,7 +14,8 @@ namespace AkkaKv.Node;
 internal sealed class AccessControl
 {
     public static readonly Unauthorized LoginRequired = new(
-        "This cluster requires a login. Send a user name and password, or set AKKAKV_USER and AKKAKV_PASSWORD for the CLI.");
+        "This cluster requires a login. Send a user name and password, or a certificate from the cluster's client CA. "
+        + "For the CLI, set AKKAKV_USER and AKKAKV_PASSWORD, or AKKAKV_CLIENT_CERT.");
 
     private static readonly Unauthorized LoginRevoked = new("The user has been removed or has a new password. Log in again.");
     private static readonly Forbidden ViewerHasNoKeys = new("The viewer token does not give access to keys. Log in as a user.");
@@ -65,8 +66,12 @@ internal sealed class AccessControl
     public ValueTask<Login> LogInAsync(string name, string password, IPAddress? source) =>
         Mode == AccessMode.Off ? new(Login.Of(Caller.Anonymous)) : _authenticator.LogInAsync(name, password, source);
 
+    /// <summary>Logs in as the user that a client certificate names. While the mode is off, the caller is anonymous.</summary>
+    public Login LogIn(ClientCertificate certificate, IPAddress? source) =>
+        Mode == AccessMode.Off ? Login.Of(Caller.Anonymous) : _authenticator.LogIn(certificate, source);
+
     /// <inheritdoc cref="Authenticator.HashAsync"/>
-    public Task<PasswordHash> HashAsync(string password) => _authenticator.HashAsync(password);
+    public Task<PasswordHash> HashAsync(string password, PasswordHash? like = null) => _authenticator.HashAsync(password, like);
 
     /// <summary>Returns null if the request is allowed. Otherwise, audits the denial and returns the response.</summary>
     public RequestFailure? Check(Caller caller, IProtocolMessage request, IPAddress? source)
@@ -100,6 +105,13 @@ internal sealed class AccessControl
     /// <summary>True if a response may mention a key. Nothing is audited or counted.</summary>
     public bool MayRead(Caller caller, ReadOnlySpan<byte> key) =>
         Mode == AccessMode.Off || (Mode == AccessMode.Permissive && caller.IsAnonymousForKeys) || caller.Has(AccessRight.Read, key);
+
+    /// <summary>Records that a caller deletes a key as part of a prefix, in every mode, unless the delete will be denied.</summary>
+    public void AuditPrefixDeletion(Caller caller, ReadOnlySpan<byte> key, ReadOnlySpan<byte> prefix, IPAddress? source)
+    {
+        if (IsOff || (Mode == AccessMode.Permissive && caller.IsAnonymousForKeys) || caller.Has(AccessRight.Write, key))
+            Audit.DeletingInPrefix(caller, source, prefix);
+    }
 
     /// <summary>Sends the allowed entries of a multi-key request, and returns a failure in place of each denied one.</summary>
     public async Task<ClientReply> SendAsync(

@@ -28,11 +28,37 @@ internal static class AccessEdits
         return policy with { Users = [.. users.OrderBy(user => user.Name, StringComparer.Ordinal)] };
     }
 
+    /// <summary>Gives a cluster without users its first administrator, and enforces access control.</summary>
+    public static AccessPolicy WithFirstAdmin(this AccessPolicy policy, string name, PasswordHash password) =>
+        policy.Users.All(user => user.Name == name && user.Password == password)
+            ? policy.WithUser(name, password).WithGrant(name, [], AccessRight.Admin).WithMode(AccessMode.Enforced)
+            : throw new RingChangeException("The cluster already has users. Run 'akkakv user list' to see them and the access mode.");
+
     public static AccessPolicy WithoutUser(this AccessPolicy policy, string name) =>
         policy with { Users = policy.Users.RemoveAll(user => user.Name == name) };
 
     public static AccessPolicy WithPassword(this AccessPolicy policy, string name, PasswordHash password) =>
-        policy.Edit(name, user => user with { Password = password });
+        policy.Edit(name, user => user with { Password = password, OldPassword = null });
+
+    /// <summary>Sets a new password, and keeps the current one as the old password.</summary>
+    public static AccessPolicy WithRotatedPassword(this AccessPolicy policy, string name, PasswordHash password) =>
+        policy.Edit(name, user =>
+        {
+            if (user.Password == password) return user;
+            if (user.OldPassword is not null)
+            {
+                throw new RingChangeException(
+                    $"The user '{name}' already has two passwords. "
+                    + "When no client uses the old one, run 'akkakv user drop-old-password', and then retry.");
+            }
+
+            return user.Password.IsComparableTo(password)
+                ? user with { Password = password, OldPassword = user.Password }
+                : throw new RingChangeException($"The password of '{name}' was changed during this request. Retry it.");
+        });
+
+    public static AccessPolicy WithoutOldPassword(this AccessPolicy policy, string name) =>
+        policy.Edit(name, user => user with { OldPassword = null });
 
     /// <summary>Replaces the user's right to exactly this prefix. <see cref="AccessRight.None"/> removes the grant.</summary>
     public static AccessPolicy WithGrant(this AccessPolicy policy, string name, ImmutableArray<byte> prefix, AccessRight right) =>
@@ -52,7 +78,11 @@ internal static class AccessEdits
         var encoded = AccessPolicyCodec.Encode(policy);
         if (encoded.AsSpan().SequenceEqual(AccessPolicyCodec.Encode(ring.Access))) return null;
         if (Validate(policy, encoded.Length) is { } error) throw new RingChangeException(error);
-        return RingSize.Marked(ring.Needing(NodeFeature.AccessControl) with { Epoch = ring.Epoch + 1, Access = policy });
+        var next = ring.Needing(NodeFeature.AccessControl) with { Epoch = ring.Epoch + 1, Access = policy };
+        // Nothing of a rotation remains once it is finished, so earlier releases can use the ring again.
+        return RingSize.Marked(policy.Users.Any(user => user.OldPassword is not null)
+            ? next.Needing(NodeFeature.PasswordRotation)
+            : next with { Features = next.Features.Remove(NodeFeature.PasswordRotation) });
     }
 
     private static string? Validate(AccessPolicy policy, int bytes)

@@ -20,6 +20,7 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
     private readonly Channel _policyChanges = new("policy", LogLevel.Information, limit: null);
     private readonly Channel _logins = new("login", LogLevel.Information, new TokenBucket(200, 100));
     private readonly Channel _deletions = new("delete", LogLevel.Information, new TokenBucket(200, 100));
+    private readonly Channel _prefixDeletions = new("delete", LogLevel.Information, new TokenBucket(200, 100));
     private readonly ClientSampler _loginSampler = new(TimeSpan.FromHours(1));
     private readonly ClientSampler _deletionSampler = new(TimeSpan.FromMinutes(1));
 
@@ -34,9 +35,16 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
     public void PolicyChanged(Caller caller, IPAddress? source, string change) => Write(_policyChanges, caller, source, change);
 
     /// <summary>Sampled, because a client may log in for every request.</summary>
-    public void LoggedIn(Caller user, IPAddress? source)
+    public void LoggedIn(Caller user, IPAddress? source, LoginMethod method)
     {
-        if (_loginSampler.Admit(user, source, Monotonic.Milliseconds(time)) is { } skipped) Write(_logins, user, source, "ok", skipped);
+        var detail = method switch
+        {
+            LoginMethod.OldPassword => "ok old-password",
+            LoginMethod.Certificate => "ok certificate",
+            _ => "ok",
+        };
+        if (_loginSampler.Admit(user, source, Monotonic.Milliseconds(time), detail) is { } skipped)
+            Write(_logins, user, source, detail, skipped);
     }
 
     /// <summary>An allowed request to delete a key. Sampled, because clients delete a prefix one key at a time.</summary>
@@ -48,7 +56,15 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
 
     /// <summary>An allowed request to delete all keys with a prefix.</summary>
     public void DeletingPrefix(Caller caller, IPAddress? source, ReadOnlySpan<byte> prefix) =>
-        Write(_deletions, caller, source, $"prefix {AuditText.Quote(prefix)}");
+        Write(_prefixDeletions, caller, source, $"prefix {AuditText.Quote(prefix)}");
+
+    /// <summary>One of the many requests with which a client deletes a prefix key by key. Sampled for each prefix.</summary>
+    public void DeletingInPrefix(Caller caller, IPAddress? source, ReadOnlySpan<byte> prefix)
+    {
+        var detail = $"prefix {AuditText.Quote(prefix)}";
+        if (_deletionSampler.Admit(caller, source, Monotonic.Milliseconds(time), detail) is { } skipped)
+            Write(_prefixDeletions, caller, source, detail, skipped);
+    }
 
     public void Denied(Caller caller, IPAddress? source, string action)
     {
@@ -64,6 +80,14 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
         var reason = failure is TooManyLogins ? "rate-limited" : user is null ? "unknown-user" : "wrong-password";
         meters.FailedLogins.Add(1, new KeyValuePair<string, object?>("reason", failure is TooManyLogins ? reason : "rejected"));
         Write(_failedLogins, user ?? Caller.Anonymous, source, reason);
+    }
+
+    /// <summary>A trusted CA has signed the certificate, so its user name is logged even if there is no such user.</summary>
+    public void CertificateRejected(ClientCertificate certificate, IPAddress? source)
+    {
+        meters.FailedLogins.Add(1, new KeyValuePair<string, object?>("reason", "rejected"));
+        var reason = certificate.IsCurrent ? "unknown-user" : "expired";
+        Write(_failedLogins, Caller.Anonymous, source, $"{reason} certificate {AuditText.Quote(certificate.User)}");
     }
 
     private void Write(Channel channel, Caller caller, IPAddress? source, string detail, long skipped = 0)

@@ -6,10 +6,10 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Verifies user names and passwords against the current policy. Thread-safe, and never blocks its caller.</summary>
+/// <summary>Verifies passwords and client certificates against the current policy. Thread-safe, and never blocks its caller.</summary>
 /// <remarks>
 /// <para>The slow hash runs on the thread pool, with bounded concurrency and a bounded queue. Concurrent logins with the same credentials
-/// share one computation. Each account then caches a keyed digest of its verified password, so the cache is bounded by the number of
+/// share one computation. Each account then caches a keyed digest of each verified password, so the cache is bounded by the number of
 /// users, and failed logins cannot evict anything.</para>
 /// <para>Only a correct password takes the fast path. A wrong password and an unknown user cost the same hash and get the same response.
 /// Listeners keep the resulting <see cref="Caller"/> with the connection, so the <see cref="LoginThrottle"/> never affects a client that is
@@ -45,21 +45,12 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
             var accounts = new Dictionary<string, Account>(policy.Users.Length);
             foreach (var user in policy.Users)
             {
-                if (_accounts.TryGetValue(user.Name, out var account) && account.Password == user.Password)
-                {
-                    account.Caller.Update(user.Grants);
-                    _accounts.Remove(user.Name);
-                }
-                else
-                {
-                    account = new Account(new Caller(user), user.Password);
-                    _generation++;
-                }
-
+                if (!_accounts.Remove(user.Name, out var account)) account = new Account(user);
+                if (account.Update(user)) _generation++;
                 accounts.Add(user.Name, account);
             }
 
-            foreach (var outdated in _accounts.Values) outdated.Caller.Revoke();
+            foreach (var outdated in _accounts.Values) outdated.Revoke();
             _accounts = accounts;
         }
     }
@@ -72,7 +63,8 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
         if (!isPossible || !AccessUser.IsValidName(name)) return new(Fail(null, source, Rejected));
         var digest = DigestOf(name, password);
         Account? account;
-        RequestFailure? failure = Throttled;
+        RequestFailure failure = Throttled;
+        (Caller Caller, LoginMethod Method)? success = null;
         lock (_gate)
         {
             account = _accounts.GetValueOrDefault(name);
@@ -84,10 +76,10 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
             }
             else if (attempts.TryGuess(now))
             {
-                if (account?.Verified.Touch(digest) == true)
+                if (account?.Passwords.FirstOrDefault(each => each.Verified.Touch(digest)) is { } match)
                 {
                     attempts.RefundGuess();
-                    failure = null;
+                    success = (match.Caller, account.MethodOf(match));
                 }
                 else if (_inFlight.Count < QueueLimit && attempts.TryHash(now))
                 {
@@ -96,27 +88,44 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
             }
         }
 
-        return new(failure is null ? Succeed(account!, source) : Fail(account, source, failure));
+        return new(success is var (caller, method) ? Succeed(caller, method, source) : Fail(account, source, failure));
+    }
+
+    /// <summary>Logs in as the user that a certificate names. Nothing can be guessed, so these logins are not throttled.</summary>
+    public Login LogIn(ClientCertificate certificate, IPAddress? source)
+    {
+        Caller? caller;
+        lock (_gate) caller = certificate.IsCurrent ? _accounts.GetValueOrDefault(certificate.User)?.CertificateCaller : null;
+        if (caller is not null) return Succeed(caller, LoginMethod.Certificate, source);
+        audit.CertificateRejected(certificate, source);
+        return Login.Failed(new Unauthorized(certificate.IsCurrent
+            ? $"The client certificate is for the user {AuditText.Quote(certificate.User)}, which does not exist. "
+                + "An administrator can add it with 'akkakv user add'."
+            : "The client certificate has expired or is not valid yet. Renew it with 'akkakv cert renew'."));
     }
 
     /// <summary>Hashes a new password within the same concurrency limit as logins.</summary>
-    public Task<PasswordHash> HashAsync(string password) => RunAsync(() => Passwords.Hash(password));
+    /// <param name="password">The password.</param>
+    /// <param name="like">The hash whose salt and iteration count to use; null for a new salt.</param>
+    public Task<PasswordHash> HashAsync(string password, PasswordHash? like = null) =>
+        RunAsync(() => like is null ? Passwords.Hash(password) : Passwords.HashLike(password, like));
 
     private async Task<Login> VerifyAsync(
         Account? account, string password, UInt128 digest, UInt128 attempt, LoginThrottle.Attempts attempts, IPAddress? source)
     {
+        PasswordHash[] hashes = account is null ? [Passwords.Decoy] : [.. account.Passwords.Select(each => each.Hash)];
         // Always yield, because the caller holds the lock and has not yet recorded this task as in flight.
-        var isCorrect = await RunAsync(() => Passwords.Verify(password, account?.Password ?? Passwords.Decoy))
-            .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var hash = await RunAsync(() => Passwords.Match(password, hashes)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        (Caller Caller, LoginMethod Method)? success = null;
         lock (_gate)
         {
             _inFlight.Remove(attempt);
-            isCorrect &= account is { Caller.IsRevoked: false };
-            if (isCorrect)
+            if (account?.Passwords.FirstOrDefault(each => each.Hash == hash) is { Caller.IsRevoked: false } match)
             {
-                account!.Verified.Add(digest);
+                match.Verified.Add(digest);
                 attempts.RefundGuess();
                 attempts.RefundHash();
+                success = (match.Caller, account.MethodOf(match));
             }
             else
             {
@@ -124,31 +133,25 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
             }
         }
 
-        return isCorrect ? Succeed(account!, source) : Fail(account, source, Rejected);
+        return success is var (caller, method) ? Succeed(caller, method, source) : Fail(account, source, Rejected);
     }
 
     private Task<T> RunAsync<T>(Func<T> hash) =>
         Task.Factory.StartNew(hash, CancellationToken.None, TaskCreationOptions.RunContinuationsAsynchronously, _hashers);
 
-    private Login Succeed(Account account, IPAddress? source)
+    private Login Succeed(Caller caller, LoginMethod method, IPAddress? source)
     {
-        audit.LoggedIn(account.Caller, source);
-        return Login.Of(account.Caller);
+        audit.LoggedIn(caller, source, method);
+        return Login.Of(caller);
     }
 
     private Login Fail(Account? account, IPAddress? source, RequestFailure failure)
     {
-        audit.LoginFailed(account?.Caller, source, failure);
+        audit.LoginFailed(account?.CertificateCaller, source, failure);
         return Login.Failed(failure);
     }
 
     /// <summary>The key is random and never leaves the process, so comparing digests reveals nothing through timing.</summary>
     private UInt128 DigestOf(string name, string password) =>
         BinaryPrimitives.ReadUInt128LittleEndian(HMACSHA256.HashData(_digestKey, Encoding.UTF8.GetBytes($"{name}:{password}")));
-
-    private sealed record Account(Caller Caller, PasswordHash Password)
-    {
-        /// <summary>One digest for each Unicode form in which clients send the password.</summary>
-        public RecentDigests Verified { get; } = new(limit: 4);
-    }
 }

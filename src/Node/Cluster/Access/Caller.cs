@@ -9,12 +9,13 @@ internal enum CallerKind
     User,
     AdminToken,
     ViewerToken,
+    Rejected,
 }
 
 /// <summary>The identity behind a request. Thread-safe.</summary>
 /// <remarks>
-/// All of a user's connections share one instance, which the <see cref="Authenticator"/> updates in place. A new policy therefore applies
-/// to the next request of every connection, and no list of connections is needed. A new password gets a new instance.
+/// All connections that log in the same way share one instance, which their <see cref="Account"/> updates in place. A new policy therefore
+/// applies to the next request of every connection, and no list of connections is needed. A new password gets a new instance.
 /// </remarks>
 internal sealed class Caller
 {
@@ -26,7 +27,7 @@ internal sealed class Caller
     {
     }
 
-    private Caller(CallerKind kind, string name, AccessGrant[] grants) => (Kind, Name, _grants) = (kind, name, grants);
+    private Caller(CallerKind kind, string name, AccessGrant[]? grants) => (Kind, Name, _grants) = (kind, name, grants);
 
     public static Caller Anonymous { get; } = new(CallerKind.Anonymous, "anonymous", []);
 
@@ -35,6 +36,9 @@ internal sealed class Caller
 
     public static Caller ViewerToken { get; } = new(CallerKind.ViewerToken, "viewer-token", []);
 
+    /// <summary>A client whose certificate was rejected. Unlike an anonymous one, it has no access in permissive mode.</summary>
+    public static Caller Rejected { get; } = new(CallerKind.Rejected, "anonymous", null);
+
     public CallerKind Kind { get; }
 
     public string Name { get; }
@@ -42,7 +46,7 @@ internal sealed class Caller
     /// <summary>True for callers whose access to keys depends on the mode instead of on grants.</summary>
     public bool IsAnonymousForKeys => Kind is CallerKind.Anonymous or CallerKind.ViewerToken;
 
-    /// <summary>True once the user has been removed or has a new password.</summary>
+    /// <summary>True once the user has been removed, or the password of this login no longer works.</summary>
     public bool IsRevoked => _grants is null;
 
     public ReadOnlySpan<AccessGrant> Grants => _grants;

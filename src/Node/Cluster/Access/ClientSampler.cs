@@ -3,22 +3,22 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Node;
 
-/// <summary>Admits one event per interval for each combination of caller and address. Thread-safe.</summary>
+/// <summary>Admits one event per interval for each combination of caller, address and topic. Thread-safe.</summary>
 /// <remarks>Memory is bounded by forgetting all clients when there are too many, which only admits their next events early.</remarks>
 internal sealed class ClientSampler(TimeSpan interval)
 {
     public const int ClientLimit = 4_096;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<(Caller Caller, IPAddress? Source), (long DueAt, long Skipped)> _clients = [];
+    private readonly Dictionary<(Caller Caller, IPAddress? Source, string Topic), (long DueAt, long Skipped)> _clients = [];
 
     /// <summary>Returns the number of this client's events that were skipped since its last one, or null if this one is skipped.</summary>
-    public long? Admit(Caller caller, IPAddress? source, long nowMilliseconds)
+    public long? Admit(Caller caller, IPAddress? source, long nowMilliseconds, string topic = "")
     {
         lock (_gate)
         {
-            if (_clients.Count == ClientLimit && !_clients.ContainsKey((caller, source))) _clients.Clear();
-            ref var client = ref CollectionsMarshal.GetValueRefOrAddDefault(_clients, (caller, source), out var isKnown);
+            if (_clients.Count == ClientLimit && !_clients.ContainsKey((caller, source, topic))) _clients.Clear();
+            ref var client = ref CollectionsMarshal.GetValueRefOrAddDefault(_clients, (caller, source, topic), out var isKnown);
             if (isKnown && nowMilliseconds < client.DueAt)
             {
                 client.Skipped++;

@@ -36,14 +36,26 @@ internal static class Passwords
         return new PasswordHash(iterations, [.. salt], [.. Derive(password, salt, iterations)]);
     }
 
-    /// <summary>Also accepts a password whose accents are encoded differently, which depends on where it was typed.</summary>
+    /// <summary>Hashes a password with the salt and the iteration count of another hash.</summary>
+    public static PasswordHash HashLike(string password, PasswordHash other) =>
+        other with { Hash = [.. Derive(password, other.Salt.AsSpan(), other.Iterations)] };
+
+    /// <summary>Returns the hash that a password matches, or null. All hashes must have the same salt and iteration count.</summary>
     /// <remarks>
-    /// A hash is always of the password as it was given, so that every release can verify it. Each form therefore costs a hash, and their
-    /// number depends only on the attempt.
+    /// Also accepts a password whose accents are encoded differently, which depends on where it was typed. A hash is always of the
+    /// password as it was given, so that every release can verify it. Each form therefore costs a hash, and their number depends only on
+    /// the attempt.
     /// </remarks>
-    public static bool Verify(string password, PasswordHash hash) =>
-        new[] { password, UnicodeForms.Composed(password), UnicodeForms.Decomposed(password) }.Distinct().Any(form =>
-            CryptographicOperations.FixedTimeEquals(Derive(form, hash.Salt.AsSpan(), hash.Iterations), hash.Hash.AsSpan()));
+    public static PasswordHash? Match(string password, PasswordHash[] hashes)
+    {
+        foreach (var form in new[] { password, UnicodeForms.Composed(password), UnicodeForms.Decomposed(password) }.Distinct())
+        {
+            var derived = Derive(form, hashes[0].Salt.AsSpan(), hashes[0].Iterations);
+            if (Array.Find(hashes, hash => CryptographicOperations.FixedTimeEquals(derived, hash.Hash.AsSpan())) is { } match) return match;
+        }
+
+        return null;
+    }
 
     /// <summary>Decodes credentials from a client. Some, such as Python's requests, send Latin-1 instead of UTF-8.</summary>
     public static string Decode(ReadOnlySpan<byte> bytes) => (Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1).GetString(bytes);

@@ -18,6 +18,9 @@ internal sealed record UserInfo
 {
     public string Name { get; set; } = "";
 
+    [Description("True during a rotation, while the previous password is still accepted.")]
+    public bool HasOldPassword { get; set; }
+
     public IReadOnlyList<GrantInfo> Grants { get; set; } = [];
 }
 

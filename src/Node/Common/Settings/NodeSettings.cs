@@ -292,6 +292,11 @@ public sealed record NodeSettings
         string path, IEnumerable<string>? overrides = null, IReadOnlyDictionary<string, string>? environment = null) =>
         SettingsLoader.Load(SettingsFile.Read(path), path, overrides ?? [], environment);
 
+    /// <summary>Reads settings without a file. The parameters are those of <see cref="FromFile"/>.</summary>
+    /// <exception cref="SettingsException">Settings are invalid. The message lists each error with its location and a fix.</exception>
+    public static NodeSettings FromOverrides(IEnumerable<string> overrides, IReadOnlyDictionary<string, string>? environment = null) =>
+        SettingsLoader.Load("", SettingOrigin.Text, overrides, environment);
+
     /// <summary>Returns the effective value and source of every setting, sorted by key.</summary>
     public ImmutableArray<EffectiveSetting> Effective() => _layers.Effective();
 

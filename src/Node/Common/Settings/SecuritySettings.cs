@@ -7,6 +7,9 @@ namespace AkkaKv.Node;
 /// <summary>TLS and access token settings (docs/operate/security.md).</summary>
 public sealed record SecuritySettings
 {
+    /// <summary>The setting that names the CAs of client certificates.</summary>
+    internal const string ClientAuthoritiesKey = "akkakv.security.client-authorities-file";
+
     private const int MinimumTokenLength = 16;
 
     /// <summary>True if the node may accept connections from other machines without TLS.</summary>
@@ -45,6 +48,12 @@ public sealed record SecuritySettings
     /// <summary>The files that <see cref="Redis"/> is reloaded from.</summary>
     internal TlsFiles? RedisFiles { get; init; }
 
+    /// <summary>The CAs whose certificates log in as users; null if there are no such logins.</summary>
+    internal ClientAuthorities? Clients { get; init; }
+
+    /// <summary>The file that <see cref="Clients"/> is reloaded from.</summary>
+    internal TlsFiles? ClientFiles { get; init; }
+
     /// <summary>How often the TLS files are checked for changes.</summary>
     internal TimeSpan ReloadInterval { get; init; }
 
@@ -53,7 +62,10 @@ public sealed record SecuritySettings
 
     internal static SecuritySettings Read(SettingsReader read, AddressSettings addresses, RedisSettings? redis)
     {
-        var (hasRemote, hasHttp) = (read.Switch("akkakv.remote.tls.enabled"), read.Switch("akkakv.http.tls.enabled"));
+        var shared = SharedTlsFiles.Read(read);
+        var remoteFiles = FilesOf("akkakv.remote.tls", shared?.ForPeers);
+        var httpFiles = FilesOf("akkakv.http.tls", shared?.ForServers);
+        var (hasRemote, hasHttp) = (remoteFiles is not null, httpFiles is not null);
         var allows = read.Switch("akkakv.security.allow-plaintext");
         var open = new List<string>();
         var (admin, viewer) = (ReadToken(read, "akkakv.http.admin-token"), ReadToken(read, "akkakv.http.viewer-token"));
@@ -61,13 +73,14 @@ public sealed record SecuritySettings
             read.Fail(viewer.Key, "is the same as the admin token, which would give viewers full access; choose a different token");
         if (!hasRemote) CheckListener(read, "akkakv.remote", addresses.RemoteHost, allows, open);
         if (!hasHttp) CheckListener(read, "akkakv.http", addresses.HttpHost, allows, open);
-        var remoteFiles = hasRemote ? TlsFiles.Read(read, "akkakv.remote.tls") : null;
         var remote = remoteFiles is null ? null : ReadPeerTls(read, remoteFiles);
-        var httpFiles = hasHttp ? TlsFiles.Read(read, "akkakv.http.tls") : null;
-        var http = httpFiles is null ? null : ReadCertificate(read, "akkakv.http.tls", httpFiles);
-        var redisFiles = read.Switch("akkakv.redis.tls.enabled") && redis is not null ? TlsFiles.Read(read, "akkakv.redis.tls") : null;
-        var redisCertificate = redisFiles is null ? null : ReadCertificate(read, "akkakv.redis.tls", redisFiles);
+        var http = httpFiles is null ? null : ReadCertificate(read, httpFiles);
+        var redisFiles = FilesOf("akkakv.redis.tls", shared?.ForServers, isListening: redis is not null);
+        var redisCertificate = redisFiles is null ? null : ReadCertificate(read, redisFiles);
         if (redis is not null && redisFiles is null) CheckListener(read, "akkakv.redis", redis.Host, allows, open);
+        var clientFiles = read.Text(ClientAuthoritiesKey) is { Length: > 0 } clientFile
+            ? TlsFiles.OfAuthorities(ClientAuthoritiesKey, clientFile)
+            : shared?.ForClients;
         return new SecuritySettings
         {
             AllowsPlaintext = allows,
@@ -81,11 +94,16 @@ public sealed record SecuritySettings
             HttpFiles = httpFiles,
             Redis = redisCertificate is null ? null : new ServerCertificate(redisCertificate),
             RedisFiles = redisFiles,
+            Clients = clientFiles is null ? null : ReadClients(read, clientFiles, remote),
+            ClientFiles = clientFiles,
             ReloadInterval = read.Duration("akkakv.security.reload-interval", TimeSpan.FromMilliseconds(50), TimeSpan.FromHours(1)),
             AdminToken = admin.Token,
             ViewerToken = viewer.Token,
             OpenDoors = open,
         };
+
+        TlsFiles? FilesOf(string section, TlsFiles? fallback, bool isListening = true) =>
+            read.Switch($"{section}.enabled") && isListening ? TlsFiles.Read(read, section) : isListening ? fallback : null;
     }
 
     private static void CheckListener(SettingsReader read, string listener, string host, bool allows, List<string> open)
@@ -102,26 +120,47 @@ public sealed record SecuritySettings
 
     private static PeerTls? ReadPeerTls(SettingsReader read, TlsFiles files)
     {
-        const string Section = "akkakv.remote.tls";
-        const string Key = $"{Section}.authorities-file";
-        var certificate = ReadCertificate(read, Section, files);
-        var file = files.Authorities;
-        string? skipped = null;
-        var authorities = file.Length > 0 ? Open(read, Key, file, () => PeerTls.ReadAuthorities(file, out skipped)) : [];
-        var pinned = read.List($"{Section}.pinned");
+        const string PinnedKey = "akkakv.remote.tls.pinned";
+        var certificate = ReadCertificate(read, files);
+        var authorities = ReadAuthorities(read, files);
+        var pinned = read.List(PinnedKey);
         if (certificate is null || authorities is null) return null;
-        if (skipped is not null) read.Warn(Key, $"is '{file}', which was read only in part: {skipped}");
         if (authorities.Count > 0 || pinned.Length > 0) return new PeerTls(certificate, authorities, pinned);
-        read.Fail(Key, file.Length > 0
-            ? $"is '{file}', which contains no certificate in PEM or DER format"
-            : $"and {Section}.pinned are both empty, so no peer could connect; set at least one");
+        read.Fail(files.AuthoritiesKey, files.Authorities.Length > 0
+            ? $"{Naming(files)} contains no certificate in PEM or DER format"
+            : $"and {PinnedKey} are both empty, so no peer could connect; set at least one");
         return null;
     }
 
-    private static X509Certificate2? ReadCertificate(SettingsReader read, string section, TlsFiles files)
+    private static ClientAuthorities? ReadClients(SettingsReader read, TlsFiles files, PeerTls? remote)
+    {
+        if (ReadAuthorities(read, files) is not { } authorities) return null;
+        if (authorities.Count == 0)
+            read.Fail(files.AuthoritiesKey, $"{Naming(files)} contains no certificate in PEM or DER format");
+        else if (ClientAuthorities.Overlap(authorities, remote) is { } overlap)
+            read.Fail(files.AuthoritiesKey, $"{Naming(files)} cannot be used: {overlap}; give clients a CA of their own");
+        return new ClientAuthorities(authorities, remote);
+    }
+
+    private static X509Certificate2Collection? ReadAuthorities(SettingsReader read, TlsFiles files)
+    {
+        if (files.Authorities.Length == 0) return [];
+        string? skipped = null;
+        var authorities = Open(
+            read, files.AuthoritiesKey, files.Authorities, () => PeerTls.ReadAuthorities(files.Authorities, out skipped), Naming(files));
+        if (authorities is not null && skipped is not null)
+            read.Warn(files.AuthoritiesKey, $"{Naming(files)} was read only in part: {skipped}");
+        return authorities;
+    }
+
+    /// <summary>The words that lead from a setting to its CA file in a message.</summary>
+    private static string Naming(TlsFiles files) =>
+        $"{(files.AuthoritiesKey == SharedTlsFiles.Key ? "needs" : "is")} '{files.Authorities}', which";
+
+    private static X509Certificate2? ReadCertificate(SettingsReader read, TlsFiles files)
     {
         if (files.Certificate.Length == 0) return null;
-        return Open(read, $"{section}.certificate-file", files.Certificate, () =>
+        return Open(read, $"{files.Section}.certificate-file", files.Certificate, () =>
         {
             try
             {
@@ -130,14 +169,14 @@ public sealed record SecuritySettings
             }
             catch (KeyFileException e) when (files.Key.Length > 0)
             {
-                read.Fail($"{section}.key-file", $"cannot be used: {e.Message}");
+                read.Fail($"{files.Section}.key-file", $"cannot be used: {e.Message}");
                 return null;
             }
         });
     }
 
     // Opens the file named by a setting. On failure, records an error and returns null.
-    private static T? Open<T>(SettingsReader read, string key, string file, Func<T?> open)
+    private static T? Open<T>(SettingsReader read, string key, string file, Func<T?> open, string? naming = null)
         where T : class
     {
         try
@@ -146,7 +185,7 @@ public sealed record SecuritySettings
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            read.Fail(key, $"is '{file}', which cannot be read: {e.Message.TrimEnd('.')}");
+            read.Fail(key, $"{naming ?? $"is '{file}', which"} cannot be read: {e.Message.TrimEnd('.')}");
             return null;
         }
     }

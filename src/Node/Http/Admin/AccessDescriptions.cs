@@ -9,7 +9,7 @@ internal static class AccessDescriptions
     {
         Mode = AccessNames.Of(ring.Access.Mode),
         RingEpoch = ring.Epoch,
-        Users = [.. ring.Access.Users.Select(user => new UserInfo { Name = user.Name, Grants = [.. user.Grants.Select(Of)] })],
+        Users = [.. ring.Access.Users.Select(Of)],
     };
 
     public static GrantInfo Of(AccessGrant grant) => new()
@@ -18,4 +18,7 @@ internal static class AccessDescriptions
         Prefix = ApiJson.TextOf(grant.Prefix.AsSpan()),
         Prefix64 = ApiJson.Base64Of(grant.Prefix.AsSpan()),
     };
+
+    private static UserInfo Of(AccessUser user) =>
+        new() { Name = user.Name, HasOldPassword = user.OldPassword is not null, Grants = [.. user.Grants.Select(Of)] };
 }

@@ -18,8 +18,13 @@ internal static class UserEndpoints
         new("GET /cluster/users", RouteRule.Viewer,
             (http, node) => HttpDoor.OkAsync(http, AccessDescriptions.Of(node.RequireRing().Document)),
             () => new("users", "List the users and their grants", [], ApiResult.Ok<UsersResponse>("The users."))),
+        Post("/cluster/users:init", InitAsync, "initUsers", "Add the first administrator, and enforce access control",
+            () => [Name, RequireCertificate], hasPassword: true),
         Post("/cluster/users:add", AddAsync, "addUser", "Add a user without rights", () => [Name], hasPassword: true),
-        Post("/cluster/users:password", SetPasswordAsync, "setPassword", "Change a user's password", () => [Name], hasPassword: true),
+        Post("/cluster/users:password", SetPasswordAsync, "setPassword", "Change a user's password",
+            () => [Name, KeepOld], hasPassword: true),
+        Post("/cluster/users:drop-old-password", (_, target, _) => Task.FromResult(DropOldPassword(target)),
+            "dropOldPassword", "Finish a password rotation", () => [Name]),
         Post("/cluster/users:remove", (_, target, current) => Task.FromResult(Remove(target, current)),
             "removeUser", "Remove a user", () => [Name]),
         Post("/cluster/users:grant", (_, target, _) => Task.FromResult(Grant(target)),
@@ -35,6 +40,11 @@ internal static class UserEndpoints
     ];
 
     private static ApiParameter Name => Required("name", "The user's name.");
+
+    private static ApiParameter KeepOld => new("keepOld", "true to accept the previous password too, until it is dropped.");
+
+    private static ApiParameter RequireCertificate =>
+        new("requireCertificate", "true to fail unless the caller presents a valid client certificate for this user.");
 
     private static ApiParameter Right => new("right", "read, write or admin.");
 
@@ -73,6 +83,28 @@ internal static class UserEndpoints
         await HttpDoor.OkAsync(http, AccessDescriptions.Of(decided)).ConfigureAwait(false);
     }
 
+    private static async Task<Change> InitAsync(HttpContext http, RequestTarget target, AccessPolicy current)
+    {
+        var (name, node) = (NameIn(target), http.RequestServices.GetRequiredService<NodeParts>());
+        // Without a known password, a certificate that does not work would lock the administrator out.
+        var certified = http.Features.Get<ClientCertificate>() is { IsCurrent: true } certificate ? certificate.User : null;
+        if (FlagIn(target, RequireCertificate) && certified != name)
+        {
+            throw new RingChangeException(
+                $"This request has no valid client certificate for '{name}', so that user could not log in. "
+                + "Pass one from the nodes' client CA with --client-cert, or give the user a password.");
+        }
+
+        // This request usually follows the first start at once, and can arrive before the members have reported their features.
+        if (node.RequireRing().Document.Members.FirstOrDefault(IsUnheard) is { } unheard)
+            throw new BadHttpInput(new NotReady($"it has not heard from {unheard.Name} yet"));
+        var password = await ReadPasswordAsync(http).ConfigureAwait(false);
+        return new Change($"init {name}", policy => policy.WithFirstAdmin(name, password));
+
+        bool IsUnheard(RingMember member) =>
+            member.IsPresent && member.ReplicaId != node.Context.Self && node.Peers.Progress.Of(member.ReplicaId) is null;
+    }
+
     private static async Task<Change> AddAsync(HttpContext http, RequestTarget target, AccessPolicy current)
     {
         var name = NameIn(target);
@@ -82,9 +114,17 @@ internal static class UserEndpoints
 
     private static async Task<Change> SetPasswordAsync(HttpContext http, RequestTarget target, AccessPolicy current)
     {
-        var name = current.Require(NameIn(target)).Name;
-        var password = await ReadPasswordAsync(http).ConfigureAwait(false);
-        return new Change($"password {name}", policy => policy.WithPassword(name, password));
+        var (user, keepsOld) = (current.Require(NameIn(target)), FlagIn(target, KeepOld));
+        var password = await ReadPasswordAsync(http, like: keepsOld ? user.Password : null).ConfigureAwait(false);
+        return keepsOld
+            ? new Change($"password {user.Name} keep-old", policy => policy.WithRotatedPassword(user.Name, password))
+            : new Change($"password {user.Name}", policy => policy.WithPassword(user.Name, password));
+    }
+
+    private static Change DropOldPassword(RequestTarget target)
+    {
+        var name = NameIn(target);
+        return new Change($"drop-old-password {name}", policy => policy.WithoutOldPassword(name));
     }
 
     private static Change Remove(RequestTarget target, AccessPolicy current)
@@ -136,6 +176,13 @@ internal static class UserEndpoints
         : throw new BadHttpInput(
             $"A user name must be 1 to {AccessUser.MaximumNameLength} ASCII letters, digits, periods, underscores, hyphens or @ signs.");
 
+    private static bool FlagIn(RequestTarget target, ApiParameter flag) => target.TextOf(flag.Name) switch
+    {
+        null or "false" => false,
+        "true" => true,
+        _ => throw new BadHttpInput($"'{flag.Name}' must be true or false."),
+    };
+
     private static AccessRight RightIn(RequestTarget target) =>
         AccessNames.ParseRight(target.TextOf("right")) ?? throw new BadHttpInput("'right' must be read, write or admin.");
 
@@ -147,7 +194,7 @@ internal static class UserEndpoints
         var prefix => [.. prefix],
     };
 
-    private static async Task<PasswordHash> ReadPasswordAsync(HttpContext http)
+    private static async Task<PasswordHash> ReadPasswordAsync(HttpContext http, PasswordHash? like = null)
     {
         var body = await RequestBody.ReadAsync(http.Request, BodyBytes, (bytes, limit) => new RequestTooLarge(bytes, limit))
             .ConfigureAwait(false);
@@ -163,7 +210,7 @@ internal static class UserEndpoints
         }
 
         if (Passwords.Validate(password) is { } error) throw new BadHttpInput(error);
-        return await http.RequestServices.GetRequiredService<NodeParts>().Context.Access.HashAsync(password).ConfigureAwait(false);
+        return await http.RequestServices.GetRequiredService<NodeParts>().Context.Access.HashAsync(password, like).ConfigureAwait(false);
     }
 
     /// <param name="Text">Describes the change for the audit log.</param>

@@ -55,6 +55,12 @@ internal static class KeyEndpoints
                 return;
             }
 
+            if (message is Delete && request.ReadDeletedPrefix() is { } prefix)
+            {
+                http.RequestServices.GetRequiredService<NodeParts>().Context.Access
+                    .AuditPrefixDeletion(HttpLogin.CallerOf(http), message.Key.Span, prefix, ReverseProxy.ClientOf(http));
+            }
+
             if (message is WriteRequest write && request.HasEmptyContext)
                 message = await MissingKeyContext.ResolveAsync(http, write).ConfigureAwait(false);
             var reply = await HttpDoor.AskAsync(http, message, message.Timeout).ConfigureAwait(false);
@@ -102,6 +108,11 @@ internal static class KeyEndpoints
         Body = new("*/*"),
     };
 
-    private static ApiOperation DescribeDelete(string id, ApiParameter key) =>
-        new(id, "Delete a key", [key, W, Strict, Replicas, Deadline, .. Conditions], [WriteSuccess, .. WriteErrors]);
+    private static ApiOperation DescribeDelete(string id, ApiParameter key) => new(
+        id, "Delete a key",
+        [
+            key, W, Strict, Replicas, Deadline, .. Conditions,
+            Header(KvRequest.PrefixLengthHeader, "If the client deletes a whole prefix, its length in bytes. Used for the audit log."),
+        ],
+        [WriteSuccess, .. WriteErrors]);
 }

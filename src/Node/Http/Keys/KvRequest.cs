@@ -18,6 +18,11 @@ internal sealed class KvRequest
     /// </summary>
     public const string ExpiryHeader = "X-AkkaKv-Expiry";
 
+    /// <summary>
+    /// Marks a delete as part of the deletion of a prefix, for the audit log. A length cannot name a prefix that the key does not have.
+    /// </summary>
+    public const string PrefixLengthHeader = "X-AkkaKv-Prefix-Length";
+
     private const string WriteIdHeader = "X-AkkaKv-Write-Id";
 
     private static readonly string[] PutParameters = ["key", "value", "w", "strict", "timeout", "version", "replicas", "ttl"];
@@ -139,6 +144,16 @@ internal sealed class KvRequest
         WriteId = WriteIdOf(),
         Condition = Condition(),
     };
+
+    /// <summary>Reads the prefix that the client deletes, of which this key is one; null if it deletes only the key.</summary>
+    public byte[]? ReadDeletedPrefix()
+    {
+        if (HeaderOf(PrefixLengthHeader) is not { } text) return null;
+        var key = RequiredKey();
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var length) && length <= key.Length
+            ? key[..length]
+            : throw new BadHttpInput($"{PrefixLengthHeader} is '{text}'; it must be a number from 0 to the key's length in bytes.");
+    }
 
     /// <summary>Reads a counter addition. <c>by</c> defaults to 1.</summary>
     public Add ReadAdd()

@@ -6,10 +6,11 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace AkkaKv.Node;
 
-/// <summary>Identifies the caller of an HTTP request by a token or by Basic authentication (RFC 7617).</summary>
+/// <summary>Identifies the caller of an HTTP request by a token, Basic authentication (RFC 7617) or a client certificate.</summary>
 /// <remarks>
 /// A valid token takes precedence, so that it still works behind a proxy whose own Basic credentials reach the node. A connection remembers
-/// its last successful login, which spares later requests the authenticator and its rate limit.
+/// its last successful login, which spares later requests the authenticator and its rate limit. A certificate counts only
+/// for requests without a token or a password.
 /// </remarks>
 internal static class HttpLogin
 {
@@ -34,8 +35,8 @@ internal static class HttpLogin
         var headers = http.Request.Headers;
         if (TokenHolderOf(headers, node.Settings.Security) is { } holder) return new(Login.Of(holder));
         var header = (headers.TryGetValue(LoginHeader, out var own) ? own : headers.Authorization).ToString();
-        if (node.Access.Mode == AccessMode.Off || !header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
-            return new(Login.Of(Caller.Anonymous));
+        if (node.Access.Mode == AccessMode.Off) return new(Login.Of(Caller.Anonymous));
+        if (!header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase)) return new(LogInWithCertificate(http, node.Access));
 
         var state = http.Features.Get<IPersistentStateFeature>()?.State;
         var last = state is not null && state.TryGetValue(typeof(Remembered), out var entry) ? (Remembered?)entry : null;
@@ -51,6 +52,17 @@ internal static class HttpLogin
         var isBrowser = headers.XRequestedWith.Count > 0 || headers.ContainsKey("Sec-Fetch-Mode")
             || headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase);
         http.Response.Headers.WWWAuthenticate = isOff || isBrowser ? Bearer.Trim() : "Basic realm=\"AkkaKv\", charset=\"UTF-8\"";
+    }
+
+    private static Login LogInWithCertificate(HttpContext http, AccessControl access)
+    {
+        if (http.Features.Get<ClientCertificate>() is not { } certificate) return Login.Of(Caller.Anonymous);
+        var state = http.Features.Get<IPersistentStateFeature>()?.State;
+        if (state is not null && state.TryGetValue(typeof(ClientCertificate), out var last) && last is Caller { IsRevoked: false } caller)
+            return Login.Of(caller);
+        var login = access.LogIn(certificate, ReverseProxy.ClientOf(http));
+        if (state is not null && login.Caller.Kind == CallerKind.User) state[typeof(ClientCertificate)] = login.Caller;
+        return login;
     }
 
     private static async ValueTask<Login> VerifyAsync(

@@ -53,7 +53,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     public RedisConnection(ConnectionGroup group, Socket socket, long id)
     {
         (_server, _group) = (group.Server, group);
-        _socket = new RedisSocket(socket, group.Loop, group.Output, _server.Certificate, this);
+        var clients = _server.Services.Node.Context.Settings.Security.Clients;
+        _socket = new RedisSocket(socket, group.Loop, group.Output, _server.Certificate, clients, this);
         _parser = new RespParser(_server.Settings.CommandBytes, group.Input);
         _replies = new ReplyQueue(this, group);
         Session = new RedisSession(_server.Services, this)
@@ -148,6 +149,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     /// <param name="now">A value of <see cref="Environment.TickCount64"/>.</param>
     public void Sweep(long now)
     {
+        LogInWithCertificate();
         var timeout = (long)_server.Settings.ClientTimeout.TotalMilliseconds;
         var shortTimeout = Math.Min(timeout, ShortTimeoutMilliseconds);
         var isFinished = _isEnding && _replies.IsEmpty;
@@ -175,6 +177,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var rest = input;
         while (!_isEnding && TryStartNext() && !rest.IsEmpty && !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull && TakeTurn())
         {
+            LogInWithCertificate();
             var result = _parser.Parse(ref rest, Session.NeedsLogin, out var parsed);
             if (result is not (ParseResult.Incomplete or ParseResult.Blocked)) Accept(result, parsed);
             // Transactions that wait while they hold memory could block each other.
@@ -198,6 +201,14 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         StopReading();
         _group.Remove(this);
+    }
+
+    /// <summary>A certificate is the login of a client that has sent no password, also after <c>RESET</c> or a mode change.</summary>
+    private void LogInWithCertificate()
+    {
+        if (_socket.ClientCertificate is not { } certificate || Session.Caller != Caller.Anonymous || Session.IsLoginUnverified) return;
+        var login = Access.LogIn(certificate, Source);
+        Session.Caller = login.Failure is null ? login.Caller : Caller.Rejected;
     }
 
     private void Accept(ParseResult result, in ParsedCommand parsed)

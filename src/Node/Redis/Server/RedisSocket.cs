@@ -42,6 +42,7 @@ internal sealed class RedisSocket : ISocketHandler
     /// <summary>The bytes for the socket: TLS records, or <see cref="_output"/> itself for plaintext.</summary>
     private readonly OutputBuffer _wire;
     private readonly ServerCertificate? _certificate;
+    private readonly ClientAuthorities? _clients;
     private readonly TlsSession? _tls;
     private Task? _handshake;
 
@@ -57,13 +58,19 @@ internal sealed class RedisSocket : ISocketHandler
     /// <param name="loop">The calling thread's loop.</param>
     /// <param name="budget">Is charged for unsent bytes.</param>
     /// <param name="certificate">The server's certificate; null for plaintext.</param>
+    /// <param name="clients">The CAs of client certificates; null to ask for none.</param>
     /// <param name="handler">Receives the input.</param>
-    public RedisSocket(Socket socket, EventLoop loop, ByteBudget budget, ServerCertificate? certificate, IRedisSocketHandler handler)
+    public RedisSocket(
+        Socket socket, EventLoop loop, ByteBudget budget, ServerCertificate? certificate, ClientAuthorities? clients,
+        IRedisSocketHandler handler)
     {
-        (_pump, _certificate, _handler) = (new SocketPump(socket, loop, this), certificate, handler);
+        (_pump, _certificate, _clients, _handler) = (new SocketPump(socket, loop, this), certificate, clients, handler);
         _wire = _output = new OutputBuffer(budget);
         if (certificate is not null) (_tls, _wire, IsHandshaking) = (new TlsSession(), new OutputBuffer(budget), true);
     }
+
+    /// <summary>The client's certificate; null if it has none, and until the handshake has succeeded.</summary>
+    public ClientCertificate? ClientCertificate { get => IsHandshaking ? null : field; private set; }
 
     public long UnsentBytes => _output.Length + (_tls is null ? 0 : _wire.Length);
 
@@ -238,9 +245,12 @@ internal sealed class RedisSocket : ISocketHandler
         else if (_handshake.Exception is not null || !tls.Records.HasPendingRead) End();
     }
 
-    private async Task AuthenticateAsync(TlsSession tls) => await tls.Stream.AuthenticateAsServerAsync(
-        new SslServerAuthenticationOptions { ServerCertificateContext = _certificate!.Context, AllowRenegotiation = false })
-        .ConfigureAwait(false);
+    private async Task AuthenticateAsync(TlsSession tls)
+    {
+        var options = new SslServerAuthenticationOptions { ServerCertificateContext = _certificate!.Context, AllowRenegotiation = false };
+        _clients?.Request(options, client => ClientCertificate = client);
+        await tls.Stream.AuthenticateAsServerAsync(options).ConfigureAwait(false);
+    }
 
     private void EndInput()
     {

@@ -55,7 +55,14 @@ internal sealed record RingChanged(Ring Ring) : INoSerializationVerificationNeed
 internal sealed record RingBehind(Address Peer) : INoSerializationVerificationNeeded;
 
 /// <summary>A peer has connected and sent the handshake of a session.</summary>
-internal sealed record ConnectionAccepted(LaneConnection Connection, LaneHello Hello) : INoSerializationVerificationNeeded;
+internal sealed record ConnectionAccepted(LaneConnection Connection, LaneHello Hello) : INoSerializationVerificationNeeded
+{
+    /// <summary>True for a TLS connection without a node's certificate. It can only be a client that logs in.</summary>
+    public bool RequiresLogin { get; init; }
+
+    /// <summary>The client certificate that the connection presented; null for none.</summary>
+    public ClientCertificate? Certificate { get; init; }
+}
 
 /// <summary>This node has connected to a peer for a session.</summary>
 internal sealed record ConnectionMade(LaneConnection Connection, LaneWelcome Welcome) : INoSerializationVerificationNeeded;

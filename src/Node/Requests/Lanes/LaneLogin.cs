@@ -13,10 +13,12 @@ namespace AkkaKv.Node;
 /// <param name="access">The node's access control.</param>
 /// <param name="time">The clock.</param>
 /// <param name="source">The client's address, for the audit log and the limit on failed logins.</param>
-/// <param name="isRequired">True for a TLS connection without a client certificate, which may never be anonymous.</param>
-internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddress? source, bool isRequired)
+/// <param name="isRequired">True for a TLS connection without a node's certificate, which may never be anonymous.</param>
+/// <param name="certificate">The connection's client certificate, which is its login unless it sends a password; null for none.</param>
+internal sealed class LaneLogin(
+    AccessControl access, TimeProvider time, IPAddress? source, bool isRequired, ClientCertificate? certificate = null)
 {
-    public const string UnverifiableReason = "a connection without a client certificate must log in, and access control must be on";
+    public const string UnverifiableReason = "a connection without a node certificate must log in, and access control must be on";
 
     /// <summary>The time between attempts after a transient failure, such as a rate limit.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
@@ -33,7 +35,9 @@ internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddre
     public bool HasCredentials => _credentials is not null;
 
     /// <summary>True if the connection has neither a certificate nor a password that the node would verify.</summary>
-    public bool IsUnverifiable => isRequired && (access.IsOff || !HasCredentials);
+    public bool IsUnverifiable => isRequired && (access.IsOff || !CanLogIn);
+
+    private bool CanLogIn => HasCredentials || certificate is not null;
 
     private bool IsLoggedIn => !ReferenceEquals(_caller, Caller.Anonymous) && !_caller.IsRevoked;
 
@@ -44,6 +48,8 @@ internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddre
         if (hello.Credentials.Length == 0) return;
         var parts = hello.Credentials.Split(':', 2);
         _credentials = (parts[0], parts.ElementAtOrDefault(1) ?? "");
+        // The password replaces a login with the certificate.
+        (_caller, _attempt) = (Caller.Anonymous, null);
         if (!access.IsOff) _ = LogIn();
     }
 
@@ -70,7 +76,7 @@ internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddre
     public void AuditDenied(string action) => access.Audit.Denied(_caller, source, action);
 
     private RequestFailure? CheckCredentials(bool isOff) =>
-        isOff || !HasCredentials ? (isRequired ? Unverifiable : null) : IsLoggedIn ? null : LogIn();
+        isOff || !CanLogIn ? (isRequired ? Unverifiable : null) : IsLoggedIn ? null : LogIn();
 
     /// <summary>Starts or finishes an attempt. Returns null once the client is logged in.</summary>
     private RequestFailure? LogIn()
@@ -78,8 +84,10 @@ internal sealed class LaneLogin(AccessControl access, TimeProvider time, IPAddre
         if (access.Policy is not { } policy) return Verifying;
         if (IsAttemptDue(policy))
         {
-            var (user, password) = _credentials!.Value;
-            _attempt = (access.LogInAsync(user, password, source).AsTask(), policy, time.GetTimestamp());
+            var result = _credentials is var (user, password)
+                ? access.LogInAsync(user, password, source).AsTask()
+                : Task.FromResult(access.LogIn(certificate!, source));
+            _attempt = (result, policy, time.GetTimestamp());
         }
 
         if (_attempt?.Result is not { IsCompletedSuccessfully: true, Result: var login }) return Verifying;

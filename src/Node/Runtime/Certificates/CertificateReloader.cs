@@ -67,8 +67,10 @@ internal sealed class CertificateReloader
             if (skipped is not null) return $"{reading} cannot be loaded: {skipped}";
             if (reading.Length > 0 && authorities.Count == 0) return $"{reading} contains no certificate";
             reading = _files.Key.Length > 0 ? $"{_files.Certificate} with the key in {_files.Key}" : _files.Certificate;
-            var certificate = PeerTls.ReadCertificate(_files.Certificate, _files.Key, _files.Password);
-            if (!certificate.HasPrivateKey) return $"{reading} contains no private key";
+            var certificate = _files.Certificate.Length == 0
+                ? null
+                : PeerTls.ReadCertificate(_files.Certificate, _files.Key, _files.Password);
+            if (certificate is { HasPrivateKey: false }) return $"{reading} contains no private key";
             if (_files.ReadDigest() != expected) return "the files changed while they were being read";
             return _target.TryReplace(certificate, authorities, _time.GetUtcNow());
         }

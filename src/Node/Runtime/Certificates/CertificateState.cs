@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace AkkaKv.Node;
 
 /// <summary>The condition of the certificate that one group of listeners uses.</summary>
-/// <param name="Listener">The section of the settings: <c>remote</c> or <c>http</c>.</param>
+/// <param name="Listener">See <see cref="IListenerCertificate.Listener"/>.</param>
 /// <param name="Subject">The subject of the certificate in the chain that expires first, which may be a CA.</param>
 /// <param name="NotBefore">The start of that certificate's validity.</param>
 /// <param name="NotAfter">The end of that certificate's validity.</param>
@@ -14,6 +14,9 @@ internal sealed record CertificateState(string Listener, string Subject, DateTim
 
     /// <inheritdoc cref="IListenerCertificate.RestartReason"/>
     public string? RestartReason { get; init; }
+
+    /// <summary>Names a listener's files in a message.</summary>
+    public static string Describe(string listener) => listener == ClientAuthorityFile.Name ? "the client CA" : $"akkakv.{listener}.tls";
 
     public static CertificateState Of(string listener, IEnumerable<X509Certificate2> chain)
     {

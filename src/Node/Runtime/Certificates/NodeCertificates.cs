@@ -9,7 +9,7 @@ internal sealed class NodeCertificates
     {
         if (security is { Remote: { } tls, RemoteFiles: { } remote })
         {
-            Remote = new RemoteListenerCertificate(tls);
+            Remote = new RemoteListenerCertificate(tls, security.Clients);
             Reloaders = Reloaders.Add(new CertificateReloader(remote, Remote, time));
         }
 
@@ -17,6 +17,8 @@ internal sealed class NodeCertificates
             Reloaders = Reloaders.Add(new CertificateReloader(http, new ServerListenerCertificate("http", https), time));
         if (security is { Redis: { } redis, RedisFiles: { } redisFiles })
             Reloaders = Reloaders.Add(new CertificateReloader(redisFiles, new ServerListenerCertificate("redis", redis), time));
+        if (security is { Clients: { } clients, ClientFiles: { } clientFiles })
+            Reloaders = Reloaders.Add(new CertificateReloader(clientFiles, new ClientAuthorityFile(clients, security.Remote), time));
     }
 
     /// <summary>The certificate for other nodes and Akka clients; null without TLS.</summary>

@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 /// Akka.Remote is stricter about a replaceable certificate than about a fixed one (<see cref="CertificateRules.ForAkka"/>). If the
 /// certificate does not qualify when the actor system starts, Akka gets it as a fixed one, so that the node still starts.
 /// </remarks>
-internal sealed class RemoteListenerCertificate(PeerTls tls) : IListenerCertificate
+internal sealed class RemoteListenerCertificate(PeerTls tls, ClientAuthorities? clients) : IListenerCertificate
 {
     private volatile FixedCertificate? _fixedInAkka;
 
@@ -31,8 +31,9 @@ internal sealed class RemoteListenerCertificate(PeerTls tls) : IListenerCertific
         return _fixedInAkka is null ? tls.ToRenewableSetup() : tls.ToSetup();
     }
 
-    public string? TryReplace(X509Certificate2 certificate, X509Certificate2Collection authorities, DateTimeOffset now)
+    public string? TryReplace(X509Certificate2? certificate, X509Certificate2Collection authorities, DateTimeOffset now)
     {
+        ArgumentNullException.ThrowIfNull(certificate);
         var obstacle = _fixedInAkka is null ? CertificateRules.ForAkka(certificate, now) : CertificateRules.Validity(certificate, now);
         if (obstacle is not null) return obstacle;
         var next = tls.With(certificate, authorities);
@@ -40,6 +41,7 @@ internal sealed class RemoteListenerCertificate(PeerTls tls) : IListenerCertific
         // trust its own certificate, such as one that pins only its peers, cannot make that check.
         if (!next.Accepts(certificate, out var reason) && (authorities.Count > 0 || tls.Accepts(tls.Certificate, out _)))
             return $"other nodes would reject this node, because {reason}";
+        if (clients is not null && ClientAuthorities.Overlap(clients.Current, next) is { } overlap) return overlap;
         tls.Replace(next);
         return null;
     }

@@ -13,8 +13,9 @@ internal sealed class ServerListenerCertificate(string listener, ServerCertifica
 
     public string? RestartReason => null;
 
-    public string? TryReplace(X509Certificate2 certificate, X509Certificate2Collection authorities, DateTimeOffset now)
+    public string? TryReplace(X509Certificate2? certificate, X509Certificate2Collection authorities, DateTimeOffset now)
     {
+        ArgumentNullException.ThrowIfNull(certificate);
         if (CertificateRules.ForHttps(ChainOf(certificate), now) is { } obstacle) return obstacle;
         presented.Renewed = SslStreamCertificateContext.Create(certificate, PeerTls.IntermediatesOf(certificate), offline: true);
         return null;

@@ -82,7 +82,7 @@ internal static class SecurityFindings
         certificate.NotAfter - now is var left && left < ExpiryNotice && left < (certificate.NotAfter - certificate.NotBefore) / 4;
 
     private static string Sections(IEnumerable<CertificateInfo> certificates) =>
-        string.Join(" and ", certificates.Select(certificate => $"akkakv.{certificate.Listener}.tls"));
+        string.Join(" and ", certificates.Select(certificate => CertificateState.Describe(certificate.Listener)));
 
     private static string? Names(string[] names) => names.Length switch
     {

@@ -12,9 +12,9 @@ namespace AkkaKv.Node;
 /// or to the <see cref="StreamServer"/>.
 /// </summary>
 /// <remarks>
-/// <para>A connection acts for a node only if it names a session that the node opened over Akka.Remote and, with TLS, presents a trusted
-/// certificate. While access control is on, a TLS connection without a certificate is accepted too, but only as a client that logs in.
-/// </para>
+/// <para>A connection acts for a node only if it names a session that the node opened over Akka.Remote and, with TLS, presents a node's
+/// certificate. While access control is on, a TLS connection with a client certificate or none is accepted too, but only as a client that
+/// logs in.</para>
 /// <para>Bounds: <see cref="HandshakeLimit"/> connections that have not sent a hello yet, each for at most <see cref="HelloTimeout"/>.
 /// With TLS, each of them occupies a thread.</para>
 /// </remarks>
@@ -25,7 +25,7 @@ internal sealed class LaneListener : IDisposable
     private static readonly TimeSpan HelloTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Socket _listener;
-    private readonly PeerTls? _tls;
+    private readonly SecuritySettings _security;
     private readonly AccessControl _access;
     private readonly RequestPath _path;
     private readonly IActorRef _clients;
@@ -40,7 +40,7 @@ internal sealed class LaneListener : IDisposable
     /// <param name="host">The address to listen on.</param>
     /// <param name="port">The port; 0 for a free one.</param>
     /// <param name="self">This node, which determines the free port that is tried first.</param>
-    /// <param name="tls">The mutual TLS settings; null for plaintext.</param>
+    /// <param name="security">The TLS settings.</param>
     /// <param name="access">Tells whether clients can log in.</param>
     /// <param name="path">The lanes to other members.</param>
     /// <param name="clients">The <see cref="ClientGateActor"/>, for the connections of clients.</param>
@@ -50,10 +50,10 @@ internal sealed class LaneListener : IDisposable
     /// <param name="loop">Reads and writes the connections.</param>
     /// <exception cref="SocketException">The port is in use, or the address does not belong to this machine.</exception>
     public LaneListener(
-        string host, int port, ReplicaId self, PeerTls? tls, AccessControl access, RequestPath path, IActorRef clients,
+        string host, int port, ReplicaId self, SecuritySettings security, AccessControl access, RequestPath path, IActorRef clients,
         StreamServer streams, ILoggingAdapter log, Descriptors descriptors, EventLoop loop)
     {
-        (_tls, _path, _clients, _streams, _log, _descriptors, _loop) = (tls, path, clients, streams, log, descriptors, loop);
+        (_security, _path, _clients, _streams, _log, _descriptors, _loop) = (security, path, clients, streams, log, descriptors, loop);
         _access = access;
         var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
         try
@@ -127,17 +127,6 @@ internal sealed class LaneListener : IDisposable
         }
     }
 
-    /// <summary>Allows a missing certificate while passwords are verified. An untrusted certificate is always rejected.</summary>
-    private SslServerAuthenticationOptions? TlsOptions()
-    {
-        var options = _tls?.ToAccept();
-        if (options is null || _access.Mode == AccessMode.Off) return options;
-        var isTrusted = options.RemoteCertificateValidationCallback!;
-        options.RemoteCertificateValidationCallback = (sender, peer, chain, errors) =>
-            peer is null || isTrusted(sender, peer, chain, errors);
-        return options;
-    }
-
     private async Task OpenAsync(Socket socket)
     {
         var from = socket.RemoteEndPoint;
@@ -145,11 +134,14 @@ internal sealed class LaneListener : IDisposable
         limit.CancelAfter(HelloTimeout);
         try
         {
-            var (connection, hello) = await LaneConnection.AcceptAsync(socket, TlsOptions(), _loop, limit.Token).ConfigureAwait(false);
-            if (connection.LacksCertificate && (hello.OpensStream || hello.Replica != default))
+            var tls = _security.Remote is { } nodes ? new LaneHandshake(nodes, _security.Clients, _access.Mode != AccessMode.Off) : null;
+            var (connection, hello) = await LaneConnection.AcceptAsync(socket, tls?.CreateOptions(), _loop, limit.Token)
+                .ConfigureAwait(false);
+            var requiresLogin = tls is { IsNode: false };
+            if (requiresLogin && (hello.OpensStream || hello.Replica != default))
             {
-                _access.Audit.Denied(Caller.Anonymous, connection.RemoteAddress, "connect as a node without a certificate");
-                connection.EndWith(new LaneRefused(hello.Session, "a node must present a certificate"));
+                _access.Audit.Denied(Caller.Anonymous, connection.RemoteAddress, "connect as a node without a node certificate");
+                connection.EndWith(new LaneRefused(hello.Session, "a node must present a node certificate"));
                 return;
             }
 
@@ -161,7 +153,7 @@ internal sealed class LaneListener : IDisposable
 
             var lane = hello.Replica == default ? _clients : _path.LaneOf(hello.Replica);
             if (lane is null) connection.Dispose();
-            else lane.Tell(new ConnectionAccepted(connection, hello));
+            else lane.Tell(new ConnectionAccepted(connection, hello) { RequiresLogin = requiresLogin, Certificate = tls?.Client });
         }
         catch (IOException e)
         {

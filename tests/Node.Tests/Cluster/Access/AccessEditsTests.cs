@@ -22,6 +22,46 @@ public sealed class AccessEditsTests
     }
 
     [Fact]
+    public void Stored_format_of_a_rotation_should_not_change()
+    {
+        var old = new PasswordHash(600_000, [.. Enumerable.Repeat((byte)1, 16)], [.. Enumerable.Repeat((byte)2, 32)]);
+        var policy = AccessPolicy.Empty.WithUser("a", old).WithRotatedPassword("a", old with { Hash = [.. Enumerable.Repeat((byte)3, 32)] });
+        var golden = Convert.FromHexString(
+            File.ReadAllText(Path.Combine(AkkaKv.Testing.Command.Repository, "tests/Node.Tests/testdata/access-rotation-v1.hex")).Trim());
+
+        Assert.Equal(golden, AccessPolicyCodec.Encode(policy));
+        Assert.Equal(old, AccessPolicyCodec.Decode(golden).Require("a").OldPassword);
+    }
+
+    [Fact]
+    public void Ring_should_require_the_rotation_feature_only_while_a_user_has_two_passwords()
+    {
+        var next = Passwords.HashLike("next password", TestPolicy.Enforced.Require("app").Password);
+        var rotating = TestPolicy.Enforced.WithRotatedPassword("app", next);
+        var ring = AccessEdits.Apply(Initial, rotating)!;
+
+        Assert.Contains(NodeFeature.PasswordRotation, ring.Features);
+        Assert.Null(AccessEdits.Apply(ring, rotating.WithRotatedPassword("app", next)));
+        Assert.Throws<RingChangeException>(() => rotating.WithRotatedPassword("app", Passwords.HashLike("third password", next)));
+        Assert.Throws<RingChangeException>(() => TestPolicy.Enforced.WithRotatedPassword("root", next));
+        Assert.All(
+            [rotating.WithoutOldPassword("app"), rotating.WithPassword("app", next), rotating.WithoutUser("app")],
+            finished => Assert.Equal(AccessEdits.Apply(Initial, finished)!.Features.ToArray(), AccessEdits.Apply(ring, finished)!.Features));
+    }
+
+    [Fact]
+    public void First_admin_should_be_added_only_to_a_cluster_without_users()
+    {
+        var password = Passwords.Hash("a password", iterations: 1);
+        var policy = AccessPolicy.Empty.WithFirstAdmin("root", password);
+
+        Assert.Equal((AccessMode.Enforced, true), (policy.Mode, Assert.Single(policy.Users).IsClusterAdmin));
+        Assert.Equal(AccessPolicyCodec.Encode(policy), AccessPolicyCodec.Encode(policy.WithFirstAdmin("root", password)));
+        Assert.Throws<RingChangeException>(() => AccessPolicy.Empty.User("root").WithFirstAdmin("root", password));
+        Assert.Throws<RingChangeException>(() => policy.WithFirstAdmin("other", password));
+    }
+
+    [Fact]
     public void Policy_should_survive_every_other_ring_change()
     {
         var ring = AccessEdits.Apply(Initial, TestPolicy.Enforced)!;

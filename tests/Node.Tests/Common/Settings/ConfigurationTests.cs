@@ -89,14 +89,22 @@ public sealed class ConfigurationTests
     {
         var path = ConfigFile.Example("cluster.conf");
         var missing = Assert.Throws<SettingsException>(() => NodeSettings.FromFile(path));
-        Assert.Contains("akkakv.remote.tls.certificate-file is '/etc/akkakv/node.pem', which cannot be read", missing.Message, StringComparison.Ordinal);
-        Assert.Contains("akkakv.remote.tls.authorities-file is '/etc/akkakv/cluster-ca.pem', which cannot be read", missing.Message, StringComparison.Ordinal);
+        Assert.Contains("akkakv.security.certificate-file is '/etc/akkakv/node.pem', which cannot be read", missing.Message, StringComparison.Ordinal);
 
-        using var authority = new TestAuthority();
-        var (certificate, key) = authority.Write("kv1");
-        var settings = NodeSettings.FromFile(path, [
-            $"akkakv.remote.tls.certificate-file = \"{certificate}\"", $"akkakv.remote.tls.key-file = \"{key}\"",
-            $"akkakv.remote.tls.authorities-file = \"{authority.File}\""]);
+        using var directory = new TempDirectory();
+        using TestAuthority nodes = new(), clients = new();
+        var (certificate, key) = nodes.Write("kv1");
+        File.WriteAllLines(directory["node.pem"], [File.ReadAllText(certificate), File.ReadAllText(key)]);
+        string[] overrides = [$"akkakv.security.certificate-file = \"{directory["node.pem"]}\""];
+        foreach (var (name, authority) in new[] { ("ca.crt", nodes), ("client-ca.crt", clients) })
+        {
+            missing = Assert.Throws<SettingsException>(() => NodeSettings.FromFile(path, overrides));
+            Assert.Contains($"certificate-file needs '{directory[name]}', which cannot be read", missing.Message, StringComparison.Ordinal);
+            File.Copy(authority.File, directory[name]);
+        }
+
+        var settings = NodeSettings.FromFile(path, overrides);
+        Assert.Equal("CN=kv1", settings.Security.Http?.Subject);
         Assert.NotNull(settings.Security.Remote);
         Assert.Equal(("akka.ssl.tcp", 3), (settings.AkkaScheme, settings.Cluster.SeedNodes.Length));
     }

@@ -160,7 +160,7 @@ public sealed class LaneLoginTests
 
         var root = RawLane.Hello(TestUsers.Root);
         foreach (var hello in new[] { root with { Replica = new ReplicaId(7) }, root with { OpensStream = true } })
-            Assert.Equal("a node must present a certificate", Assert.IsType<LaneRefused>(await ResponseToAsync(hello, tls)).Reason);
+            Assert.Equal("a node must present a node certificate", Assert.IsType<LaneRefused>(await ResponseToAsync(hello, tls)).Reason);
         using var foreign = new TestAuthority();
         var stranger = foreign.Peer("stranger").ToConnect("localhost");
         stranger.RemoteCertificateValidationCallback = authority.Peer("client").ToConnect("localhost").RemoteCertificateValidationCallback;
