@@ -39,7 +39,8 @@ internal static class HttpServer
 
         void Prepare(ListenOptions listener)
         {
-            if (settings.Security.Https is { } certificate) listener.UseHttps(https => Present(https, certificate, settings.Security.Clients));
+            if (settings.Security.Https is { } certificate)
+                listener.UseHttps(https => Present(https, certificate, settings.Security.Clients));
             listener.Use(Http10Reader.Install);
         }
     }

@@ -83,7 +83,7 @@ public sealed class CertCommandTests : IDisposable
         {
             foreach (var file in Directory.GetFiles(_folder.Path)) File.Delete(file);
             var sync = new FailingSync(call);
-            var failure = await Record.ExceptionAsync(async () =>
+            var failure = await Xunit.Record.ExceptionAsync(async () =>
             {
                 using var directory = new CertificateDirectory(_folder.Path, sync);
                 var manager = new CertificateManager(directory, _time.GetUtcNow(), _ => { });
