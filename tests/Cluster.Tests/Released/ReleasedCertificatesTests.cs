@@ -29,7 +29,7 @@ public sealed class ReleasedCertificatesTests
         await using (var node = Connect("node.kv.pem", Limit)) await node.PutAsync(new Put("key", "value") { W = Consistency.All });
         await using var client = Connect("client.root.pem", TimeSpan.FromSeconds(2));
         await Assert.ThrowsAsync<AkkaKvException>(() => client.PutAsync("key", "other"));
-        await released.WaitForLineAsync("(CN=root, issued by CN=AkkaKv client CA", Limit);
+        await released.WaitForLineAsync("(CN=root) is not signed by a trusted CA", Limit);
 
         string Configure(string name, int port, string tls) => folder.Write($"{name}.conf", $$"""
             akkakv {

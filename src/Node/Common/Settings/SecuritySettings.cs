@@ -102,8 +102,11 @@ public sealed record SecuritySettings
             OpenDoors = open,
         };
 
-        TlsFiles? FilesOf(string section, TlsFiles? fallback, bool isListening = true) =>
-            read.Switch($"{section}.enabled") && isListening ? TlsFiles.Read(read, section) : isListening ? fallback : null;
+        TlsFiles? FilesOf(string section, TlsFiles? fallback, bool isListening = true)
+        {
+            var isEnabled = read.Switch($"{section}.enabled");
+            return !isListening ? null : isEnabled ? TlsFiles.Read(read, section) : fallback;
+        }
     }
 
     private static void CheckListener(SettingsReader read, string listener, string host, bool allows, List<string> open)
