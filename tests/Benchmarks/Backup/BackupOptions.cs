@@ -6,13 +6,16 @@ namespace AkkaKv.Benchmarks;
 internal sealed record BackupOptions
 {
     public const string Usage = """
-        backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--compact] [--schedule N] [--json FILE] [--directory DIR]
+        backup [--rows N] [--value-bytes N] [--rate N] [--unthrottled] [--partitions N] [--compact] [--schedule N] [--changes N]
+               [--json FILE] [--directory DIR]
           --rows         Number of keys (default 4,000,000)
           --value-bytes  Size of each random value (default 1,000)
           --rate         Client requests per second during the full backup, half of them writes (default 2,000)
           --unthrottled  Turn off akkakv.transfer.adaptive, so that the backups do not slow down for the clients
+          --partitions   Number of partitions of the cluster that is backed up
           --compact      Purge the deleted keys and rewrite all tables before the incremental backup
-          --schedule     Then take this many backups, each after 0.05% of the keys have changed, and compare with a full restore
+          --schedule     Then take this many more backups, and compare their restore with that of the full backup
+          --changes      Number of keys to overwrite before each of those (default 0.05% of the keys)
           --json         Also write the results to a JSON file
           --directory    Holds the nodes' data and the backups (default: the temporary directory)
         """;
@@ -28,6 +31,10 @@ internal sealed record BackupOptions
     public bool Compacts { get; init; }
 
     public int ScheduledBackups { get; init; }
+
+    public int Changes { get => field > 0 ? field : Rows / 2_000; init; }
+
+    public int? Partitions { get; init; }
 
     public string? JsonFile { get; init; }
 
@@ -51,6 +58,8 @@ internal sealed record BackupOptions
                 "--unthrottled" => options with { IsUnthrottled = true },
                 "--compact" => options with { Compacts = true },
                 "--schedule" => options with { ScheduledBackups = Integer(1, 1_439) },
+                "--changes" => options with { Changes = Integer(1, 1_000_000_000) },
+                "--partitions" => options with { Partitions = Integer(8, 4_096) },
                 "--json" => options with { JsonFile = Path.GetFullPath(Next()) },
                 "--directory" => options with { Directory = Path.GetFullPath(Next()) },
                 _ => throw new ArgumentException($"Unknown option {option}.\n{Usage}"),

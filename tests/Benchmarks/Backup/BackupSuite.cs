@@ -19,6 +19,7 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
     private static readonly ClusterWorkload Mixed = ClusterWorkloads.Mixed(ClusterWorkloads.PlainConnections);
 
     private readonly string _backups = Path.Combine(folder, "backups");
+    private long _overwritten;
 
     private IEnumerable<string> BackupFiles => Directory.EnumerateFiles(_backups, "*", SearchOption.AllDirectories);
 
@@ -61,12 +62,14 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
 
     private async Task<Expected> BackUpAsync()
     {
+        string?[] settings =
+            [options.IsUnthrottled ? "transfer.adaptive = off" : null, options.Partitions is { } count ? $"cluster.partitions = {count}" : null];
         var large = new LargeOptions
         {
             Rows = options.Rows,
             ValueBytes = options.ValueBytes,
             Concurrency = Concurrency,
-            Settings = options.IsUnthrottled ? ["transfer.adaptive = off"] : [],
+            Settings = [.. settings.OfType<string>()],
         };
         await using var cluster =
             await LargeCluster.StartAsync(large.Systems[0], Path.Combine(folder, "source"), large, log, options.Rows, stop);
@@ -130,7 +133,7 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
         for (var run = 0; run < options.ScheduledBackups; run++)
         {
             if (run % 100 == 0) log.Progress($"scheduled backup {run + 1}");
-            await OverwriteAsync(cluster, options.Rows / 2_000);
+            await OverwriteAsync(cluster, options.Changes);
             var started = TimeProvider.System.GetTimestamp();
             await CreateInProcessAsync(cluster);
             seconds.Add(TimeProvider.System.GetElapsedTime(started).TotalSeconds);
@@ -152,8 +155,14 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
             throw new InvalidOperationException("A backup has failed, or was not incremental.");
     }
 
-    private Task<Sweep> OverwriteAsync(LargeCluster cluster, int rows) => cluster.SweepAsync(
-        rows, PhaseLimit, _ => cluster.Client.OperateAsync(Mixed, lane: 0, Random.Shared.Next(cluster.Client.Count), isWrite: true));
+    /// <summary>Takes the rows in turn, so that no change hides an earlier one. Their tokens are random nevertheless.</summary>
+    private Task<Sweep> OverwriteAsync(LargeCluster cluster, int rows)
+    {
+        var (first, client) = (_overwritten, cluster.Client);
+        _overwritten += rows;
+        return cluster.SweepAsync(
+            rows, PhaseLimit, number => client.OperateAsync(Mixed, lane: 0, (int)((first + number) % client.Count), isWrite: true));
+    }
 
     private Task<LoadWindow> RunLoadAsync(LargeCluster cluster, LoadLength length) =>
         cluster.MeasureAsync("client load", cluster.Load.RunPacedAsync(Mixed, options.RequestsPerSecond, length, cluster.Stop));
