@@ -99,7 +99,7 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
                 || ((await repository.OpenAsync(ids[^keep], cancellation)).Manifests[^1] is var full
                     && (full.Id, full.ClusterId) == (ids[0], latest.ClusterId));
         }
-        catch (CliException e) when (e.Error == BackupRepository.DamagedError)
+        catch (CliException e) when (e.Error is BackupRepository.DamagedError or BackupRepository.WrongKeyError)
         {
             return false;
         }

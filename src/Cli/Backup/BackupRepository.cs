@@ -13,6 +13,8 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
     public const string DamagedError = "BackupDamaged";
     public const string WrongKeyError = "WrongBackupKey";
 
+    private const string ForeignAdvice = "If the target's other backups have the key that you use, remove this file instead.";
+
     private const string ManifestFolder = "manifests";
     private const string DataFolder = "data";
     private const string CheckpointName = "pending";
@@ -188,19 +190,20 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
     private BackupManifest Decode(string name, byte[] bytes)
     {
         var body = ManifestCodec.BodyOf(bytes, out var isEncrypted);
-        if (key is null)
-            return isEncrypted ? throw WrongKey("is encrypted", $"Name its key with {BackupKeyOption.Name}.") : ManifestCodec.DecodeJson(body);
-        if (!isEncrypted) throw WrongKey("is not encrypted", $"Omit {BackupKeyOption.Name}, or use a new target for encrypted backups.");
+        if (key is null && !isEncrypted) return ManifestCodec.DecodeJson(body);
+        if (key is null) throw WrongKey("is encrypted", $"Name its key with {BackupKeyOption.Name}.");
+        if (!isEncrypted) throw WrongKey("is not encrypted", "An unencrypted target cannot be used with a key.");
         return key.IsKeyOf(body)
             ? ManifestCodec.DecodeJson(key.Decrypt(body, name))
             : throw WrongKey("is encrypted with another key", "Use the target's key, or a new target for the new key.");
 
         CliException WrongKey(string problem, string nextStep) =>
-            new(ExitCode.Failed, $"{name} in {target.Location} {problem}.", nextStep, WrongKeyError);
+            new(ExitCode.Failed, $"{name} in {target.Location} {problem}.", $"{nextStep} {ForeignAdvice}", WrongKeyError);
     }
 
     private Task WriteAsync(string name, BackupManifest manifest, CancellationToken cancellation) =>
-        ManifestCodec.Encode(manifest, key is null ? null : json => key.Encrypt(json, name)) is { Length: <= ManifestCodec.MaximumBytes } bytes
+        ManifestCodec.Encode(manifest, key is null ? null : json => key.Encrypt(json, name)) is var bytes
+        && bytes.Length <= ManifestCodec.MaximumBytes
             ? target.WriteAsync(name, bytes, cancellation)
             : throw new CliException(
                 ExitCode.Failed, $"The backup has {manifest.Segments.Count:N0} segments, which is more than a manifest can list.",

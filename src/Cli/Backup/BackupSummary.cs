@@ -28,6 +28,8 @@ internal sealed record BackupSummary(string Id)
     /// <summary>True if the backup is neither damaged nor partial.</summary>
     public bool IsComplete => Problem is null && PartialReason is null;
 
+    private CliException? WrongKey { get; init; }
+
     public static string PartialWarning(string id, string reason) => $"Backup {id} may lack keys, because {reason}.";
 
     public static BackupSummary Of(BackupManifest manifest) => new(manifest.Id)
@@ -75,7 +77,11 @@ internal sealed record BackupSummary(string Id)
             }
         }
 
-        return summaries;
+        // A file with another key does not hide the other backups. If no manifest can be read, the caller's key is wrong.
+        return summaries.TrueForAll(backup => backup.ClusterId is null)
+            && summaries.FindLast(backup => backup.WrongKey is not null) is { } last
+            ? throw last.WrongKey!
+            : summaries;
     }
 
     /// <summary>Returns null if a concurrent run has deleted the backup.</summary>
@@ -92,6 +98,10 @@ internal sealed record BackupSummary(string Id)
         catch (CliException e) when (e.Error == BackupRepository.DamagedError)
         {
             return new BackupSummary(id) { Problem = e.Message };
+        }
+        catch (CliException e) when (e.Error == BackupRepository.WrongKeyError)
+        {
+            return new BackupSummary(id) { Problem = $"{e.Message} Remove it, or move it to its own target.", WrongKey = e };
         }
     }
 }

@@ -29,7 +29,8 @@ internal static class BackupChoice
     public static IReadOnlyList<BackupSummary> CompletedBy(IReadOnlyList<BackupSummary> backups, DateTimeOffset time)
     {
         // An unreadable manifest counts from its start, so that the restore fails instead of silently using an older backup.
-        var earlier = backups.Where(backup => (backup.ClusterId is null ? BackupId.TimeOf(backup.Id) : backup.CompletedAt) <= time).ToList();
+        var earlier = backups.Where(backup => (backup.ClusterId is null ? BackupId.TimeOf(backup.Id) : backup.CompletedAt) <= time)
+            .ToList();
         return earlier.Count > 0 ? earlier : throw new CliException(
             ExitCode.Failed, $"No backup was completed by {Units.Moment(time)}. The oldest is {backups[0].Id}.",
             "Run `akkakv backup list` to see the backups.", "BackupNotFound");

@@ -30,7 +30,9 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
 
     public void Print(Terminal terminal)
     {
-        var keys = $"{Keys(Totals.Keys)} ({Units.Bytes(Totals.Bytes)}) from backup {BackupId}";
+        // The size includes the keys that were skipped.
+        var size = Options.SkipExisting && Totals.Existing > 0 ? "" : $" ({Units.Bytes(Totals.Bytes)})";
+        var keys = $"{Keys(Totals.Keys)}{size} from backup {BackupId}";
         terminal.WriteLine(Options.IsDryRun
             ? $"Would restore {keys}. The backup is intact, and nothing was changed."
             : $"Restored {keys} in {Units.Seconds(Elapsed.TotalSeconds)}.");

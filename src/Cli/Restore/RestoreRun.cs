@@ -11,7 +11,9 @@ namespace AkkaKv.Cli;
 /// <param name="isJson">True to show no progress.</param>
 internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, RestoreApi api, Terminal terminal, bool isJson)
 {
-    private const string HowToRepeat = "The restore is incomplete. Run the same command again, or end it with --abort.";
+    private string HowToRepeat =>
+        $"The restore is incomplete. Run the same command again, choosing the backup with --id {chain.Manifest.Id}, "
+        + "or end it with --abort.";
 
     private bool MayHaveCollections => chain.Manifest.DecodeRing().Features.Contains(Protocol.NodeFeature.Transactions);
 
@@ -110,7 +112,9 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         }
         catch (CliException e) when (e.Error != "RestoreRefused")
         {
-            throw new CliException(e.ExitCode, e.Message, $"{e.NextStep} {HowToRepeat}".TrimStart(), e.Error);
+            // The advice for ordinary writes, to lower the quorum, does not apply.
+            var nextStep = e.ExitCode == ExitCode.Unavailable ? "Every node must be up; check them with `akkakv status`." : e.NextStep;
+            throw new CliException(e.ExitCode, e.Message, $"{nextStep} {HowToRepeat}".TrimStart(), e.Error);
         }
     }
 

@@ -139,8 +139,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var restores = new RestoreCoordinator(
             node, disk, peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
             replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore, _parts.Transactions.InstallHeadAsync);
-        var export = new RangeExport(new NodeExportSource(_parts, _path, streams, replicas, repair.Server)) { Scheduler = _parts.Background };
-        _parts.Backups.Attach(export, restores);
+        var exportSource = new NodeExportSource(_parts, _path, streams, replicas, repair.Server);
+        _parts.Backups.Attach(new RangeExport(exportSource) { Scheduler = _parts.Background }, restores);
         _ringSubscribers = [antiEntropy, changes, transfers];
         return (antiEntropy, handoff, streams.Server);
     }

@@ -29,6 +29,10 @@ public static class AkkaKvHosting
     private const string Role = "akkakv";
     private const string RolesPath = "akka.cluster.roles";
 
+    private const string SecondSystemError =
+        "A host runs only one actor system, but this one has both an AkkaKv node and another call to AddAkka. Use one call, "
+        + $"AddAkka(\"{SystemName}\", akka => akka.{nameof(WithAkkaKvNode)}(...)), or run the other actor system in its own host.";
+
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>Shorter than Akka's default timeout for a phase of the shutdown.</summary>
@@ -44,6 +48,10 @@ public static class AkkaKvHosting
     {
         AddNode(services, settings);
         services.AddSingleton(provider => new AkkaKvMembership(provider.GetRequiredService<NodeParts>()));
+        // Akka.Hosting starts only the actor system that was added last, and does not report the others.
+        services.AddOptions<AkkaKvNodeOptions>(SystemName)
+            .Validate(_ => services.Count(service => service.ServiceType == typeof(AkkaConfigurationBuilder)) <= 1, SecondSystemError)
+            .ValidateOnStart();
         return services.AddAkka(
             SystemName, (builder, provider) => ConfigureEmbedded(builder, provider.GetRequiredService<NodeParts>()));
     }
@@ -94,6 +102,7 @@ public static class AkkaKvHosting
     private static void ConfigureEmbedded(AkkaConfigurationBuilder builder, NodeParts node)
     {
         Configure(builder, node, SeedsOf(node.Context.Settings));
+        builder.AddSetup(new EmbeddedClientSetup(new NodeClient(node)));
         builder.AddStartup(async (system, _) =>
         {
             var setup = system.Settings.Setup.Get<LoggerFactorySetup>();

@@ -16,7 +16,7 @@ internal static class ApplicationSingletons
     private static readonly Action<ILogger, string, Exception?> Warn = LoggerMessage.Define<string>(
         LogLevel.Warning, default,
         "These cluster singletons and shard regions can run twice during a network partition, because an embedded AkkaKv node's downing "
-        + "policy does not stop the minority side: {Names}. Run them in a separate actor system, or guard their work with an AkkaKv lock.");
+        + "policy does not stop the minority side: {Names}. Give them an AkkaKv lease, or run them in a separate cluster.");
 
     /// <summary>Logs a warning that names the singletons and shard regions that have been started, if any.</summary>
     public static void Check(ActorSystem system, ILoggerFactory loggers)

@@ -41,7 +41,7 @@ public sealed class AkkaKvCoordinationLease : Lease
         CheckRange("heartbeat-interval", timeouts.HeartbeatInterval, TimeSpan.FromMilliseconds(10));
         CheckRange("lease-operation-timeout", timeouts.OperationTimeout, TimeSpan.FromMilliseconds(10));
         (_system, _log) = (system, Logging.GetLogger(system, typeof(AkkaKvCoordinationLease)));
-        _client = AkkaKvHostingExtensions.ClientOf(system, config.GetString("service-key"));
+        _client = ClientOf(system, config.GetString("service-key"));
         _key = config.GetString("key-prefix", DefaultKeyPrefix) + settings.LeaseName;
         _timing = new LeaseTiming(timeouts.HeartbeatTimeout, timeouts.HeartbeatInterval, Margin: timeouts.HeartbeatTimeout / 4);
         // The host's client outlives the actor system, and would otherwise renew the lease forever.
@@ -118,6 +118,11 @@ public sealed class AkkaKvCoordinationLease : Lease
             throw new ConfigurationException($"The AkkaKv lease cannot use keys such as '{_key}': {failure.Message}");
         _log.Warning("Could not check that the lease key '{0}' is strong: {1}", _key, failure.Message);
     }
+
+    private static IAkkaKvClient ClientOf(ActorSystem system, string? serviceKey) =>
+        serviceKey is null && system.Settings.Setup.Get<EmbeddedClientSetup>() is { HasValue: true } node
+            ? AkkaKvHostingExtensions.FindClient(system, serviceKey) ?? node.Value.Client
+            : AkkaKvHostingExtensions.ClientOf(system, serviceKey);
 
     private static void CheckRange(string setting, TimeSpan value, TimeSpan least)
     {

@@ -38,7 +38,7 @@ public sealed class AkkaKvProjection(
     /// handler, ends the run, and the next run starts with the event that caused it.
     /// </summary>
     /// <exception cref="AkkaKvException">The cluster rejected a transaction, for example because a key is not strong.</exception>
-    /// <exception cref="InvalidOperationException">The offset key belongs to another projection, or <c>all-events</c> is off.</exception>
+    /// <exception cref="InvalidOperationException">The offset is not from this query and journal, or <c>all-events</c> is off.</exception>
     public Task RunAsync(CancellationToken cancellationToken) => RunAsync(isLive: true, cancellationToken);
 
     /// <summary>Like <see cref="RunAsync(CancellationToken)"/>, but completes after the existing events.</summary>
@@ -56,6 +56,7 @@ public sealed class AkkaKvProjection(
             {
                 var offset = await client.TransactAsync(tx => ProjectionOffset.ReadAsync(tx, offsetKey, Tag), cancellationToken)
                     .ConfigureAwait(false);
+                if (offset > 0) await RequireWithinIndexAsync(offset, cancellationToken).ConfigureAwait(false);
                 if (offset != previous) (failures, previous) = (0, offset);
                 if (await TryProcessAsync(offset, isLive, cancellationToken).ConfigureAwait(false)) return;
             }
@@ -66,6 +67,16 @@ public sealed class AkkaKvProjection(
                 await Task.Delay(pause, client.Options.TimeProvider, cancellationToken).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>Events would otherwise be skipped until the index has grown to the offset.</summary>
+    private async Task RequireWithinIndexAsync(long offset, CancellationToken cancellationToken)
+    {
+        var end = await Journal.EndAsync(Tag, cancellationToken).ConfigureAwait(false);
+        if (offset <= end) return;
+        throw new InvalidOperationException(
+            $"The key '{offsetKey}' holds the offset {offset}, but the journal's index ends at {end}. The offset is from another journal, "
+            + "or this one was replaced. Check the journal's key prefix, or delete the key and the results to rebuild them.");
     }
 
     /// <summary>Processes the events after an offset. Returns false if the stored offset was moved back in the meantime.</summary>

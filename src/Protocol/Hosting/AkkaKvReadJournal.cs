@@ -42,6 +42,7 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
     private readonly PayloadCodec _payloads;
     private readonly EventAdapters _adapters;
     private readonly LogReader _events;
+    private readonly LogReader _tagIndexes;
     private readonly TagReader _tags;
     private readonly IdReader _ids;
     private readonly AllEventsReader? _allEvents;
@@ -58,7 +59,8 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
             AkkaKvPersistence.Of(system).StoreFor(settings), settings, new WriteIdSource(), TimeProvider.System, Random.Shared.NextDouble);
         _payloads = new PayloadCodec(system);
         _events = new LogReader("journal", requests, settings, Guid.NewGuid);
-        _tags = new TagReader(new LogReader(TagIndex.Kind, requests, settings, Guid.NewGuid), _events, requests, settings);
+        _tagIndexes = new LogReader(TagIndex.Kind, requests, settings, Guid.NewGuid);
+        _tags = new TagReader(_tagIndexes, _events, requests, settings);
         _ids = new IdReader(requests, settings);
         var backfillInterval = Interval(config, "backfill-interval", TimeSpan.FromMinutes(10));
         _allEvents = settings.AllEvents ? new AllEventsReader(requests, settings, Guid.NewGuid, backfillInterval) : null;
@@ -116,6 +118,11 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
         tag is null
             ? AllEventsReader.ReadAsync(after, isLive ? _refresh : null, cancellationToken)
             : _tags.ReadAsync(UnicodeText.Checked(tag, "tag"), after, isLive ? _refresh : null, cancellationToken);
+
+    /// <summary>The last offset of a tag's index, or of the index of all events.</summary>
+    internal Task<long> EndAsync(string? tag, CancellationToken cancellationToken) => tag is null
+        ? AllEventsReader.EndAsync(cancellationToken)
+        : _tagIndexes.EndAsync(UnicodeText.Checked(tag, "tag"), cancellationToken);
 
     private static TimeSpan Interval(Config config, string key, TimeSpan byDefault)
     {

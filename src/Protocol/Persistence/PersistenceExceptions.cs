@@ -47,17 +47,19 @@ public sealed class PersistenceIdTooLongException : Exception
 /// </summary>
 public sealed class TagBusyException : Exception
 {
+    private const string Causes =
+        "Its replicas are slow or cannot write, which 'akkakv status' shows, or other processes are writing to it. Restart the actor.";
+
     /// <summary>Creates the exception for a tag.</summary>
     public TagBusyException(string tag)
-        : base($"Timed out appending to the index for tag '{tag}', because other processes are writing to it or its replicas are slow. "
-            + "Restart the actor. If this happens often, give each process its own tag.")
+        : base($"Timed out appending to the index for tag '{tag}'. {Causes} If this happens often, give each process its own tag.")
     {
     }
 
     /// <summary>Creates the exception for the index of all events.</summary>
     internal TagBusyException()
-        : base("Timed out appending to the index of all events, because other processes are writing to it or its replicas are slow. "
-            + "Restart the actor. If this happens often, turn all-events off, and give each process its own tag.")
+        : base("Timed out appending to the index of all events. "
+            + $"{Causes} If this happens often, turn all-events off, and give each process its own tag.")
     {
     }
 }

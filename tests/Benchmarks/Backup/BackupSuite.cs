@@ -63,7 +63,10 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
     private async Task<Expected> BackUpAsync()
     {
         string?[] settings =
-            [options.IsUnthrottled ? "transfer.adaptive = off" : null, options.Partitions is { } count ? $"cluster.partitions = {count}" : null];
+        [
+            options.IsUnthrottled ? "transfer.adaptive = off" : null,
+            options.Partitions is { } count ? $"cluster.partitions = {count}" : null,
+        ];
         var large = new LargeOptions
         {
             Rows = options.Rows,
@@ -151,7 +154,8 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
         using var signals = new Cli.StopSignals();
         var terminal = new Cli.Terminal { Input = Stream.Null, Output = output, Error = Console.Error, Stop = signals };
         string[] arguments = ["backup", "create", _backups, "--json", "--server", string.Join(',', cluster.Servers.HttpAddresses)];
-        if (await Cli.CliApplication.RunAsync(arguments, terminal) != Cli.ExitCode.Success || output.ToArray().AsSpan().IndexOf("parentId"u8) < 0)
+        var exitCode = await Cli.CliApplication.RunAsync(arguments, terminal);
+        if (exitCode != Cli.ExitCode.Success || output.ToArray().AsSpan().IndexOf("parentId"u8) < 0)
             throw new InvalidOperationException("A backup has failed, or was not incremental.");
     }
 
@@ -169,7 +173,8 @@ internal sealed class BackupSuite(BackupOptions options, FigureLog log, string f
 
     private async Task RestoreAsync(string phase, string[] choice, Expected? expected)
     {
-        var (launch, target) = (new NodeLaunch(Program: null, $"cluster.expect = {TargetNodes}") { Nodes = TargetNodes }, Path.Combine(folder, "target"));
+        var launch = new NodeLaunch(Program: null, $"cluster.expect = {TargetNodes}") { Nodes = TargetNodes };
+        var target = Path.Combine(folder, "target");
         if (Directory.Exists(target)) Directory.Delete(target, recursive: true);
         await using var servers = await AkkaKvServers.StartAsync(launch, target, stop);
         await servers.WaitUntilHealthyAsync(stop);

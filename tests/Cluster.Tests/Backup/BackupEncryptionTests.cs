@@ -53,6 +53,22 @@ public sealed class BackupEncryptionTests : IDisposable
     }
 
     [Fact]
+    public async Task Unencrypted_manifest_should_hide_neither_the_other_backups_nor_a_wrong_key()
+    {
+        var foreign = await _cluster.CreateAsync(_target);
+        await _cluster.CreateAsync(_target, isFull: true);
+        _target.Objects[$"manifests/{foreign.Id}"] = ManifestCodec.Encode(foreign);
+
+        var latest = await _cluster.CreateAsync(_target, isFull: true, keep: 1);
+
+        var backups = await BackupSummary.ListAsync(new BackupRepository(_target, Key), checksFiles: true, CancellationToken.None);
+        Assert.Equal([(foreign.Id, false), (latest.Id, true)], backups.Select(backup => (backup.Id, backup.IsComplete)));
+        var failure = await Assert.ThrowsAsync<CliException>(
+            () => BackupSummary.ListAsync(new BackupRepository(_target, OtherKey), checksFiles: true, CancellationToken.None));
+        Assert.Equal(BackupRepository.WrongKeyError, failure.Error);
+    }
+
+    [Fact]
     public async Task Manifest_should_be_authenticated_even_if_its_checksum_is_recomputed()
     {
         var first = $"manifests/{(await _cluster.CreateAsync(_target)).Id}";

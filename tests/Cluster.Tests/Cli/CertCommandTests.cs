@@ -30,6 +30,17 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Node_should_name_the_setting_that_has_a_client_certificate()
+    {
+        await CreateAsync();
+
+        var failure = Assert.Throws<Node.SettingsException>(() => Node.NodeSettings.FromOverrides(
+            ["akkakv.node.name = kv1", $"akkakv.security.certificate-file = \"{_folder["client.root.pem"]}\""]));
+
+        Assert.Contains("akkakv.security.certificate-file is not a node's certificate", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Only_files_without_a_key_should_be_readable_by_others()
     {
         await CreateAsync();

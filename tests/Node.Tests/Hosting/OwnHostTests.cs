@@ -49,6 +49,35 @@ public sealed class OwnHostTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Second_actor_system_should_be_rejected_instead_of_replacing_the_first(bool isNodeFirst)
+    {
+        using var directory = new TempDirectory();
+        using var host = HostOf(services => _ = isNodeFirst
+            ? services.AddAkkaKvNode(Alone(directory)).AddAkka("shop", _ => { })
+            : services.AddAkka("shop", _ => { }).AddAkkaKvNode(Alone(directory)));
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync());
+        Assert.Contains("only one actor system", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Lease_should_use_the_embedded_node()
+    {
+        using var directory = new TempDirectory();
+        var options = new AkkaKvLeaseOptions { LeaseOperationTimeout = Eventually.Limit };
+        using var host = HostOf(services => services.AddAkka("akkakv", akka => akka.WithAkkaKvNode(Alone(directory)).WithAkkaKvLease(options)));
+        await host.StartAsync();
+        var actor = host.Services.GetRequiredService<IRequiredActor<AkkaKvActor>>().ActorRef;
+        await Eventually.HoldsAsync(async () => await actor.Ask<ClientReply>(new Get("lock/k"), Eventually.Limit) is NotFound, "the node serves");
+        var leases = Akka.Coordination.LeaseProvider.Get(host.Services.GetRequiredService<ActorSystem>());
+
+        Assert.True(await leases.GetLease("billing", options.ConfigPath, "first").Acquire());
+        Assert.False(await leases.GetLease("billing", options.ConfigPath, "second").Acquire());
+        await host.StopAsync();
+    }
+
     [Fact]
     public async Task Actor_system_with_another_name_should_be_rejected()
     {
@@ -108,7 +137,7 @@ public sealed class OwnHostTests
         (node.Name, node.DataDirectory, node.Port) = ("alone", directory["data"], LoopbackPorts.Reserve());
         (node.ExpectedNodes, node.Replicas, node.WriteQuorum, node.ReadQuorum) = (1, 1, 1, 1);
         node.Hocon = """
-            akkakv.cluster.partitions = 8
+            akkakv.cluster { partitions = 8, consistency.strong = ["lock/"] }
             akka.cluster.periodic-tasks-initial-delay = 10ms
             """;
     };

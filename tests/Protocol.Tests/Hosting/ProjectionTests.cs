@@ -150,6 +150,20 @@ public sealed class ProjectionTests : IAsyncLifetime, IDisposable
         Assert.Contains("strong keys", ordinary.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, """{"offset":3,"tag":null}""")]
+    [InlineData("green", """{"offset":3,"tag":"green"}""")]
+    public async Task Offset_beyond_the_end_of_the_index_should_be_rejected(string? tag, string offset)
+    {
+        await JournalWriter.WriteAsync(_system, "log", new Tagged("a", ["green"]), new Tagged("b", ["green"]));
+        await _store.PutAsync(OffsetKey, offset);
+
+        var projection = new AkkaKvProjection(_system, _client, OffsetKey, AppendAsync) { Tag = tag };
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => projection.CatchUpAsync());
+        Assert.Contains("offset 3, but the journal's index ends at 2", failure.Message, StringComparison.Ordinal);
+    }
+
     private static async Task AppendAsync(AkkaKvTransaction tx, EventEnvelope envelope) =>
         tx.Put(ResultKey, await tx.GetAsync<string>(ResultKey) + envelope.Event);
 

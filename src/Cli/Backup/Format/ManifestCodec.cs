@@ -31,8 +31,11 @@ internal static class ManifestCodec
     }
 
     /// <exception cref="InvalidDataException">The bytes are not a valid, unencrypted manifest.</exception>
-    public static BackupManifest Decode(ReadOnlySpan<byte> bytes) =>
-        BodyOf(bytes, out var isEncrypted) is var body && isEncrypted ? throw new InvalidDataException("it is encrypted") : DecodeJson(body);
+    public static BackupManifest Decode(ReadOnlySpan<byte> bytes)
+    {
+        var body = BodyOf(bytes, out var isEncrypted);
+        return isEncrypted ? throw new InvalidDataException("it is encrypted") : DecodeJson(body);
+    }
 
     /// <summary>Checks the first line, and returns the part after it.</summary>
     /// <exception cref="InvalidDataException">The bytes are not an intact manifest of a supported version.</exception>

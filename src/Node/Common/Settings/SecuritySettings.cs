@@ -75,6 +75,7 @@ public sealed record SecuritySettings
         if (!hasHttp) CheckListener(read, "akkakv.http", addresses.HttpHost, allows, open);
         var remote = remoteFiles is null ? null : ReadPeerTls(read, remoteFiles);
         var http = httpFiles is null ? null : ReadCertificate(read, httpFiles);
+        if (http is not null && !read.Switch("akkakv.http.tls.enabled")) SharedTlsFiles.RequireNodeCertificate(read, http);
         var redisFiles = FilesOf("akkakv.redis.tls", shared?.ForServers, isListening: redis is not null);
         var redisCertificate = redisFiles is null ? null : ReadCertificate(read, redisFiles);
         if (redis is not null && redisFiles is null) CheckListener(read, "akkakv.redis", redis.Host, allows, open);

@@ -1,3 +1,5 @@
+using System.Security.Cryptography.X509Certificates;
+
 namespace AkkaKv.Node;
 
 /// <summary>
@@ -9,6 +11,7 @@ internal sealed class SharedTlsFiles(string certificate)
     public const string Key = $"{Section}.certificate-file";
 
     private const string Section = "akkakv.security";
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
     public TlsFiles ForPeers => new(Section, certificate, "", "", Beside("ca.crt")) { AuthoritiesKey = Key };
 
@@ -18,6 +21,13 @@ internal sealed class SharedTlsFiles(string certificate)
 
     /// <summary>Returns null if the setting is empty.</summary>
     public static SharedTlsFiles? Read(SettingsReader read) => read.Text(Key) is { Length: > 0 } file ? new(file) : null;
+
+    /// <summary>Reports a client's certificate by its setting. The HTTP server would reject it with only a thumbprint.</summary>
+    public static void RequireNodeCertificate(SettingsReader read, X509Certificate2 loaded)
+    {
+        if (loaded.Extensions.OfType<X509EnhancedKeyUsageExtension>().Any(usage => usage.EnhancedKeyUsages[ServerAuthentication] is null))
+            read.Fail(Key, "is not a node's certificate; create one with 'akkakv cert create-node'");
+    }
 
     private string Beside(string name) => Path.Combine(Path.GetDirectoryName(certificate) ?? "", name);
 }

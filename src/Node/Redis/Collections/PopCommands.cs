@@ -35,11 +35,14 @@ internal static class PopCommands
             _ = TimeoutOf(arguments);
             return attempt(keys, arguments);
         });
-        var (moves, isCounted) = (positions == _two, positions != _beforeTimeout);
-        return command with
+        var moves = positions == _two;
+        var rule = new BlockingRule(TimeoutOf)
         {
-            Blocking = new(TimeoutOf) { Consumes = true, Moves = moves, SplitByKey = moves ? null : isCounted ? SplitCounted : SplitListed },
+            Consumes = true,
+            Moves = moves,
+            SplitByKey = moves ? null : positions == _beforeTimeout ? SplitListed : SplitCounted,
         };
+        return command with { Blocking = rule };
 
         long? TimeoutOf(CommandArguments arguments) => arguments.Timeout(timeoutAt.GetOffset(arguments.Count));
     }

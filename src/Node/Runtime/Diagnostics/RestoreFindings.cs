@@ -10,7 +10,7 @@ internal static class RestoreFindings
         var percent = (int)(((UInt128)restore.Position * 100) >> 64);
         yield return new Finding(
             "restore-unfinished", "", $"The restore of backup {restore.BackupId} is unfinished ({percent}% done), so keys may be missing.",
-            "If it is no longer running, run the same command again, or end it with 'akkakv backup restore --abort'.")
+            "If it is no longer running, repeat the command with that backup's --id, or end it with 'akkakv backup restore --abort'.")
         {
             Since = restore.StartedAt,
         };

@@ -16,6 +16,7 @@ internal sealed class AllEventsReader
     private readonly TimeSpan _backfillInterval;
     private readonly AllEventsIndex _index;
     private readonly LogReader _events;
+    private readonly LogReader _indexRows;
     private readonly TagReader _references;
     private readonly IdReader _ids;
 
@@ -24,9 +25,13 @@ internal sealed class AllEventsReader
         (_requests, _backfillInterval) = (requests, backfillInterval);
         _index = new AllEventsIndex(requests, settings, newWriter);
         _events = new LogReader("journal", requests, settings, newWriter);
-        _references = new TagReader(new LogReader(AllEventsIndex.Kind, requests, settings, newWriter), _events, requests, settings);
+        _indexRows = new LogReader(AllEventsIndex.Kind, requests, settings, newWriter);
+        _references = new TagReader(_indexRows, _events, requests, settings);
         _ids = new IdReader(requests, settings);
     }
+
+    /// <summary>The last offset that has been assigned.</summary>
+    public Task<long> EndAsync(CancellationToken cancellationToken) => _indexRows.EndAsync(AllEventsIndex.Id, cancellationToken);
 
     /// <summary>The events that come after an offset.</summary>
     /// <param name="after">The offset of the last event to skip.</param>

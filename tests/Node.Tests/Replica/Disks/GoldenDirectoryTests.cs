@@ -31,6 +31,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("65b98f7")]
     [InlineData("cbccf86")]
     [InlineData("f95b1b7")]
+    [InlineData("e87bdfb")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -77,6 +78,11 @@ public sealed class GoldenDirectoryTests
             case "f95b1b7":
                 await CheckCollectionsAsync(node, "small", 1);
                 await CheckCollectionsAsync(node, "paged", 800);
+                break;
+            case "e87bdfb":
+                foreach (var password in new[] { "secret of root", "golden-root" })
+                    Assert.Equal(HttpStatusCode.OK, (await node.Http.GetAsync("/whoami", TestPolicy.Basic("root", password))).Status);
+                await CheckAllEventsAsync(port);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
@@ -237,6 +243,16 @@ public sealed class GoldenDirectoryTests
         Assert.Equal(
             [("order-7", 1, new ItemAdded("apple")), ("order-7", 2, new ItemAdded("apple"))],
             events.Select(stored => (stored.PersistenceId, stored.SequenceNr, stored.Event)));
+    }
+
+    /// <summary>The first event of order-1 was written without the index, and was backfilled after the event of order-2.</summary>
+    private static async Task CheckAllEventsAsync(int port)
+    {
+        var settings = ConfigurationFactory.ParseString("akka.loglevel = OFF, akka.persistence.journal.akkakv.all-events = on");
+        using var system = ActorSystem.Create("shop", settings.WithFallback(AkkaKvPersistence.ConfigFor($"127.0.0.1:{port}")));
+        var journal = PersistenceQuery.Get(system).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
+        var events = await journal.CurrentAllEvents(Offset.NoOffset()).RunWith(Sink.Seq<EventEnvelope>(), system.Materializer());
+        Assert.Equal([("order-2", 1), ("order-1", 1), ("order-1", 2)], events.Select(stored => (stored.PersistenceId, stored.SequenceNr)));
     }
 
     private static void Extract(string commit, string target, [CallerFilePath] string source = "")

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using AkkaKv.Protocol;
 using Google.Protobuf;
+using Google.Protobuf.Collections;
 using Wire = AkkaKv.Protocol.Wire;
 
 namespace AkkaKv.Node;
@@ -95,7 +96,7 @@ internal static class StreamCodec
         };
     }
 
-    private static ImmutableArray<TokenRange> ReadRanges(IList<ulong> bounds)
+    private static ImmutableArray<TokenRange> ReadRanges(RepeatedField<ulong> bounds)
     {
         if (bounds.Count % 2 != 0 || bounds.Count > 2 * RowStreamRequest.MaximumRanges)
             throw new InvalidDataException($"the request has {bounds.Count} range bounds");
