@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Testing;
 
 namespace AkkaKv.Cli.Tests;
 

@@ -42,7 +42,7 @@ internal sealed class BackupManifestTarget : FuzzTarget
             return false;
         }
 
-        AssertRoundTrip(manifest, ManifestCodec.Encode, bytes => ManifestCodec.Decode(bytes));
+        AssertRoundTrip(manifest, decoded => ManifestCodec.Encode(decoded), bytes => ManifestCodec.Decode(bytes));
         Assert.True(manifest is { Keys: >= 0, KeyBytes: >= 0, StoredBytes: >= 0 });
         // These become parts of paths, which must stay inside the backup target.
         foreach (var name in manifest.Files.Select(file => file.Sha256).Append(manifest.Id).Append(manifest.ParentId ?? manifest.Id))

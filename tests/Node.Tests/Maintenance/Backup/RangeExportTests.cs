@@ -280,28 +280,27 @@ public sealed class RangeExportTests
         Assert.Equal("current", (await backup.UpdateAsync(cluster))["strong/k"]);
     }
 
-    [Fact]
-    public Task Incremental_export_should_find_a_write_whenever_it_is_handed_off_or_an_owner_fails() => AtEveryStepAsync(async (cluster, step) =>
-    {
-        foreach (var isHandoff in new[] { true, false })
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Incremental_export_should_find_a_write_whenever_it_is_handed_off_or_an_owner_fails(bool isHandoff) =>
+        AtEveryStepAsync(async (cluster, step) =>
         {
-            var (other, backup) = (isHandoff ? cluster : new FakeExportSource(), new IncrementalExports(Snapshot));
-            var start = new FakeExportSource();
-            start.Store("k", Bytes(Old), A, B, C);
-            await backup.UpdateAsync(start);
-            other.Store("k", Bytes(Old), A, B);
-            other.Store("k", Bytes(New), C, isHandoff ? D : A);
-            if (isHandoff) other.Down.Add(C);
-            other.BeforeStep(step, () =>
+            var (earlier, backup) = (new FakeExportSource(), new IncrementalExports(Snapshot));
+            earlier.Store("k", Bytes(Old), A, B, C);
+            await backup.UpdateAsync(earlier);
+            cluster.Store("k", Bytes(Old), A, B);
+            cluster.Store("k", Bytes(New), C, isHandoff ? D : A);
+            if (isHandoff) cluster.Down.Add(C);
+            cluster.BeforeStep(step, () =>
             {
-                if (isHandoff) other.Store("k", Bytes(New), B);
-                else other.Down.Add(A);
-                other.Remove("k", D);
+                if (isHandoff) cluster.Store("k", Bytes(New), B);
+                else cluster.Down.Add(A);
+                cluster.Remove("k", D);
             });
 
-            Assert.Equal("new", (await backup.UpdateAsync(other))["k"]);
-        }
-    });
+            Assert.Equal("new", (await backup.UpdateAsync(cluster))["k"]);
+        });
 
     [Fact]
     public Task Incremental_exports_should_equal_a_full_export() => Seeded.RunAsync(150, async seed =>
