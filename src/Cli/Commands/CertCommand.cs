@@ -15,7 +15,7 @@ internal static class CertCommand
     };
 
     private static Command CreateAuthorities(Terminal terminal) => Define(
-        new Command("create-ca", "Create the certificate authorities for nodes and for clients. Existing ones are never replaced."),
+        new Command("create-ca", "Create the certificate authorities. Nodes and clients each have one, which is never replaced."),
         terminal, "3650d", CertificateDirectory.Create,
         (_, manager, lifetime) => manager.CreateAuthoritiesAsync(lifetime ?? CertificateManager.AuthorityLifetime));
 

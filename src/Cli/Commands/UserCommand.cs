@@ -33,7 +33,7 @@ internal static class UserCommand
     {
         var name = NameArgument();
         var command = new Command(
-            "init", "Add a new cluster's first administrator, and enforce access control. Clients that do not log in are then rejected.")
+            "init", "Add the first administrator. This enforces access control, so clients that do not log in are then rejected.")
         {
             name,
         };
