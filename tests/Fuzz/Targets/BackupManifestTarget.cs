@@ -35,18 +35,20 @@ internal sealed class BackupManifestTarget : FuzzTarget
 
     public override bool Run(byte[] input)
     {
-        var isValidFile = TryParse(() => ManifestCodec.Decode(input), out _);
+        var isValidFile = TryParse(() => Decode(input), out _);
         if (!TryParse(() => ManifestCodec.DecodeJson(input.AsSpan(Array.IndexOf(input, (byte)'\n') + 1)), out var manifest))
         {
             Assert.False(isValidFile);
             return false;
         }
 
-        AssertRoundTrip(manifest, decoded => ManifestCodec.Encode(decoded), bytes => ManifestCodec.Decode(bytes));
+        AssertRoundTrip(manifest, decoded => ManifestCodec.Encode(decoded), bytes => Decode(bytes));
         Assert.True(manifest is { Keys: >= 0, KeyBytes: >= 0, StoredBytes: >= 0 });
         // These become parts of paths, which must stay inside the backup target.
         foreach (var name in manifest.Files.Select(file => file.Sha256).Append(manifest.Id).Append(manifest.ParentId ?? manifest.Id))
             Assert.Matches(@"\A[0-9A-Za-z-]+\z", name);
         return true;
     }
+
+    private static BackupManifest Decode(ReadOnlySpan<byte> file) => ManifestCodec.DecodeJson(ManifestCodec.BodyOf(file, out _));
 }

@@ -30,13 +30,6 @@ internal static class ManifestCodec
         return [.. Encoding.ASCII.GetBytes($"{Magic} {version} {StoredFile.Of(body).Sha256}\n"), .. body];
     }
 
-    /// <exception cref="InvalidDataException">The bytes are not a valid, unencrypted manifest.</exception>
-    public static BackupManifest Decode(ReadOnlySpan<byte> bytes)
-    {
-        var body = BodyOf(bytes, out var isEncrypted);
-        return isEncrypted ? throw new InvalidDataException("it is encrypted") : DecodeJson(body);
-    }
-
     /// <summary>Checks the first line, and returns the part after it.</summary>
     /// <exception cref="InvalidDataException">The bytes are not an intact manifest of a supported version.</exception>
     public static ReadOnlySpan<byte> BodyOf(ReadOnlySpan<byte> bytes, out bool isEncrypted)
