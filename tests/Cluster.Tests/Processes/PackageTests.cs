@@ -168,6 +168,9 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
         await Command.RunAsync(folder.Path, "tar", "--extract", "--strip-components=1", "--file", Assert.Single(archives));
         Assert.Equal(["LICENSE", "akkakv"], Directory.GetFiles(folder.Path).Select(Path.GetFileName)
             .Where(name => !name!.EndsWith(".so", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+        Assert.Contains("Apache-2.0", await File.ReadAllTextAsync(folder["licenses/akka/akka.nuspec"]), StringComparison.Ordinal);
+        var runtime = Assert.Single(Directory.GetDirectories(folder["licenses"], "microsoft.netcore.app.runtime.*"));
+        Assert.Contains("MIT", await File.ReadAllTextAsync(Path.Combine(runtime, "LICENSE.TXT")), StringComparison.Ordinal);
     }
 
     /// <summary>Runs a program over installed packages, and returns what it printed. Its first argument is a folder for its data.</summary>
