@@ -2,14 +2,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A projection that consumes the tag's events, stops occasionally, and resumes after its last offset.</summary>
+/// <summary>A projection that consumes events, stops occasionally, and resumes after its last offset.</summary>
+/// <remarks>It reads the index of all events if the settings enable it, and otherwise that of the tag.</remarks>
 internal sealed class TagConsumer
 {
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(50);
 
     private readonly Simulation _simulation;
     private readonly TagModel _model;
-    private readonly TagReader _reader;
+    private readonly Func<TimeSpan?, IAsyncEnumerable<FoundEvent>> _read;
     private readonly List<FoundEvent> _consumed = [];
     private readonly SimTime _time;
     private long _offset;
@@ -23,10 +24,14 @@ internal sealed class TagConsumer
         var requests = new PersistenceRequests(
             new SimStore(simulation), settings, new WriteIdSource(simulation.Chance.Guid()), _time, () =>
                 simulation.Chance.Between(0, 1000) / 1000.0);
-        _reader = new TagReader(
+        var tags = new TagReader(
             new LogReader(TagIndex.Kind, requests, settings, simulation.Chance.Guid),
             new LogReader("journal", requests, settings, simulation.Chance.Guid),
             requests, settings);
+        var all = new AllEventsReader(requests, settings, simulation.Chance.Guid, Timeout.InfiniteTimeSpan);
+        _read = refresh => settings.AllEvents
+            ? all.ReadIndexedAsync(_offset, refresh, CancellationToken.None)
+            : tags.ReadAsync(TagWriter.Tag, _offset, refresh, CancellationToken.None);
         _ = FollowAsync();
     }
 
@@ -56,7 +61,7 @@ internal sealed class TagConsumer
     {
         try
         {
-            await foreach (var found in _reader.ReadAsync(TagWriter.Tag, _offset, refresh, CancellationToken.None).ConfigureAwait(false))
+            await foreach (var found in _read(refresh).ConfigureAwait(false))
             {
                 if (_isClosing && refresh is not null) return true;
                 _consumed.Add(found);

@@ -15,22 +15,29 @@ public sealed class TagIndexTests(ITestOutputHelper output)
 
     [Fact]
     public void Tag_consumers_should_get_each_event_once_in_the_same_order_despite_crashes() =>
-        Seeds.Run(output, "AKKAKV_SEED", DefaultSeeds, (seed, _) => Run(seed), "written", "consumed", "died", "consumer failed", nameof(RequestTimeout));
+        Seeds.Run(output, "AKKAKV_SEED", DefaultSeeds, (seed, _) => Run(seed, Settings), "written", "consumed", "died", "consumer failed", nameof(RequestTimeout));
 
-    private static IReadOnlyDictionary<string, int> Run(int seed) => LogSeeds.InOrder(() =>
+    [Fact]
+    public void Consumers_of_all_events_should_get_each_once_in_the_same_order_although_some_writers_have_no_index() =>
+        Seeds.Run(output, "AKKAKV_SEED", DefaultSeeds, (seed, _) => Run(seed, Settings with { AllEvents = true }), "consumed", "died", "backfill died");
+
+    private static IReadOnlyDictionary<string, int> Run(int seed, PersistenceSettings settings) => LogSeeds.InOrder(() =>
     {
         var simulation = Simulation.WithFaults(seed, nodes: 4);
         var model = new TagModel();
         var faults = new FaultSchedule(simulation);
         faults.Begin();
         string[][] processes = [["a", "b"], ["c", "d", "e"], ["f"]];
-        List<TagWriter> writers = [.. processes.Select(ids => new TagWriter(simulation, model, ids, lives: 5, Settings))];
-        TagConsumer[] consumers = [new(simulation, model, Settings), new(simulation, model, Settings)];
-        Until(writers.ConvertAll(writer => writer.Done), "all writers were done");
+        List<TagWriter> writers = [.. processes.Select(ids => new TagWriter(simulation, model, ids, lives: 5, settings))];
+        TagConsumer[] consumers = [new(simulation, model, settings), new(simulation, model, settings)];
+        List<Backfiller> backfillers =
+            [.. Enumerable.Range(0, settings.AllEvents ? 2 : 0).Select(_ => new Backfiller(simulation, model, [.. processes.SelectMany(ids => ids)], settings))];
+        Until([.. writers.Select(writer => writer.Done), .. backfillers.Select(backfiller => backfiller.RunAsync(lives: 12))], "all writers were done");
         faults.End();
 
         var recovery = RecoverAllAsync(simulation, processes.SelectMany(ids => ids));
         Until([recovery], "all actors were recovered");
+        Until(backfillers.ConvertAll(backfiller => backfiller.FinishAsync()), "all logs were backfilled");
         Until([.. consumers.Select(consumer => consumer.CatchUpAsync())], "the consumers had caught up");
         foreach (var consumer in consumers) model.Compare(consumer.Consumed, recovery.Result);
         return model.Coverage;

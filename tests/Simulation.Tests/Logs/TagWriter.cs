@@ -5,6 +5,7 @@ using Google.Protobuf;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>A process whose persistent actors concurrently write events with one tag. It crashes and restarts.</summary>
+/// <remarks>If the settings enable the index of all events, each restart disables it at random, as a rollback would.</remarks>
 internal sealed class TagWriter
 {
     /// <summary>The tag of all events.</summary>
@@ -42,11 +43,12 @@ internal sealed class TagWriter
     {
         for (; lives > 0; lives--)
         {
+            var settings = _settings with { AllEvents = _settings.AllEvents && _simulation.Chance.Of(0.5) };
             var store = new CrashingStore(new SimStore(_simulation), _simulation.Chance.Between(5, 120));
             var requests = new PersistenceRequests(
-                store, _settings, new WriteIdSource(_simulation.Chance.Guid()) { Time = _time }, _time,
+                store, settings, new WriteIdSource(_simulation.Chance.Guid()) { Time = _time }, _time,
                 () => _simulation.Chance.Between(0, 1000) / 1000.0);
-            var log = new EventLog(requests, _settings, _simulation.Chance.Guid);
+            var log = new EventLog(requests, settings, _simulation.Chance.Guid);
             var actors = Task.WhenAll(_ids.Select(id => ActAsync(log, id, () => !store.Death.IsCompleted)));
             if (await Task.WhenAny(actors, store.Death).ConfigureAwait(false) == actors) await actors.ConfigureAwait(false);
             else _model.Cover("died");

@@ -44,7 +44,7 @@ internal sealed class AllEventsReader
         if (refresh is null) await BackfillAsync(cancellationToken).ConfigureAwait(false);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var backfills = refresh is null ? Task.CompletedTask : KeepBackfillingAsync(stop);
-        var events = IndexedAsync(after, refresh, stop.Token).GetAsyncEnumerator(stop.Token);
+        var events = ReadIndexedAsync(after, refresh, stop.Token).GetAsyncEnumerator(stop.Token);
         try
         {
             while (await MoveNextAsync().ConfigureAwait(false)) yield return events.Current;
@@ -71,29 +71,8 @@ internal sealed class AllEventsReader
         }
     }
 
-    /// <summary>Backfills periodically. A failure cancels the query, which would otherwise be incomplete.</summary>
-    private async Task KeepBackfillingAsync(CancellationTokenSource stop)
-    {
-        try
-        {
-            while (true)
-            {
-                await BackfillAsync(stop.Token).ConfigureAwait(false);
-                await _requests.WaitAsync(_backfillInterval, stop.Token).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            await stop.CancelAsync().ConfigureAwait(false);
-        }
-    }
-
-    private Task BackfillAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
-        _ids.ReadAsync(null, cancellationToken),
-        new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellationToken },
-        (id, token) => new ValueTask(_index.BackfillAsync(id, token)));
-
-    private async IAsyncEnumerable<FoundEvent> IndexedAsync(
+    /// <summary>Like <see cref="ReadAsync"/>, but does not backfill.</summary>
+    public async IAsyncEnumerable<FoundEvent> ReadIndexedAsync(
         long after, TimeSpan? refresh, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var references = _references.ResolveAsync(AllEventsIndex.Id, after, refresh, cancellationToken);
@@ -117,4 +96,26 @@ internal sealed class AllEventsReader
             }
         }
     }
+
+    /// <summary>Backfills periodically. A failure cancels the query, which would otherwise be incomplete.</summary>
+    private async Task KeepBackfillingAsync(CancellationTokenSource stop)
+    {
+        try
+        {
+            while (true)
+            {
+                await BackfillAsync(stop.Token).ConfigureAwait(false);
+                await _requests.WaitAsync(_backfillInterval, stop.Token).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private Task BackfillAsync(CancellationToken cancellationToken) => Parallel.ForEachAsync(
+        _ids.ReadAsync(null, cancellationToken),
+        new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellationToken },
+        (id, token) => new ValueTask(_index.BackfillAsync(id, token)));
 }
