@@ -93,6 +93,12 @@ public interface IStorageEngine : IAsyncDisposable
     IEnumerable<StorageRow> ScanNewest(IReadOnlyList<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)> ranges, int runs) =>
         ranges.SelectMany(range => Scan(range.From, range.Until));
 
+    /// <summary>
+    /// Like <see cref="ScanNewest"/> for one narrow, bounded range, but returns only the first row of the newest memtable or run that has
+    /// any in it; null if none has. The default implementation returns the first row of a scan.
+    /// </summary>
+    StorageRow? FindNewest(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => Scan(from, until).Cast<StorageRow?>().FirstOrDefault();
+
     /// <summary>Takes a point-in-time snapshot that serves any number of reads until it is disposed.</summary>
     ISnapshot TakeSnapshot();
 

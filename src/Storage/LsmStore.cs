@@ -244,6 +244,9 @@ public sealed class LsmStore : IStorageEngine
     }
 
     /// <inheritdoc/>
+    public StorageRow? FindNewest(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => _reader.FindNewest(from, until);
+
+    /// <inheritdoc/>
     public ISnapshot TakeSnapshot() => _reader.TakeSnapshot();
 
     /// <inheritdoc/>

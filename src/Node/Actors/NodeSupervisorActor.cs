@@ -75,7 +75,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         path.Stores = [.. Enumerable.Range(0, disk.Stores.Length).Select(index => Context.ActorOf(
             StorageActor.Props(
                     disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.AppliedRing, CreateHintStore(), disk.Gate,
-                    disk.KeyIndexes, disk.Memory.RowCacheBytes, path.Replicas[index], changeLog, disk.Metadata, disk.TransactionRows)
+                    disk.KeyIndexes, disk.Memory.RowCacheBytes, path.Replicas[index], changeLog, disk.Metadata, disk.TransactionRows,
+                    disk.LastChanges)
                 .WithDispatcher(LoopOf(index)),
             $"store-{index}"))];
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(

@@ -52,6 +52,9 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// <summary>The leaves of each store's Merkle tree; empty if <c>akkakv.repair.enabled</c> is off.</summary>
     public ImmutableArray<LeafTable> Leaves { get; private init; } = [];
 
+    /// <summary>The last change of each leaf since the node started; null if the node does not keep them.</summary>
+    public LastChanges? LastChanges { get; private init; }
+
     /// <summary>The key index of each store.</summary>
     public ImmutableArray<KeyIndex> KeyIndexes { get; private set; } = [];
 
@@ -175,6 +178,7 @@ internal sealed class NodeDisk : IAsyncDisposable
                 Memory = budget,
                 Cache = cache,
                 Leaves = [.. leaves],
+                LastChanges = budget.KeepsLastChanges ? new LastChanges(leaves[0].Shape) : null,
             };
             disk.StartKeyIndexes([.. keyIndexes.OfType<KeyIndex>()]);
             return disk;

@@ -83,7 +83,22 @@ internal sealed class ReadView
     public RowIterator IterateNewest(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, int runs) =>
         Iterate(from, until, skipCorrupt: false, runs);
 
+    /// <summary>A separate iterator for each memtable and run that overlaps the range, newest first. None reads before its seek.</summary>
+    public List<RowIterator> IterateEach(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
+    {
+        var sources = SourcesOf(from, until, skipCorrupt: false, int.MaxValue);
+        for (var at = 0; at < sources.Count; at++)
+            sources[at] = WithDrops(sources[at], from, until);
+        return sources;
+    }
+
     private RowIterator Iterate(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, bool skipCorrupt, int runs = int.MaxValue)
+    {
+        var sources = SourcesOf(from, until, skipCorrupt, runs);
+        return WithDrops(sources is [var only] ? only : new MergingIterator(sources), from, until);
+    }
+
+    private List<RowIterator> SourcesOf(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, bool skipCorrupt, int runs)
     {
         var sources = new List<RowIterator> { Open.Iterate() };
         foreach (var memtable in Immutable)
@@ -94,9 +109,11 @@ internal sealed class ReadView
                 sources.Add(new LevelIterator(tables, Levels.Drops, skipCorrupt: skipCorrupt));
         }
 
-        var rows = sources is [var only] ? only : new MergingIterator(sources);
-        return Levels.Drops.Within(from, until) is { All.IsEmpty: false } drops ? new RangeDropIterator(rows, drops) : rows;
+        return sources;
     }
+
+    private RowIterator WithDrops(RowIterator rows, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>
+        Levels.Drops.Within(from, until) is { All.IsEmpty: false } drops ? new RangeDropIterator(rows, drops) : rows;
 
     /// <summary>Whether range drops hide all rows of the tables in a range, so that a scan of a dropped range need not read them.</summary>
     private bool AreDropped(ImmutableArray<Table> tables, ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>

@@ -93,22 +93,36 @@ internal sealed class StoreReader(VersionSet versions)
         try
         {
             rows.Seek(ranges[0].From.Span);
-            byte[] key = [];
             foreach (var (from, until) in ranges)
             {
                 if (rows.IsValid && rows.Key.SequenceCompareTo(from.Span) < 0) rows.Seek(from.Span);
-                for (; rows.IsValid && rows.Key.SequenceCompareTo(until.Span) < 0; rows.MoveNext())
-                {
-                    if (rows.Sequence > snapshot.Sequence || rows.Key.SequenceEqual(key)) continue;
-                    key = rows.Key.ToArray();
-                    yield return new StorageRow(key, rows.Kind == RowKind.Put ? rows.Value.ToArray() : []);
-                }
+                foreach (var row in NewestRows(rows, until, snapshot.Sequence)) yield return row;
             }
         }
         finally
         {
             rows.Close();
         }
+    }
+
+    public StorageRow? FindNewest(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    {
+        using var snapshot = TakeSnapshot();
+        foreach (var rows in snapshot.View.IterateEach(from.Span, until.Span))
+        {
+            try
+            {
+                rows.Seek(from.Span);
+                // Looking for a second row could read another block.
+                foreach (var first in NewestRows(rows, until, snapshot.Sequence)) return first;
+            }
+            finally
+            {
+                rows.Close();
+            }
+        }
+
+        return null;
     }
 
     public IReadOnlyList<DamagedRange> DamagedRanges()
@@ -146,6 +160,18 @@ internal sealed class StoreReader(VersionSet versions)
         finally
         {
             lease.Release();
+        }
+    }
+
+    /// <summary>Copies each key's newest visible row, from the iterator's position on. A deletion has an empty value.</summary>
+    private static IEnumerable<StorageRow> NewestRows(RowIterator rows, ReadOnlyMemory<byte> until, ulong snapshot)
+    {
+        byte[] key = [];
+        for (; rows.IsValid && rows.Key.SequenceCompareTo(until.Span) < 0; rows.MoveNext())
+        {
+            if (rows.Sequence > snapshot || rows.Key.SequenceEqual(key)) continue;
+            key = rows.Key.ToArray();
+            yield return new StorageRow(key, rows.Kind == RowKind.Put ? rows.Value.ToArray() : []);
         }
     }
 

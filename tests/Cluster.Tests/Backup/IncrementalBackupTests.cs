@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using AkkaKv.Cluster.Tests;
 using AkkaKv.Protocol;
 
@@ -29,7 +30,7 @@ public sealed class IncrementalBackupTests : IDisposable
 
         await cluster.PutAsync(("k/4", "compacted"), ("s/3", "compacted"));
         foreach (var key in new[] { "k/5", "s/6" }) await cluster.SendAsync<Deleted>(new Delete(key));
-        await Eventually.HoldsAsync(TimeSpan.FromMinutes(2), async () => (await cluster.RunAsync("compact")).ExitCode == ExitCode.Success, "the keys are purged");
+        await PurgeAsync(cluster);
         var good = await BackUpAsync(cluster);
         Assert.InRange(await BytesReadAsync(cluster) - readByFull, 1, readByFull / 8);
 
@@ -46,6 +47,30 @@ public sealed class IncrementalBackupTests : IDisposable
         await cluster.PutAsync(("k/11", "while a node is down"), ("s/15", "while a node is down"));
         await BackUpAsync(cluster);
     }
+
+    [Fact]
+    public async Task Backup_after_a_compaction_should_not_read_the_other_keys_of_a_changed_leaf()
+    {
+        const int ValueBytes = 1_000, Overwritten = 10;
+        await using var cluster = await InProcessCluster.StartAsync(3, $"{Settings}, repair.leaves = 65536, memory = 1GiB");
+        var random = new Random(1);
+        // All keys are in one partition, so that its leaves are as full as those of a large data set.
+        var keys = Enumerable.Range(0, int.MaxValue).Select(number => $"k/{number}")
+            .Where(key => Token.Of(Encoding.UTF8.GetBytes(key)).Value >> 60 == 5).Take(3_000).ToList();
+        foreach (var chunk in keys.Chunk(300)) await cluster.PutAsync([.. chunk.Select(key => (key, random.GetHexString(ValueBytes)))]);
+        await BackUpAsync(cluster, isIncremental: false);
+        var readByFull = await BytesReadAsync(cluster);
+
+        await cluster.PutAsync([.. keys[..Overwritten].Select(key => (key, random.GetHexString(ValueBytes)))]);
+        foreach (var key in keys[^10..]) await cluster.SendAsync<Deleted>(new Delete(key));
+        await PurgeAsync(cluster);
+        await BackUpAsync(cluster);
+
+        Assert.InRange(await BytesReadAsync(cluster) - readByFull, Overwritten * ValueBytes, (Overwritten + 3) * ValueBytes);
+    }
+
+    private static Task PurgeAsync(InProcessCluster cluster) => Eventually.HoldsAsync(
+        TimeSpan.FromMinutes(2), async () => (await cluster.RunAsync("compact")).ExitCode == ExitCode.Success, "the keys are purged");
 
     private static async Task<long> BytesReadAsync(InProcessCluster cluster)
     {

@@ -26,4 +26,26 @@ public sealed class NewestScanTests
         Assert.Equal(expected, string.Join(' ', rows.Select(row => $"{Rows.Text(row.Key)}={Rows.Text(row.Value)}")));
         Assert.Empty(store.ScanNewest([], runs));
     }
+
+    [Theory]
+    [InlineData("a", "b", "a=1")]
+    [InlineData("a", "d", "b=")]
+    [InlineData("c", "d", "c=2")]
+    [InlineData("a", "z", "d=3")]
+    [InlineData("e", "z", null)]
+    public async Task Search_should_stop_at_the_newest_source_with_a_row_in_the_range(string from, string until, string? expected)
+    {
+        await using var store = Rows.Open(new FaultInjectionFileSystem());
+        foreach (var key in "abcd") await store.PutAsync($"{key}", "1");
+        await store.FlushAsync();
+        await store.DeleteAsync("b");
+        await store.PutAsync("c", "2");
+        await store.FlushAsync();
+        await store.PutAsync("d", "overwritten");
+        await store.PutAsync("d", "3");
+
+        var found = store.FindNewest(Rows.Bytes(from), Rows.Bytes(until));
+
+        Assert.Equal(expected, found is { } row ? $"{Rows.Text(row.Key)}={Rows.Text(row.Value)}" : null);
+    }
 }

@@ -62,11 +62,12 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="changes">Receives the changed keys, for watchers; may be null.</param>
     /// <param name="metadata">Writes purge numbers and dot epochs; null to create a writer for this store.</param>
     /// <param name="transactionRows">Receives the keys that hold intents or before-images; may be null.</param>
+    /// <param name="lastChanges">Receives the changed tokens, for incremental backups; may be null.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
         int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null,
-        TransactionRows? transactionRows = null)
+        TransactionRows? transactionRows = null, LastChanges? lastChanges = null)
     {
         _stores = stores;
         _keyIndexes = keyIndexes.IsDefault ? [] : keyIndexes;
@@ -87,6 +88,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
             Gate = gate,
             Changes = changes,
             TransactionRows = transactionRows,
+            LastChanges = lastChanges,
             OnRingApplied = taken is null ? null : epoch => taken.Note(index, epoch),
         };
     }
@@ -118,10 +120,10 @@ internal sealed class StorageActor : ActorBase, IStorePort
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
         int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null,
-        TransactionRows? transactionRows = null) =>
+        TransactionRows? transactionRows = null, LastChanges? lastChanges = null) =>
         Akka.Actor.Props.Create(() => new StorageActor(
             stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes, metadata,
-            transactionRows));
+            transactionRows, lastChanges));
 
     /// <inheritdoc/>
     protected override void PreStart() => _published?.Value = _replica;

@@ -32,7 +32,8 @@ internal sealed record MemoryBudget
         HeapBytes = Math.Min((32 * MiB) + (TotalBytes / 8), 2048 * MiB);
 
         // Each store copies its leaves to save them.
-        LeafBytes = repair.IsEnabled ? (2L * sizeof(ulong) * stores) << repair.LeafBits : 0;
+        KeepsLastChanges = repair.IsEnabled && TotalBytes >= 1024 * MiB;
+        LeafBytes = repair.IsEnabled ? (((2L * stores) + (KeepsLastChanges ? 1 : 0)) * sizeof(ulong)) << repair.LeafBits : 0;
         var storage = TotalBytes - RuntimeBytes - HeapBytes - LeafBytes;
         var perStore = storage * 2 / 3 / stores;
         MemtablesPerStore = perStore >= 3 * (settings.MemtableBytes ?? FullMemtableBytes) ? 3 : 2;
@@ -63,6 +64,9 @@ internal sealed record MemoryBudget
     public long PromiseCacheBytes => Math.Min(HeapBytes / 8, PromiseCacheLimitBytes);
 
     public long LeafBytes { get; }
+
+    /// <summary>True if the node remembers the last change of each leaf. In a small budget, the memtables need that memory more.</summary>
+    public bool KeepsLastChanges { get; }
 
     /// <summary>The active memtable and those that may wait to be flushed. With only two, each flush slows fast writers.</summary>
     public int MemtablesPerStore { get; }

@@ -37,6 +37,8 @@ internal sealed class ChangeSearch
     /// <summary>True if every owner has sent its hashes, and some of them are not explained yet.</summary>
     public bool NeedsRows => !Unsettled.IsEmpty && _replies.Values.All(_supposed.IsAnswer);
 
+    public bool ComparesLeaves => _supposed.AreLeaves;
+
     public TreeQuery? QueryFor(RepairRange partition) => _supposed.QueryFor(partition);
 
     public ReplicaReply? ReplyOf(ReplicaId owner) => _replies[owner];
@@ -71,11 +73,8 @@ internal sealed class ChangeSearch
     }
 
     /// <summary>The nodes of an owner that holds these rows and the unchanged ones, to compare with <see cref="ReplyOf"/>.</summary>
-    public RangeHashes HashesWith(IEnumerable<ReplicaRow> rows)
-    {
-        var unchanged = Unchanged();
-        return HashesOf(_known.Where((_, index) => unchanged[index]), rows);
-    }
+    public RangeHashes HashesWith(bool[] unchanged, IEnumerable<ReplicaRow> rows) =>
+        HashesOf(_known.Where((_, index) => unchanged[index]), rows);
 
     private RangeHashes Suppose() =>
         HashesOf(_known.Where(state => !_recent.ContainsKey(new Token(state.Token))), _recent.Values.SelectMany(rows => rows));

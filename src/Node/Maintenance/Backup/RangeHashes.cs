@@ -51,6 +51,8 @@ internal sealed class RangeHashes
         ArrayPool<ulong>.Shared.Return(rented);
     }
 
+    public bool AreLeaves => _level == 0;
+
     public static (Token Token, ulong Hash) HashOf(ReplicaRow row) =>
         (RowKey.TokenOf(row.RowKey.Span), RecordHashReader.Hash(row.Record, RowKey.KeyOf(row.RowKey).Span));
 

@@ -25,8 +25,11 @@ internal sealed class RangeRead
     private const int PageRows = 1024;
     private const int ComparedNodes = 1024;
 
-    /// <summary>The number of runs in which each round looks for changes. The first reads only the memtables.</summary>
-    private static readonly int[] SearchDepths = [0, 1, 2, 4, 8];
+    /// <summary>
+    /// The number of runs in which each round looks for changes. The first reads only the memtables, and the second only the last change of
+    /// each leaf, wherever it is.
+    /// </summary>
+    private static readonly int?[] SearchDepths = [0, null, 1, 2, 4, 8];
 
     private readonly IExportSource _source;
     private readonly TokenState[] _known;
@@ -107,7 +110,8 @@ internal sealed class RangeRead
 
         if (remaining.All(_unreadable.ContainsKey)) return primary;
         var rows = primary[0].Rows;
-        var hashes = search?.HashesWith(rows) ?? new RangeHashes(_source.Shape, Range, ComparedNodes, rows.Select(RangeHashes.HashOf));
+        var hashes = search?.HashesWith(Unchanged, rows)
+            ?? new RangeHashes(_source.Shape, Range, ComparedNodes, rows.Select(RangeHashes.HashOf));
         var compared = await ReadEachAsync(remaining, async owner =>
         {
             // A newer response could differ in a settled node, of which the first owner's rows have not been read.
@@ -143,10 +147,11 @@ internal sealed class RangeRead
     private async Task FindRecentAsync(ChangeSearch search, ReplicaId owner, CancellationToken cancellation)
     {
         long budget = _limitBytes;
-        foreach (var depth in SearchDepths.TakeWhile(_ => search.NeedsRows))
+        // A node above the leaves also covers unchanged leaves, whose last changes are old.
+        foreach (var depth in SearchDepths.Where(depth => depth is not null || search.ComparesLeaves).TakeWhile(_ => search.NeedsRows))
         {
             var (rows, wanted) = (new List<ReplicaRow>(), new RangeCursor(search.Unsettled));
-            var request = RequestFor(search.Unsettled) with { NewestRuns = depth };
+            var request = RequestFor(search.Unsettled) with { NewestRuns = depth, WantsLastChanges = depth is null };
             await foreach (var frame in _source.ReadAsync(owner, request, cancellation).ConfigureAwait(false))
             {
                 // A node of an earlier release sends all rows.

@@ -131,6 +131,15 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         }
     }
 
+    /// <summary>Records the rows that the round has written or removed.</summary>
+    public void Update(LastChanges changes)
+    {
+        foreach (var row in CollectionsMarshal.AsSpan(_rowPool)[.._rows.Count])
+        {
+            if (row.IsChanged) changes.Note(row.Id.Token, isRemoved: !row.Exists);
+        }
+    }
+
     /// <summary>The keys whose values the round has changed, with the hashes of their records.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Key, ulong Hash)> Changes()
     {

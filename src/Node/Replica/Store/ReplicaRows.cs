@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
@@ -16,13 +17,20 @@ internal interface IReplicaRows
     IEnumerable<StorageRow> ScanNewest(IReadOnlyList<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)> ranges, int runs) =>
         ranges.SelectMany(range => Scan(range.From, range.Until));
 
+    /// <summary>
+    /// Guesses the rows that changed last in each Merkle tree leaf of a range (<see cref="LastChanges"/>). A removal has an empty value,
+    /// and its key may be only the token.
+    /// </summary>
+    IEnumerable<StorageRow> ScanLastChanges(TokenRange range) => [];
+
     /// <summary>The row's value; null if the row does not exist.</summary>
     ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey);
 }
 
 /// <summary>The rows of a node's stores.</summary>
 /// <param name="stores">The node's stores. A token's low bits select one.</param>
-internal sealed class StoreRows(ImmutableArray<IStorageEngine> stores) : IReplicaRows
+/// <param name="lastChanges">The stores' last changes; null if they are not known.</param>
+internal sealed class StoreRows(ImmutableArray<IStorageEngine> stores, LastChanges? lastChanges = null) : IReplicaRows
 {
     /// <inheritdoc/>
     public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => StoreScan.Of(stores, from, until);
@@ -36,6 +44,17 @@ internal sealed class StoreRows(ImmutableArray<IStorageEngine> stores) : IReplic
         StoreScan.Of(stores, store => store.ScanNewest(ranges, runs));
 
     /// <inheritdoc/>
-    public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey) =>
-        stores[StoreIndex.Of(RowKey.TokenOf(rowKey.Span), stores.Length)].Get(rowKey.Span);
+    public IEnumerable<StorageRow> ScanLastChanges(TokenRange range)
+    {
+        foreach (var (token, isRemoved) in lastChanges?.In(range) ?? [])
+        {
+            if (isRemoved) yield return new StorageRow(RowKey.First(token), default);
+            else if (StoreOf(token).FindNewest(RowKey.First(token), RowKey.EndOf(token)) is { } row) yield return row;
+        }
+    }
+
+    /// <inheritdoc/>
+    public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey) => StoreOf(RowKey.TokenOf(rowKey.Span)).Get(rowKey.Span);
+
+    private IStorageEngine StoreOf(Token token) => stores[StoreIndex.Of(token, stores.Length)];
 }

@@ -124,6 +124,8 @@ internal sealed class StoreReplica
         init => _writer.TransactionRows = value;
     }
 
+    public LastChanges? LastChanges { get; init; }
+
     /// <summary>Rejects requests that the disk's state does not allow; null to allow all.</summary>
     public ReplicaGate? Gate { get; init; }
 
@@ -217,6 +219,7 @@ internal sealed class StoreReplica
         _reads.Committing = null;
         CheckCache();
         _current.Update(_cache);
+        if (LastChanges is not null) _current.Update(LastChanges);
         if (Changes is { IsActive: true } changes) changes.Publish(_current.Changes());
         _current.End(_port, refusal);
         // The next round builds on rows from the failed batch, which may be missing from the commit log.

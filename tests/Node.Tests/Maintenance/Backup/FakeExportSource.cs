@@ -14,6 +14,7 @@ internal sealed class FakeExportSource : IExportSource
 
     /// <summary>For each member's rows, including removed ones, the number of flushes before their last change.</summary>
     private readonly Dictionary<(ReplicaId Member, string Key), int> _changedAt = [];
+    private readonly Dictionary<ReplicaId, LastChanges> _lastChanges = [];
     private int _flushes;
 
     public FakeExportSource(Func<RingDocument, RingDocument>? change = null)
@@ -24,7 +25,11 @@ internal sealed class FakeExportSource : IExportSource
             Partitions = [new Partition([0, 1, 2], ChangedInEpoch: 1)],
         };
         Ring = new Ring(change?.Invoke(document) ?? document);
-        foreach (var member in Ring.Members) _rows[member.ReplicaId] = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
+        foreach (var member in Ring.Members)
+        {
+            _rows[member.ReplicaId] = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
+            _lastChanges[member.ReplicaId] = new LastChanges(Shape);
+        }
     }
 
     /// <summary>The owners of all keys.</summary>
@@ -72,6 +77,7 @@ internal sealed class FakeExportSource : IExportSource
     {
         foreach (var member in members)
             (_rows[member][RowKey.Of(Encoding.UTF8.GetBytes(key))], _changedAt[(member, key)]) = (record, _flushes);
+        NoteLastChange(key, isRemoved: false, members);
     }
 
     public void Remove(string key, params ReplicaId[] members)
@@ -80,6 +86,14 @@ internal sealed class FakeExportSource : IExportSource
         {
             if (_rows[member].Remove(RowKey.Of(Encoding.UTF8.GetBytes(key)))) _changedAt[(member, key)] = _flushes;
         }
+
+        NoteLastChange(key, isRemoved: true, members);
+    }
+
+    /// <summary>Makes the members report a key as the last change of its leaf, whether or not that is true.</summary>
+    public void NoteLastChange(string key, bool isRemoved, params ReplicaId[] members)
+    {
+        foreach (var member in members) _lastChanges[member].Note(Token.Of(Encoding.UTF8.GetBytes(key)), isRemoved);
     }
 
     /// <summary>Moves all rows into older runs.</summary>
@@ -94,6 +108,7 @@ internal sealed class FakeExportSource : IExportSource
         if (Step(source, isGated: request.FenceEpoch is not null) is { } refusal) throw new RefusalException(refusal);
         var rows = request.Filter == RowFilter.None ? [] : Scan(source, request.Bounds.From, request.Bounds.Until);
         if (!IsEarlierRelease && request.NewestRuns is { } runs) rows = Newest(source, runs);
+        if (!IsEarlierRelease && request.WantsLastChanges) rows = [.. request.Tokens.SelectMany(range => LastChangesOf(source, range))];
         if (!IsEarlierRelease) rows.RemoveAll(row => !request.Tokens.Any(range => range.Contains(RowKey.TokenOf(row.RowKey.Span))));
         foreach (var frame in rows.Chunk(3))
         {
@@ -138,6 +153,11 @@ internal sealed class FakeExportSource : IExportSource
             .Order(_rows[member].Comparer)
             .Select(rowKey => new ReplicaRow(rowKey, _rows[member].GetValueOrDefault(rowKey))),
     ];
+
+    private IEnumerable<ReplicaRow> LastChangesOf(ReplicaId member, TokenRange range) => _lastChanges[member].In(range).SelectMany(change =>
+        change.IsRemoved
+            ? [new ReplicaRow(RowKey.First(change.Token), default)]
+            : Scan(member, RowKey.First(change.Token), RowKey.EndOf(change.Token)));
 
     private TreeHashes Hashes(ReplicaId member, TreeQuery query)
     {

@@ -240,10 +240,11 @@ public sealed class RangeExportTests
     });
 
     [Theory]
-    [InlineData(0, 3, 3)]
-    [InlineData(3, 3, 3)]
-    [InlineData(20, 2, 20)]
-    public async Task Incremental_export_should_read_only_the_changes(int flushes, int fewestRows, int mostRows)
+    [InlineData(0, true, 3, 3)]
+    [InlineData(20, true, 3, 3)]
+    [InlineData(3, false, 4, 6)]
+    [InlineData(20, false, 4, 20)]
+    public async Task Incremental_export_should_read_only_the_changes(int flushes, bool areLastChangesRight, int fewestRows, int mostRows)
     {
         var (cluster, backup) = (new FakeExportSource(), new IncrementalExports(Snapshot));
         for (var key = 0; key < 500; key++) cluster.Store($"k{key}", Bytes(key % 10 == 9 ? Deleted : Old), A, B, C);
@@ -258,6 +259,7 @@ public sealed class RangeExportTests
         cluster.Store("k2", Bytes(Deleted), A, B, C);
         cluster.Remove("k3", A, B, C);
         cluster.Flush(flushes);
+        if (!areLastChangesRight) cluster.NoteLastChange("k1", isRemoved: true, A);
 
         var rows = await backup.UpdateAsync(cluster);
 
@@ -308,7 +310,7 @@ public sealed class RangeExportTests
         var (random, backup) = (new Random(seed), new IncrementalExports(Snapshot));
         var cluster = new FakeExportSource { Chosen = new Register { IsDeleted = false, Value = "decided"u8.ToArray(), Revision = 7 } };
         Record[] versions = [Old, New, Deleted, Write(Old, C, "other")];
-        var keys = random.Next(1, 300);
+        var keys = random.Next(1, 600);
         for (var key = 0; key < keys; key++) cluster.Store($"k{key}", Bytes(Old), A, B, C);
         for (var round = 0; round < 6; round++)
         {
@@ -319,6 +321,7 @@ public sealed class RangeExportTests
                 ReplicaId[] members = random.Next(2) == 0 ? [A, B, C] : [.. new[] { A, B, C, D, E }.Where(_ => random.Next(3) == 0)];
                 if (random.Next(4) == 0) cluster.Remove(key, members);
                 else cluster.Store(key, isStrong ? Accepted((ulong)version + 1, $"round {version}") : Bytes(versions[version]), members);
+                if (random.Next(4) == 0) cluster.NoteLastChange(key, isRemoved: random.Next(2) == 0, A, B, C);
                 cluster.Flush(random.Next(8) / 6);
             }
 

@@ -67,6 +67,24 @@ public sealed class RowStreamTests : IDisposable
     }
 
     [Fact]
+    public async Task Stream_of_last_changes_should_deliver_each_removal_once()
+    {
+        var tokens = _rows.Keys.ConvertAll(key => RowKey.TokenOf(Convert.FromHexString(key)));
+        var request = Everything with
+        {
+            Tokens = [new(tokens[5], tokens[7]), new(tokens[20], tokens[21])],
+            After = RowKey.First(tokens[5]),
+            Until = RowKey.First(tokens[21]),
+            WantsLastChanges = true,
+        };
+
+        var rows = await _client.ReadAsync(Source, request, default)
+            .SelectMany(frame => frame.Rows.Select(row => (RowKey.TokenOf(row.RowKey.Span), row.Record.Length))).ToListAsync();
+
+        Assert.Equal([(tokens[6], 0), (tokens[7], 0), (tokens[20], 0)], rows);
+    }
+
+    [Fact]
     public async Task Source_should_charge_its_reads_to_the_class_of_the_request()
     {
         _check = () =>
@@ -206,6 +224,10 @@ public sealed class RowStreamTests : IDisposable
             Scans++;
             return [.. _rows.Values.Where(row => row.Key.Span.SequenceCompareTo(from.Span) >= 0 && row.Key.Span.SequenceCompareTo(until.Span) < 0)];
         }
+
+        /// <summary>Reports every token as removed.</summary>
+        public IEnumerable<StorageRow> ScanLastChanges(TokenRange range) =>
+            Scan(RowKey.First(range.First), RowKey.EndOf(range.Last)).Select(row => new StorageRow(row.Key[..RowKey.TokenBytes], default));
 
         public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey) => _rows[Convert.ToHexString(rowKey.Span)].Value;
     }

@@ -70,6 +70,13 @@ internal static class FrameScan
         IReplicaRows rows, RowStreamRequest request, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
         if (request.Tokens.IsEmpty) return rows.ScanTransient(from, until);
+        if (request.WantsLastChanges)
+        {
+            return request.Tokens.Where(tokens => IsBefore(from, RowKey.EndOf(tokens.Last)) && IsBefore(RowKey.First(tokens.First), until))
+                .SelectMany(rows.ScanLastChanges)
+                .Where(row => !IsBefore(row.Key, from) && IsBefore(row.Key, until));
+        }
+
         var ranges = new List<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until)>();
         foreach (var tokens in request.Tokens)
         {
@@ -87,7 +94,7 @@ internal static class FrameScan
 
     /// <summary>A record that is too large to send does not block a move. The old owner keeps the partition because of it.</summary>
     private static bool IsSent(RowStreamRequest request, ReadOnlyMemory<byte> rowKey, ReadOnlyMemory<byte> record) =>
-        RowKey.IsRecord(rowKey.Span)
+        (RowKey.IsRecord(rowKey.Span) || (request.WantsLastChanges && record.IsEmpty))
         && (request.Filter == RowFilter.All || RegisterCodec.IsRegister(record))
         && (request.FenceEpoch is null || record.Length <= LaneInbox.MaximumMergedBytes);
 }

@@ -24,7 +24,7 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
         NodeContext node, NodeDisk disk, PeerTable peers, BackgroundScheduler scheduler, NodeRepair repair, SendToReplica send)
     {
         (_node, _disk, _peers, _repair, _send) = (node, disk, peers, repair, send);
-        var rows = new StoreRows(disk.Stores);
+        var rows = new StoreRows(disk.Stores, disk.LastChanges);
         _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace, node.Time);
         Server = new StreamServer(rows, disk.Directory.Purges, peers.Sessions, RefusalOf, bytes => node.Meters.StreamedBytes.Add(bytes))
         {

@@ -45,6 +45,11 @@ internal sealed record RowStreamRequest(RepairRange Partition)
     /// </summary>
     public int? NewestRuns { get; init; }
 
+    /// <summary>
+    /// If true, together with <see cref="Tokens"/>, only <see cref="IReplicaRows.ScanLastChanges"/> is read. Earlier releases ignore it.
+    /// </summary>
+    public bool WantsLastChanges { get; init; }
+
     /// <summary>The share of each side's time that the stream uses.</summary>
     public WorkClass Work { get; init; }
 

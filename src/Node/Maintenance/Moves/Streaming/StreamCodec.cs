@@ -89,6 +89,7 @@ internal static class StreamCodec
             Filter = (RowFilter)wire.Filter,
             Tokens = ReadRanges(wire.TokenRanges),
             NewestRuns = wire.HasNewestRuns ? (int)Math.Min(wire.NewestRuns, int.MaxValue) : null,
+            WantsLastChanges = wire.LastChanges,
             Work = Enum.IsDefined((WorkClass)wire.WorkClass) ? (WorkClass)wire.WorkClass : WorkClass.Move,
             FenceEpoch = wire.HasFenceEpoch ? (long)wire.FenceEpoch : null,
             PurgeNumber = wire.PurgeNumber,
@@ -153,6 +154,7 @@ internal static class StreamCodec
             WorkClass = (uint)request.Work,
             PurgeNumber = request.PurgeNumber,
             FrameBytes = (uint)request.FrameBytes,
+            LastChanges = request.WantsLastChanges,
         };
         foreach (var (first, last) in request.Tokens) wire.TokenRanges.Add([first.Value, last.Value]);
         if (request.NewestRuns is { } runs) wire.NewestRuns = (uint)runs;
