@@ -4,8 +4,8 @@ namespace AkkaKv.Node;
 
 /// <summary>Remembers which token changed last in each Merkle tree leaf, so that an incremental backup need not read the leaf.</summary>
 /// <remarks>
-/// An entry is only a guess, which the reader confirms against the leaf's hash. Entries are therefore not stored, and ingestions and range
-/// drops do not update them. Thread-safe: all stores of a node share one instance.
+/// An entry is only a guess, which the reader confirms against the leaf's hash. Entries therefore exist only in memory, and ingestions and
+/// range drops do not update them. Thread-safe: all stores of a node share one instance.
 /// </remarks>
 internal sealed class LastChanges(LeafShape shape)
 {
