@@ -1,6 +1,5 @@
 using System.Globalization;
 using Aspire.Hosting.ApplicationModel;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Aspire.Hosting;
 
@@ -42,16 +41,15 @@ public static class AkkaKvBuilderExtensions
 
         var firstHttp = httpPort ?? PortRanges.FindFree(nodes);
         var firstRemote = remotePort ?? PortRanges.FindFree(nodes);
-        builder.Services.AddKeyedSingleton<TemporaryData>(resource);
         var cluster = builder.AddResource(resource)
             .WithArgs("dev", "--nodes", Text(nodes), "--http-port", Text(firstHttp), "--remote-port", Text(firstRemote))
             // The default Redis port may be meant for a Redis resource that has not started yet.
             .WithArgs("--redis-port", "off")
             .WithArgs(context =>
             {
-                context.Args.Add("--data");
-                context.Args.Add(
-                    resource.DataDirectory ?? context.ExecutionContext.Services.GetRequiredKeyedService<TemporaryData>(resource).Path);
+                // The cluster outlives the app host by a few seconds, so only it can delete its data.
+                context.Args.Add(resource.DataDirectory is null ? "--temporary" : "--data");
+                if (resource.DataDirectory is { } directory) context.Args.Add(directory);
             });
         resource.ConnectionStringExpression = AddEndpoints(cluster, nodes, firstHttp);
         return cluster;

@@ -18,8 +18,10 @@ public sealed class AspireTests
     public async Task Application_should_start_after_the_cluster_is_ready_and_receive_its_address()
     {
         using var limit = new CancellationTokenSource(Limit);
+        using var temporary = new TempDirectory();
         await using var builder = CreateBuilder();
-        var kv = builder.AddAkkaKv("kv").WithCommand(Executable).WithSetting("akkakv.cluster.consistency.strong", """["orders/"]""");
+        var kv = builder.AddAkkaKv("kv").WithCommand(Executable).WithSetting("akkakv.cluster.consistency.strong", """["orders/"]""")
+            .WithEnvironment("TMPDIR", temporary.Path);
         builder.AddExecutable("shop", "sh", ".", "-c", "exec \"$0\" put greeting hello --server \"$ConnectionStrings__kv\"", Executable)
             .WithReference(kv).WaitFor(kv);
         string data;
@@ -36,13 +38,11 @@ public sealed class AspireTests
             Assert.Equal("hello", await client.GetAsync<string>("greeting"));
             using var http = host.CreateHttpClient("kv", "n3");
             Assert.Contains("orders/", await http.GetStringAsync("/cluster/status", limit.Token), StringComparison.Ordinal);
-            var arguments = (IEnumerable<string>)cluster.Snapshot.Properties.Single(property => property.Name == "executable.args").Value!;
-            data = arguments.SkipWhile(argument => argument != "--data").ElementAt(1);
-            Assert.True(Directory.Exists(data));
+            data = Assert.Single(Directory.GetDirectories(temporary.Path, "akkakv-dev-*"));
             await host.StopAsync(limit.Token);
         }
 
-        Assert.False(Directory.Exists(data));
+        await Eventually.HoldsAsync(() => !Directory.Exists(data), "the cluster has deleted its data");
     }
 
     [Fact]

@@ -19,6 +19,7 @@ internal static class DevCommand
             HelpName = "DIR",
             DefaultValueFactory = _ => "akkakv-data",
         };
+        var temporary = new Option<bool>("--temporary") { Description = "Use a new directory, and delete it when the cluster stops" };
         var processes = new Option<bool>("--processes") { Description = "Run each node in its own operating system process" };
         var restart = new Option<bool>("--restart") { Description = "Restart a node one second after it exits" };
         var httpPort = IntegerOption.Create("--http-port", "First HTTP port (one per node)", 1, DevPlan.PortLimit, 8081);
@@ -43,6 +44,7 @@ internal static class DevCommand
         settings.CompletionSources.AddSettings("=");
         command.Add(nodes);
         command.Add(data);
+        command.Add(temporary);
         command.Add(processes);
         command.Add(restart);
         command.Add(httpPort);
@@ -59,20 +61,26 @@ internal static class DevCommand
             var isCountGiven = parsed.GetResult(nodes) is { Implicit: false };
             if (range is not null && isCountGiven)
                 throw CliException.Usage("--nodes and --autoscale cannot be combined: the cluster starts at the minimum of --autoscale.");
+            var isTemporary = parsed.GetValue(temporary);
+            if (isTemporary && parsed.GetResult(data) is { Implicit: false })
+                throw CliException.Usage("--data and --temporary cannot be combined: a directory that you name is never deleted.");
             await using var listener = range is null ? null : await ScalingListener.OpenAsync();
             var plan = DevPlan.Create(
-                parsed.GetRequiredValue(data),
+                isTemporary ? Directory.CreateTempSubdirectory("akkakv-dev-").FullName : parsed.GetRequiredValue(data),
                 isCountGiven ? parsed.GetValue(nodes) : null,
                 parsed.GetValue(httpPort),
                 parsed.GetValue(remotePort),
                 range is { } between ? new DevScaling(between.Minimum, between.Maximum, listener!.Address, listener.Token) : null) with
             {
                 Settings = parsed.GetValue(settings) ?? [],
+                IsTemporary = isTemporary,
             };
             plan = plan with { Redis = DevRedis.Choose(plan, parsed.GetValue(redisPort)) };
             DevPreflight.Run(plan);
             var hasOwnProcesses = parsed.GetValue(processes) || range is not null;
             await RunAsync(plan, listener, hasOwnProcesses, parsed.GetValue(restart), parsed.GetValue(json), terminal, stop);
+            // After a failure, the directory remains, because the error refers to its log.
+            if (isTemporary) Directory.Delete(plan.Folder, recursive: true);
             return (int)ExitCode.Success;
         });
         return command;
@@ -88,7 +96,7 @@ internal static class DevCommand
         CancellationToken stop)
     {
         using var log = hasOwnProcesses ? null : ConsoleLog.RedirectTo(plan.LogPath);
-        var screen = new ScreenDevReport(terminal, hasOwnProcesses);
+        var screen = new ScreenDevReport(terminal, hasOwnProcesses) { KeepsData = !plan.IsTemporary };
         IDevReport report = isJson ? new JsonDevReport(terminal) : screen;
         // Only nodes that run in separate processes read environment variables.
         var settings = NodeSettings.FromFile(plan.Nodes[0].ConfigPath, environment: hasOwnProcesses ? terminal.Variables : null);

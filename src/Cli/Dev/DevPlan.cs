@@ -45,6 +45,9 @@ internal sealed record DevPlan
     /// <summary>Lines of configuration for every node; they override the generated ones.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 
+    /// <summary>True if the folder is deleted when the cluster stops.</summary>
+    public bool IsTemporary { get; init; }
+
     public DevRedis Redis { get; init; } = DevRedis.None;
 
     /// <summary>True if some nodes are not yet in the existing ring and must join it.</summary>

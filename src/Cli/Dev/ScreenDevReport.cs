@@ -23,6 +23,8 @@ internal sealed class ScreenDevReport : IDevReport
         _hasOwnProcesses = hasOwnProcesses;
     }
 
+    public bool KeepsData { get; init; } = true;
+
     /// <summary>Shows the progress line while the cluster starts.</summary>
     public async Task WhileStartingAsync(int nodes, Func<Task> start)
     {
@@ -88,7 +90,7 @@ internal sealed class ScreenDevReport : IDevReport
               {Command("status")}{(plan.Redis.CommandOf(nodes[0].Plan) is { } redis ? $"\n  {redis}" : "")}
 
             {RedisPorts(plan.Redis, nodes)}In a browser: {Address(nodes[0].Plan)}/console
-            Logs are in {Paths.Short(logs)}. Ctrl-C stops the cluster and keeps its data.
+            Logs are in {Paths.Short(logs)}. Ctrl-C stops the cluster and {(KeepsData ? "keeps" : "deletes")} its data.
             """);
     }
 
@@ -112,7 +114,7 @@ internal sealed class ScreenDevReport : IDevReport
 
     public void Stopping() => Say("Stopping...");
 
-    public void Stopped() => Say("Stopped. The data is kept.");
+    public void Stopped() => Say(KeepsData ? "Stopped. The data is kept." : "Stopped.");
 
     private string Command(string words) => $"{_terminal.Program} {words}{_server}";
 

@@ -34,6 +34,14 @@ public sealed class DevScalingTests : IDisposable
     }
 
     [Fact]
+    public async Task Named_directory_should_not_be_temporary()
+    {
+        var run = await CliRun.Of("dev", "--temporary", "--data", _folder.Path);
+        Assert.Equal(ExitCode.Usage, run.ExitCode);
+        Assert.Contains("never deleted", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Nodes_should_be_configured_with_the_listener_and_the_permanent_seed_nodes()
     {
         var plan = DevPlan.Create(_folder.Path, 3, 8081, 4053, new DevScaling(2, 5, new Uri("http://127.0.0.1:9"), "token")) with
