@@ -1,5 +1,6 @@
 using Akka;
 using Akka.Actor;
+using Akka.Event;
 
 namespace AkkaKv.Node;
 
@@ -47,6 +48,12 @@ internal static class TlsFailureGuard
 
     /// <summary>True if the guard has aborted the system's coordinated shutdown, which then cannot run again.</summary>
     public static bool HasAborted(ActorSystem system) => HasAborted(CoordinatedShutdown.Get(system));
+
+    /// <summary>True for Akka's announcement of the shutdown that the guard aborts.</summary>
+    public static bool IsFalseExit(LogEvent log, ActorSystem system) =>
+        log is Info && system.HasExtension<TlsFailureGuardProvider.Guard>()
+        && log.Message.ToString() is { } text && text.StartsWith("CoordinatedShutdown invoked", StringComparison.Ordinal)
+        && text.Contains(FailureReason, StringComparison.Ordinal);
 
     /// <summary>Leaves the Akka cluster and terminates the system, in place of the coordinated shutdown.</summary>
     public static async Task StopManuallyAsync(ActorSystem system)

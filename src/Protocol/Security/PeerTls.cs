@@ -227,7 +227,7 @@ public sealed class PeerTls
         reason = defect is null
             ? ""
             : $"its certificate ({peer.Subject}, issued by {peer.Issuer}) is not signed by a trusted CA: {defect}. "
-                + "If that issuer belongs to this cluster, add its certificate to authorities-file";
+                + "If that issuer belongs to this cluster, add its certificate to ca.crt or authorities-file";
         return defect is null;
     }
 

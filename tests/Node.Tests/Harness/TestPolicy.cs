@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Text;
 using AkkaKv.Protocol;
-using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Node.Tests;
 
@@ -23,18 +21,4 @@ internal static class TestPolicy
 
     public static (string, string) Basic(string name, string? password = null) =>
         ("Authorization", "Basic " + Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{password ?? PasswordOf(name)}")));
-}
-
-/// <summary>Collects formatted log lines.</summary>
-internal sealed class LogLines : ILogger
-{
-    public ConcurrentQueue<string> Lines { get; } = new();
-
-    public IDisposable? BeginScope<TState>(TState state)
-        where TState : notnull => null;
-
-    public bool IsEnabled(LogLevel logLevel) => true;
-
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        Lines.Enqueue(formatter(state, exception));
 }

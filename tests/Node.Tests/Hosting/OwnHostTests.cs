@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
@@ -92,12 +91,12 @@ public sealed class OwnHostTests
     public async Task Application_should_keep_its_roles_and_be_warned_about_its_singletons_and_shards()
     {
         using var directory = new TempDirectory();
-        var log = new Warnings();
-        using var host = HostOf(services => services.AddSingleton<ILoggerFactory>(_ => new LoggerFactory([log])).AddAkka("akkakv", akka => akka
+        var log = new LogLines(LogLevel.Warning);
+        using var host = HostOf(services => services.AddSingleton<ILoggerFactory>(_ => new LoggerFactory([log.AsProvider()])).AddAkka("akkakv", akka => akka
             .WithClustering(new ClusterOptions { Roles = ["app"] })
             .WithAkkaKvNode(Alone(directory))
             .WithSingleton<OwnHostTests>("billing", Props.Empty, createProxyToo: false)
-            .WithShardRegion<Warnings>("orders", _ => Props.Empty, HashCodeMessageExtractor.Create(1, _ => "a"), new ShardOptions())));
+            .WithShardRegion<OwnHostTests>("orders", _ => Props.Empty, HashCodeMessageExtractor.Create(1, _ => "a"), new ShardOptions())));
         await host.StartAsync();
 
         Assert.Equal(["akkakv", "app"], Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).SelfRoles.Order());
@@ -148,25 +147,5 @@ public sealed class OwnHostTests
         builder.Logging.SetMinimumLevel(LogLevel.None);
         services(builder.Services);
         return builder.Build();
-    }
-
-    private sealed class Warnings : ILoggerProvider, ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = new();
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Enqueue(formatter(state, exception));
-
-        public void Dispose()
-        {
-        }
     }
 }

@@ -7,6 +7,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Node.Tests;
 
@@ -22,6 +23,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
     private readonly TestAuthority _nodes;
     private readonly TestAuthority _own;
     private readonly TestAuthority _foreign = new();
+    private readonly LogLines _log = new();
     private TestCluster _cluster = null!;
 
     public TlsClusterTests() => (_nodes, _own) = (new TestAuthority(_root), new TestAuthority(_root));
@@ -32,6 +34,8 @@ public sealed class TlsClusterTests : IAsyncLifetime
     {
         // The cluster has formed, so nodes with valid certificates can join.
         _cluster = new TestCluster(3, _nodes.Hocon("n"));
+        _cluster[0].Configure = services => services.AddSingleton(_log.AsProvider());
+        _cluster[0].Hocon += "\nakkakv.log-level = information";
         await Task.WhenAll(_cluster.Nodes.Select(node => node.StartAndServeAsync()));
     }
 
@@ -138,6 +142,9 @@ public sealed class TlsClusterTests : IAsyncLifetime
             Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
         await client.PutAsync(new Put("outlived", "it") { W = Consistency.All });
         Assert.False(node.WhenTerminated.IsCompleted);
+        await Eventually.HoldsAsync(() => _log.Lines.Any(line => line.Contains("failed on channel", StringComparison.Ordinal)), "the failure is logged");
+        Assert.DoesNotContain(_log.Lines, line => line.Contains("Exiting", StringComparison.Ordinal));
+        Assert.DoesNotContain(_log.Lines, line => line.Contains("failed on channel", StringComparison.Ordinal) && line.Contains('\n', StringComparison.Ordinal));
         // The node still stops normally.
         await Eventually.CompletesAsync(_cluster[0].StopAsync(), "the node stops");
         Assert.True(node.WhenTerminated.IsCompleted);
