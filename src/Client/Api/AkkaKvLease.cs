@@ -86,32 +86,34 @@ public sealed class AkkaKvLease : IAsyncDisposable
     {
         try
         {
-            while (!Lost.IsCancellationRequested)
+            while (true)
             {
                 // An overdue renewal is retried at a short interval.
                 var (due, retry) = (_timing.RenewalInterval - Time.GetElapsedTime(_since), _timing.RenewalInterval / 10);
                 await Task.Delay(due > retry ? due : retry, Time, _disposed.Token).ConfigureAwait(false);
-                var sent = Time.GetTimestamp();
-                switch (await _client.SendAsync(_request with { Timeout = TimeoutOf(Remaining) }, _disposed.Token).ConfigureAwait(false))
-                {
-                    case Acquired:
-                        Volatile.Write(ref _since, sent);
-                        _lost.CancelAfter(Remaining);
-                        break;
-                    case RequestFailure { IsTransient: true }:
-                        break;
-                    default:
-                        // The key was deleted or has another holder. Do not await the callbacks: one may dispose the lease,
-                        // which waits for this loop.
-                        _ = _lost.CancelAsync();
-                        break;
-                }
+                if (!await SendRenewalAsync().ConfigureAwait(false)) break;
             }
+
+            // Do not await the callbacks: one may dispose the lease, which waits for this loop.
+            _ = _lost.CancelAsync();
         }
         catch (OperationCanceledException) when (_disposed.IsCancellationRequested)
         {
             // The lease is being released.
         }
+    }
+
+    /// <summary>Returns false if the lease is lost: it has expired, or the key was deleted or has another holder.</summary>
+    private async Task<bool> SendRenewalAsync()
+    {
+        // After a pause of the process, a renewal would block the next holder for a whole duration, although this one has to stop.
+        var (sent, left) = (Time.GetTimestamp(), Remaining);
+        if (left == TimeSpan.Zero || Lost.IsCancellationRequested) return false;
+        var reply = await _client.SendAsync(_request with { Timeout = TimeoutOf(left) }, _disposed.Token).ConfigureAwait(false);
+        if (reply is not Acquired) return reply is RequestFailure { IsTransient: true };
+        Volatile.Write(ref _since, sent);
+        _lost.CancelAfter(Remaining);
+        return true;
     }
 
     private static TimeSpan TimeoutOf(TimeSpan left) =>

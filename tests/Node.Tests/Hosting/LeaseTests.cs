@@ -1,7 +1,7 @@
+using System.Collections.Concurrent;
 using System.Threading.Channels;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
-using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
@@ -10,7 +10,7 @@ public sealed class LeaseTests : IAsyncDisposable
 {
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(30);
 
-    private readonly FakeTimeProvider _time = new();
+    private readonly SteppedClock _time = new();
     private readonly InMemoryAkkaKv _kv;
     private readonly WatchedClient _watched;
 
@@ -31,7 +31,8 @@ public sealed class LeaseTests : IAsyncDisposable
             // Longer than the duration.
             for (var third = 0; third < 5; third++)
             {
-                Assert.Equal(lease.FencingToken, Assert.IsType<Acquired>(await NextResponseAsync()).FencingToken);
+                await _time.IterateAsync(Duration / 3);
+                Assert.Equal(lease.FencingToken, Assert.IsType<Acquired>(await _watched.Responses.ReadAsync()).FencingToken);
                 Assert.True(lease.IsHeld);
                 Assert.Null(await _kv.TryAcquireAsync("lock", Duration));
             }
@@ -62,12 +63,28 @@ public sealed class LeaseTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Holder_that_was_paused_past_the_expiry_should_not_renew_its_lease()
+    {
+        var lease = await _watched.AcquireAsync("lock", Duration);
+        Assert.IsType<Acquired>(await _watched.Responses.ReadAsync());
+
+        // The timer of the first renewal fires only when the lease has already expired.
+        _time.Advance(Duration);
+        Assert.False(lease.IsHeld);
+        await lease.DisposeAsync();
+
+        Assert.True(lease.Lost.IsCancellationRequested);
+        Assert.Equal([typeof(Acquire), typeof(Release)], _watched.Requests.Select(request => request.GetType()));
+    }
+
+    [Fact]
     public async Task Deleted_key_should_cost_its_holder_the_lease()
     {
         await using var lease = await _watched.AcquireAsync("lock", Duration);
         Assert.IsType<Acquired>(await _watched.Responses.ReadAsync());
         await _kv.DeleteAsync("lock");
-        Assert.IsType<PreconditionFailed>(await NextResponseAsync());
+        _time.Advance(Duration / 3);
+        Assert.IsType<PreconditionFailed>(await _watched.Responses.ReadAsync());
         await Eventually.HoldsAsync(() => lease.Lost.IsCancellationRequested, "the holder learns of it");
         Assert.False(lease.IsHeld);
     }
@@ -141,28 +158,14 @@ public sealed class LeaseTests : IAsyncDisposable
 
     private static Acquire Waiter() => new("lock"u8.ToArray(), Guid.NewGuid(), Duration) { IsWaiting = true };
 
-    /// <summary>
-    /// Advances time until the next renewal. The lease starts its timer asynchronously, so one large step could precede it.
-    /// </summary>
-    private async Task<ClientReply> NextResponseAsync()
-    {
-        var answer = _watched.Responses.ReadAsync().AsTask();
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                if (!answer.IsCompleted) _time.Advance(TimeSpan.FromMilliseconds(100));
-                return answer.IsCompleted;
-            },
-            "the lease asks to be renewed");
-        return await answer;
-    }
-
-    /// <summary>A client that records its responses for the test.</summary>
+    /// <summary>A client that records its requests and responses for the test.</summary>
     private sealed class WatchedClient(IAkkaKvClient inner) : IAkkaKvClient
     {
         private readonly Channel<ClientReply> _answers = Channel.CreateUnbounded<ClientReply>();
 
         public ChannelReader<ClientReply> Responses => _answers.Reader;
+
+        public ConcurrentQueue<IClientRequest> Requests { get; } = new();
 
         public bool IsCutOff { get; set; }
 
@@ -170,6 +173,7 @@ public sealed class LeaseTests : IAsyncDisposable
 
         public async Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default)
         {
+            Requests.Enqueue(request);
             var answer = IsCutOff ? new NotEnoughReplicas(2, 0) : await inner.SendAsync(request, cancellationToken);
             await _answers.Writer.WriteAsync(answer, CancellationToken.None);
             return answer;

@@ -3,7 +3,6 @@ using Akka.Configuration;
 using Akka.Coordination;
 using AkkaKv.Hosting;
 using AkkaKv.Testing;
-using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Protocol.Tests;
 
@@ -15,7 +14,7 @@ public sealed class CoordinationLeaseTests : IAsyncLifetime, IDisposable
     private static readonly TimeSpan Duration = TimeSpan.FromSeconds(120);
     private static readonly AkkaKvLeaseOptions Options = new();
 
-    private readonly FakeTimeProvider _time = new();
+    private readonly SteppedClock _time = new();
     private readonly TestHosts _hosts = new();
     private readonly TaskCompletionSource<Exception> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private InMemoryAkkaKv _store = null!;
@@ -58,17 +57,14 @@ public sealed class CoordinationLeaseTests : IAsyncLifetime, IDisposable
     public async Task Lease_should_be_renewed_until_its_key_is_deleted()
     {
         Assert.True(await _lease.Acquire(_lost.SetResult));
-        var renewals = 0;
-        _client.Intercept = request =>
-        {
-            Interlocked.Increment(ref renewals);
-            return _store.SendAsync(request);
-        };
-        await AdvanceUntilAsync(() => renewals >= 12, "the lease outlasts its duration");
+        var interval = _lease.Settings.TimeoutSettings.HeartbeatInterval;
+        for (var elapsed = TimeSpan.Zero; elapsed <= Duration; elapsed += interval) await _time.IterateAsync(interval);
         Assert.True(_lease.CheckLease());
+        Assert.False(await LeaseOf("job", owner: "other").Acquire());
 
         await _store.DeleteAsync(Key);
-        await AdvanceUntilAsync(() => _lost.Task.IsCompleted, "the holder is notified");
+        _time.Advance(interval);
+        await Eventually.CompletesAsync(_lost.Task, "the holder is notified");
         Assert.False(_lease.CheckLease());
     }
 
@@ -195,14 +191,6 @@ public sealed class CoordinationLeaseTests : IAsyncLifetime, IDisposable
 
     private AkkaKvCoordinationLease LeaseOf(string name, string owner = "owner") =>
         (AkkaKvCoordinationLease)LeaseProvider.Get(_system).GetLease(name, Options.ConfigPath, owner);
-
-    private Task AdvanceUntilAsync(Func<bool> condition, string what) => Eventually.HoldsAsync(
-        () =>
-        {
-            _time.Advance(TimeSpan.FromSeconds(1));
-            return condition();
-        },
-        what);
 
     /// <summary>Has a named child, as Akka's singleton manager does.</summary>
     private sealed class Manager : ReceiveActor
