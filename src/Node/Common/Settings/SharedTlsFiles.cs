@@ -11,7 +11,6 @@ internal sealed class SharedTlsFiles(string certificate)
     public const string Key = $"{Section}.certificate-file";
 
     private const string Section = "akkakv.security";
-    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
     public TlsFiles ForPeers => new(Section, certificate, "", "", Beside("ca.crt")) { AuthoritiesKey = Key };
 
@@ -25,7 +24,7 @@ internal sealed class SharedTlsFiles(string certificate)
     /// <summary>Reports a client's certificate by its setting. The HTTP server would reject it with only a thumbprint.</summary>
     public static void RequireNodeCertificate(SettingsReader read, X509Certificate2 loaded)
     {
-        if (loaded.Extensions.OfType<X509EnhancedKeyUsageExtension>().Any(usage => usage.EnhancedKeyUsages[ServerAuthentication] is null))
+        if (!CertificateRules.AllowsServers(loaded))
             read.Fail(Key, "is not a node's certificate; create one with 'akkakv cert create-node'");
     }
 

@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaKv.Node;
 
-/// <summary>Decides whether a listener can use a certificate. Each method returns the obstacle as a clause, or null.</summary>
+/// <summary>Decides whether a listener can use a certificate. Each check returns the obstacle as a clause, or null.</summary>
 internal static class CertificateRules
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
@@ -11,12 +11,12 @@ internal static class CertificateRules
     /// <summary>Checks a certificate and its intermediates for the HTTPS listeners.</summary>
     public static string? ForHttps(IReadOnlyList<X509Certificate2> chain, DateTimeOffset now) =>
         chain.Select(certificate => Validity(certificate, now)).FirstOrDefault(obstacle => obstacle is not null)
-        ?? (Allows(chain[0], ServerAuthentication) ? null : "the certificate does not allow server authentication");
+        ?? (AllowsServers(chain[0]) ? null : "the certificate does not allow server authentication");
 
     /// <summary>Checks what Akka.Remote requires of a certificate that can be replaced while it runs.</summary>
     public static string? ForAkka(X509Certificate2 certificate, DateTimeOffset now)
     {
-        if (!Allows(certificate, ServerAuthentication) || !Allows(certificate, ClientAuthentication))
+        if (!AllowsServers(certificate) || !Allows(certificate, ClientAuthentication))
             return "the certificate does not allow both server and client authentication";
         var canSign = certificate.Extensions.OfType<X509KeyUsageExtension>()
             .All(usage => usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature));
@@ -30,6 +30,8 @@ internal static class CertificateRules
             : now < from ? $"the certificate {certificate.Subject} is not valid until {from:u}"
             : null;
     }
+
+    public static bool AllowsServers(X509Certificate2 certificate) => Allows(certificate, ServerAuthentication);
 
     private static bool Allows(X509Certificate2 certificate, string purpose) =>
         certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().All(usage => usage.EnhancedKeyUsages[purpose] is not null);
