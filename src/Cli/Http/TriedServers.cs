@@ -2,7 +2,7 @@ namespace AkkaKv.Cli;
 
 /// <summary>
 /// Tracks the servers that one request was sent to and the last result from each. If the request is still pending after one second, tells
-/// the user how much longer it will be retried.
+/// the user how much longer it may take.
 /// </summary>
 /// <param name="notify">Receives the message for the user. Null disables the message.</param>
 /// <param name="limit">How long the request may take.</param>
@@ -17,7 +17,7 @@ internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeP
     /// <summary>Waits for an attempt on a server.</summary>
     public async Task<T> AwaitAsync<T>(Uri server, Task<T> attempt)
     {
-        _results.TryAdd(server, "no response");
+        _results.TryAdd(server, "no response yet");
         await AwaitAsync(attempt);
         return await attempt;
     }
@@ -28,7 +28,7 @@ internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeP
         if (_due is not null && await Task.WhenAny(part, _due) != part)
         {
             _due = null;
-            notify!($"Still waiting for {this}; retrying for another {Units.Seconds((limit - NoticeDelay).TotalSeconds)}.");
+            notify!($"Still waiting for {this}; the timeout is in {Units.Seconds((limit - NoticeDelay).TotalSeconds)}.");
         }
 
         await part;

@@ -37,7 +37,7 @@ internal sealed partial record CliRun(ExitCode ExitCode, byte[] Output, string E
     /// <summary>On a busy machine, a response can take more than a second, which makes the command print a notice.</summary>
     public static string WithoutNotices(string text) => Notice().Replace(text, "");
 
-    [GeneratedRegex("^akkakv: .+; retrying for another .+\\.\r?\n", RegexOptions.Multiline)]
+    [GeneratedRegex("^akkakv: .+; the timeout is in .+\\.\r?\n", RegexOptions.Multiline)]
     private static partial Regex Notice();
 
     internal sealed record Setting

@@ -237,7 +237,7 @@ public sealed class KvClientTests
         var response = await client.SendAsync(PutOfK(), TimeSpan.FromSeconds(10), CancellationToken.None);
 
         Assert.True(response.IsSuccess);
-        Assert.Equal($"Still waiting for {server.Address.Authority} (no response); retrying for another 9 s.", await told.Task);
+        Assert.Equal($"Still waiting for {server.Address.Authority} (no response yet); the timeout is in 9 s.", await told.Task);
     }
 
     [Fact]
