@@ -7,6 +7,10 @@ internal static class AkkaKvProcess
 
     public static ChildProcess Start(params IEnumerable<string> arguments) => new([.. Program, .. arguments]);
 
+    /// <summary>Starts the CLI with its own directory for temporary files.</summary>
+    public static ChildProcess StartWithTemporaryFolder(string folder, params IEnumerable<string> arguments) =>
+        new(["env", $"TMPDIR={folder}", .. Program, .. arguments]);
+
     /// <summary>Starts another build (<see cref="ReleasedBuild"/>), or this build if the program is null.</summary>
     public static ChildProcess StartBuild(string? program, params IEnumerable<string> arguments) =>
         new(program is null ? [.. Program, .. arguments] : ["dotnet", program, .. arguments]);

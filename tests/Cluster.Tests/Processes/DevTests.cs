@@ -53,6 +53,22 @@ public class DevTests
         }
     }
 
+    [Fact]
+    public async Task Temporary_directory_should_be_deleted_if_a_port_is_in_use()
+    {
+        using var folder = new TemporaryFolder();
+        var (http, akka) = DevPorts.Find(1);
+        using var busy = new TcpListener(IPAddress.Loopback, http);
+        busy.Start();
+
+        await using var dev = AkkaKvProcess.StartWithTemporaryFolder(
+            folder.Path, "dev", "--temporary", "--nodes", "1", "--http-port", $"{http}", "--remote-port", $"{akka}", "--redis-port", "off");
+
+        await dev.WaitForLineAsync("is in use", Limit);
+        Assert.Equal((int)ExitCode.Failed, await dev.WaitForExitAsync(Limit));
+        Assert.Empty(Directory.GetDirectories(folder.Path, "akkakv-dev-*"));
+    }
+
     private static async Task RunAsync(string[] arguments, Func<ChildProcess, Task> meanwhile)
     {
         await using var dev = AkkaKvProcess.Start(arguments);
