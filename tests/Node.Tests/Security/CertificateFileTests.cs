@@ -63,6 +63,13 @@ public sealed class CertificateFileTests : IDisposable
     }
 
     [Fact]
+    public void Certificate_from_an_untrusted_ca_should_be_a_warning()
+    {
+        Assert.Empty(Settings(authorities: _first.File).Warnings);
+        Assert.Contains("other nodes reject this node", Assert.Single(Settings(authorities: Write("ca", Utf8(Second))).Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Unreadable_part_of_a_ca_file_should_be_a_warning_and_no_readable_part_an_error()
     {
         var partial = Settings(authorities: Write("ca", Utf8($"{Second[..200]}\n{First}")));

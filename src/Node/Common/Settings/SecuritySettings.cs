@@ -129,7 +129,15 @@ public sealed record SecuritySettings
         var authorities = ReadAuthorities(read, files);
         var pinned = read.List(PinnedKey);
         if (certificate is null || authorities is null) return null;
-        if (authorities.Count > 0 || pinned.Length > 0) return new PeerTls(certificate, authorities, pinned);
+        if (authorities.Count > 0 || pinned.Length > 0)
+        {
+            var tls = new PeerTls(certificate, authorities, pinned);
+            // Not an error, because other nodes may trust other CAs.
+            if (authorities.Count > 0 && !tls.Accepts(certificate, out var reason))
+                read.Warn($"{files.Section}.certificate-file", $"will probably make other nodes reject this node, because {reason}");
+            return tls;
+        }
+
         read.Fail(files.AuthoritiesKey, files.Authorities.Length > 0
             ? $"{Naming(files)} contains no certificate in PEM or DER format"
             : $"and {PinnedKey} are both empty, so no peer could connect; set at least one");
