@@ -13,6 +13,8 @@ namespace AkkaKv.Cli;
 /// </summary>
 internal sealed class KvClient : IDisposable
 {
+    private const string TimedOut = "timed out";
+
     /// <summary>Added to the timeout that the server enforces, so that its response has time to arrive.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
@@ -73,7 +75,7 @@ internal sealed class KvClient : IDisposable
             if (attempt.Response is { IsSuccess: true } response)
                 return response;
             firstError ??= attempt.Response;
-            tried.Failed(turn.Server, attempt.HasTimedOut ? NoResponse(limit) : attempt.Reason);
+            tried.Failed(turn.Server, attempt.Reason);
             if (attempt.IsSlowToConnect && limit > ConnectLimit)
                 turns.Enqueue((turn.Server, limit - ConnectLimit));
         }
@@ -191,9 +193,6 @@ internal sealed class KvClient : IDisposable
     /// <summary>True if <see cref="ConnectLimit"/> has passed, in which case the request was not sent.</summary>
     private static bool IsConnectTimeout(OperationCanceledException error) => error.InnerException is TimeoutException;
 
-    private static string NoResponse(TimeSpan limit) =>
-        string.Create(CultureInfo.InvariantCulture, $"no response within {limit.TotalSeconds:0.#} s");
-
     private TriedServers Begin(TimeSpan limit) =>
         new(_notice is null ? null : text => Interlocked.Exchange(ref _notice, null)?.Invoke(text), limit, _time);
 
@@ -215,7 +214,7 @@ internal sealed class KvClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new Attempt(null, NoResponse(limit)) { HasTimedOut = true };
+            return new Attempt(null, TimedOut);
         }
         catch (Exception error) when (error is HttpRequestException or IOException && !cancellationToken.IsCancellationRequested)
         {
@@ -288,7 +287,8 @@ internal sealed class KvClient : IDisposable
             return new CliException(ExitCode.Unavailable, message, NextStep, error) { IsOutcomeUnknown = isUncertain };
         }
 
-        return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", NextStepAfter(tried.ToString()), "NoServer")
+        var failure = $"No server responded: {tried}.{(isUncertain ? " The write may have been applied." : "")}";
+        return new CliException(ExitCode.Unavailable, failure, NextStepAfter(tried.ToString()), "NoServer")
         {
             IsOutcomeUnknown = isUncertain,
         };
@@ -307,14 +307,14 @@ internal sealed class KvClient : IDisposable
         : tried.Contains("ended prematurely", StringComparison.Ordinal)
             ? "Use the node's HTTP port, not its Akka port. If the port is correct, the node may require HTTPS: --server https://..."
         : tried.Contains("frame size", StringComparison.Ordinal) ? "The node may be using plain HTTP: --server http://..."
+        : tried.Contains(TimedOut, StringComparison.Ordinal)
+            ? $"Check the node and the network, or add other nodes to --server or {ServerSet.EnvironmentVariable}."
         : $"Specify a running node with --server or {ServerSet.EnvironmentVariable}, or start a local cluster with `akkakv dev`.";
 
     /// <summary>The result of one attempt: a response, or the reason why there is none.</summary>
     private readonly record struct Attempt(KvResponse? Response, string? Failure = null, bool WasRefused = false)
     {
         public bool IsSlowToConnect { get; init; }
-
-        public bool HasTimedOut { get; init; }
 
         public bool IsUnsent { get; init; }
 

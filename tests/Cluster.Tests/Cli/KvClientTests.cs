@@ -220,6 +220,27 @@ public sealed class KvClientTests
         Assert.Contains(drops.Address.Authority, fault.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, "")]
+    [InlineData(true, " The write may have been applied.")]
+    public async Task Timeout_should_say_whether_a_write_may_have_been_applied(bool isWrite, string outcome)
+    {
+        var time = new FakeTimeProvider();
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
+        {
+            time.Advance(TimeSpan.FromSeconds(11));
+            await new TaskCompletionSource().Task.WaitAsync(context.RequestAborted);
+            return true;
+        };
+
+        var failure = await Assert.ThrowsAsync<CliException>(
+            () => SendAsync(isWrite ? PutOfK() : KvRequest.Get("k"u8, null, null), time, server.Address));
+
+        Assert.Equal($"No server responded: {server.Address.Authority} (timed out).{outcome}", failure.Message);
+        Assert.StartsWith("Check the node", failure.NextStep, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Client_should_notify_the_user_after_a_second_without_a_response()
     {
