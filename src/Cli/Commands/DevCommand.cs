@@ -65,9 +65,9 @@ internal static class DevCommand
             if (isTemporary && parsed.GetResult(data) is { Implicit: false })
                 throw CliException.Usage("--data and --temporary cannot be combined: a directory that you name is never deleted.");
             await using var listener = range is null ? null : await ScalingListener.OpenAsync();
-            using var folder = isTemporary ? new TemporaryDevFolder() : null;
+            using var temporaryFolder = isTemporary ? new TemporaryDevFolder() : null;
             var plan = DevPlan.Create(
-                folder?.Path ?? parsed.GetRequiredValue(data),
+                temporaryFolder?.Folder ?? parsed.GetRequiredValue(data),
                 isCountGiven ? parsed.GetValue(nodes) : null,
                 parsed.GetValue(httpPort),
                 parsed.GetValue(remotePort),
@@ -79,10 +79,16 @@ internal static class DevCommand
             plan = plan with { Redis = DevRedis.Choose(plan, parsed.GetValue(redisPort)) };
             DevPreflight.Run(plan);
             var hasOwnProcesses = parsed.GetValue(processes) || range is not null;
-            // If the cluster fails, the directory remains, because the error refers to its log or configuration.
-            folder?.IsKept = true;
-            await RunAsync(plan, listener, hasOwnProcesses, parsed.GetValue(restart), parsed.GetValue(json), terminal, stop);
-            folder?.IsKept = false;
+            try
+            {
+                await RunAsync(plan, listener, hasOwnProcesses, parsed.GetValue(restart), parsed.GetValue(json), terminal, stop);
+            }
+            catch (CliException failure)
+            {
+                temporaryFolder?.KeepIfNeededBy(failure);
+                throw;
+            }
+
             return (int)ExitCode.Success;
         });
         return command;

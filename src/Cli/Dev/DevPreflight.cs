@@ -74,7 +74,7 @@ internal static class DevPreflight
             throw new CliException(
                 ExitCode.Failed,
                 $"The data directory {plan.Folder} cannot be written: {exception.Message}",
-                "Choose another directory with --data.",
+                plan.IsTemporary ? TemporaryDevFolder.Advice : "Choose another directory with --data.",
                 "DataFolder");
         }
     }

@@ -1,8 +1,43 @@
+using System.Text;
+
 namespace AkkaKv.Cli;
 
-/// <summary>A thread-safe, append-only log file that other processes can read while it is open.</summary>
-internal static class LogFile
+/// <summary>An append-only log file that other processes can read while it is open.</summary>
+/// <remarks>It drops text while the disk is full. Failing would stop the reader of a node's output, and then block the node.</remarks>
+internal sealed class LogFile(Stream file) : TextWriter
 {
-    public static TextWriter Append(string path) =>
-        TextWriter.Synchronized(new StreamWriter(PrivateFile.Open(path, FileMode.Append)) { AutoFlush = true });
+    public override Encoding Encoding => Encoding.UTF8;
+
+    /// <summary>Returns a thread-safe writer.</summary>
+    public static TextWriter Append(string path) => Synchronized(new LogFile(PrivateFile.Open(path, FileMode.Append)));
+
+    public override void Write(char value) => Write(value.ToString());
+
+    public override void Write(char[] buffer, int index, int count) => Write(new string(buffer, index, count));
+
+    public override void WriteLine(string? value) => Write(value + NewLine);
+
+    public override void Write(string? value) => IgnoreIoErrors(() =>
+    {
+        file.Write(Encoding.GetBytes(value ?? ""));
+        file.Flush();
+    });
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing) IgnoreIoErrors(file.Dispose);
+        base.Dispose(disposing);
+    }
+
+    private static void IgnoreIoErrors(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (IOException)
+        {
+            // The next write tries again. The nodes report a full disk in their status.
+        }
+    }
 }

@@ -53,19 +53,22 @@ public class DevTests
         }
     }
 
-    [Fact]
-    public async Task Temporary_directory_should_be_deleted_if_a_port_is_in_use()
+    [Theory]
+    [InlineData(true, "is in use")]
+    [InlineData(false, "akkakv.memory")]
+    public async Task Temporary_directory_should_be_deleted_if_the_cluster_cannot_start(bool isPortBusy, string error)
     {
         using var folder = new TemporaryFolder();
         var (http, akka) = DevPorts.Find(1);
         using var busy = new TcpListener(IPAddress.Loopback, http);
-        busy.Start();
+        if (isPortBusy) busy.Start();
 
         await using var dev = AkkaKvProcess.StartWithTemporaryFolder(
-            folder.Path, "dev", "--temporary", "--nodes", "1", "--http-port", $"{http}", "--remote-port", $"{akka}", "--redis-port", "off");
+            folder.Path, "dev", "--temporary", "--nodes", "1", "--http-port", $"{http}", "--remote-port", $"{akka}", "--redis-port", "off",
+            "--set", "akkakv.memory=much");
 
-        await dev.WaitForLineAsync("is in use", Limit);
-        Assert.Equal((int)ExitCode.Failed, await dev.WaitForExitAsync(Limit));
+        await dev.WaitForLineAsync(error, Limit);
+        Assert.NotEqual(0, await dev.WaitForExitAsync(Limit));
         Assert.Empty(Directory.GetDirectories(folder.Path, "akkakv-dev-*"));
     }
 
