@@ -6,6 +6,8 @@ namespace AkkaKv.Cli;
 /// <remarks>It drops text while the disk is full. Failing would stop the reader of a node's output, and then block the node.</remarks>
 internal sealed class LogFile(Stream file) : TextWriter
 {
+    private bool _hasDroppedText;
+
     public override Encoding Encoding => Encoding.UTF8;
 
     /// <summary>Returns a thread-safe writer.</summary>
@@ -19,8 +21,10 @@ internal sealed class LogFile(Stream file) : TextWriter
 
     public override void Write(string? value) => IgnoreIoErrors(() =>
     {
-        file.Write(Encoding.GetBytes(value ?? ""));
+        var notice = _hasDroppedText ? $"{NewLine}--- Some lines may be missing, because the log could not be written.{NewLine}" : "";
+        file.Write(Encoding.GetBytes(notice + value));
         file.Flush();
+        _hasDroppedText = false;
     });
 
     protected override void Dispose(bool disposing)
@@ -29,7 +33,7 @@ internal sealed class LogFile(Stream file) : TextWriter
         base.Dispose(disposing);
     }
 
-    private static void IgnoreIoErrors(Action action)
+    private void IgnoreIoErrors(Action action)
     {
         try
         {
@@ -37,7 +41,7 @@ internal sealed class LogFile(Stream file) : TextWriter
         }
         catch (IOException)
         {
-            // The next write tries again. The nodes report a full disk in their status.
+            _hasDroppedText = true;
         }
     }
 }

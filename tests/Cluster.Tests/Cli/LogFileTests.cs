@@ -14,11 +14,12 @@ public sealed class LogFileTests
             file.IsFull = true;
             await log.WriteLineAsync("dropped");
             file.IsFull = false;
+            await log.WriteLineAsync("after");
             await log.WriteAsync("später");
             file.IsFull = true;
         }
 
-        Assert.Equal("before\nspäter", Encoding.UTF8.GetString(file.ToArray()));
+        Assert.Matches("^before\n\n--- Some lines may be missing.*\nafter\nspäter$", Encoding.UTF8.GetString(file.ToArray()));
     }
 
     private sealed class FillingStream : MemoryStream
