@@ -287,8 +287,8 @@ internal sealed class KvClient : IDisposable
             return new CliException(ExitCode.Unavailable, message, NextStep, error) { IsOutcomeUnknown = isUncertain };
         }
 
-        var failure = $"No server responded: {tried}.{(isUncertain ? " The write may have been applied." : "")}";
-        return new CliException(ExitCode.Unavailable, failure, NextStepAfter(tried.ToString()), "NoServer")
+        var advice = (isUncertain ? "The write may have been applied. " : "") + NextStepAfter(tried.ToString());
+        return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", advice, "NoServer")
         {
             IsOutcomeUnknown = isUncertain,
         };

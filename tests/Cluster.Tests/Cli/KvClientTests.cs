@@ -222,7 +222,7 @@ public sealed class KvClientTests
 
     [Theory]
     [InlineData(false, "")]
-    [InlineData(true, " The write may have been applied.")]
+    [InlineData(true, "The write may have been applied. ")]
     public async Task Timeout_should_say_whether_a_write_may_have_been_applied(bool isWrite, string outcome)
     {
         var time = new FakeTimeProvider();
@@ -237,8 +237,8 @@ public sealed class KvClientTests
         var failure = await Assert.ThrowsAsync<CliException>(
             () => SendAsync(isWrite ? PutOfK() : KvRequest.Get("k"u8, null, null), time, server.Address));
 
-        Assert.Equal($"No server responded: {server.Address.Authority} (timed out).{outcome}", failure.Message);
-        Assert.StartsWith("Check the node", failure.NextStep, StringComparison.Ordinal);
+        Assert.Equal($"No server responded: {server.Address.Authority} (timed out).", failure.Message);
+        Assert.StartsWith($"{outcome}Check the node", failure.NextStep, StringComparison.Ordinal);
     }
 
     [Fact]
