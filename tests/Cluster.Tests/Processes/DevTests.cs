@@ -68,7 +68,7 @@ public class DevTests
             "--set", "akkakv.memory=much");
 
         await dev.WaitForLineAsync(error, Limit);
-        Assert.NotEqual(0, await dev.WaitForExitAsync(Limit));
+        Assert.Equal((int)(isPortBusy ? ExitCode.Failed : ExitCode.Usage), await dev.WaitForExitAsync(Limit));
         Assert.Empty(Directory.GetDirectories(folder.Path, "akkakv-dev-*"));
     }
 

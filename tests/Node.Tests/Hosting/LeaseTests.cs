@@ -84,7 +84,7 @@ public sealed class LeaseTests : IAsyncDisposable
         Assert.IsType<Acquired>(await _watched.Responses.ReadAsync());
         await _kv.DeleteAsync("lock");
         _time.Advance(Duration / 3);
-        Assert.IsType<PreconditionFailed>(await _watched.Responses.ReadAsync());
+        Assert.IsType<PreconditionFailed>(await Eventually.CompletesAsync(_watched.Responses.ReadAsync().AsTask(), "a renewal is sent"));
         await Eventually.HoldsAsync(() => lease.Lost.IsCancellationRequested, "the holder learns of it");
         Assert.False(lease.IsHeld);
     }
