@@ -90,4 +90,10 @@ public enum NodeFeature
 
     /// <summary>A user can keep its old password during a rotation. The ring requires this feature only while a user does.</summary>
     PasswordRotation = 30,
+
+    /// <summary>
+    /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
+    /// such levels.
+    /// </summary>
+    Version030 = 100,
 }

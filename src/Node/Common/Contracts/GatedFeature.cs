@@ -1,0 +1,35 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>
+/// A feature that stores something that an earlier release cannot read. It stays off until the operator finalizes the upgrade, so that the
+/// cluster can be rolled back until then.
+/// </summary>
+/// <param name="Name">A stable identifier, which the status API reports.</param>
+/// <param name="Level">The <see cref="UpgradeLevel"/> that enables the feature.</param>
+/// <param name="Description">A capitalized noun phrase that names the feature for an operator.</param>
+internal sealed record GatedFeature(string Name, NodeFeature Level, string Description)
+{
+    // Declared first, because the initializers of the features add to it.
+    private static readonly List<GatedFeature> Registered = [];
+
+    public static GatedFeature CertificateRevocation { get; } =
+        Add("certificate-revocation", NodeFeature.Version030, "Revocation of client certificates");
+
+    public static IReadOnlyList<GatedFeature> All => Registered;
+
+    /// <summary>The error message for a request that needs this feature too early.</summary>
+    public string Refusal =>
+        $"{Description} is not available until the upgrade is finalized. When all nodes are upgraded, run 'akkakv cluster finalize'.";
+
+    /// <summary>True if nodes may use the feature. They must be able to read its data either way, because rings spread gradually.</summary>
+    public bool IsEnabledIn(RingDocument ring) => ring.Features.Contains(Level);
+
+    private static GatedFeature Add(string name, NodeFeature level, string description)
+    {
+        var feature = new GatedFeature(name, level, description);
+        Registered.Add(feature);
+        return feature;
+    }
+}
