@@ -9,7 +9,9 @@ internal sealed record PlanResponse
 
     public IReadOnlyList<string> Edits { get; set; } = [];
 
-    [Description("Present if the plan cannot be committed yet, if strong keys will need recovery, or if a node may lack disk space.")]
+    [Description(
+        "Present if the plan cannot be committed yet, if strong keys will need recovery, if a node may lack disk space, "
+        + "or if the cluster will survive fewer failures.")]
     public string? Warning { get; set; }
 
     [Description("Nodes that are waiting to join the ring.")]
@@ -33,10 +35,14 @@ internal sealed record PlanResponse
     [Description("The estimated duration, given the current client load and any configured rate limit.")]
     public double Seconds { get; set; }
 
+    [Description("How many nodes can fail before the change.")]
     public int FailuresSurvivable { get; set; }
 
     [Description("How many nodes can fail while partitions are moving.")]
     public int FailuresSurvivableMeanwhile { get; set; }
+
+    [Description("How many nodes can fail once the change is complete and all members are up.")]
+    public int FailuresSurvivableAfterward { get; set; }
 
     [Description("The resulting ring. Present if the request has ring=true.")]
     public ShortRingResponse? Ring { get; set; }

@@ -13,11 +13,17 @@ internal static class PlanDescription
         var (survivableNow, survivableDuringMoves) = plan.FailuresSurvived;
         // The plan assumes that all members are up. Members that are down already reduce the fault tolerance.
         var survivable = RingHealth.FailuresSurvivable(node);
+        var survivableAfterward = Math.Max(0, RingMoves.FailuresSurvivedAfterMoves(plan.After));
+        string?[] warnings =
+        [
+            WarningOf(plan) ?? PlannedReceiver.SpaceWarning(receivers, partition),
+            ToleranceWarning(RingMoves.FailuresSurvivedAfterMoves(plan.Before), survivableAfterward),
+        ];
         return new PlanResponse
         {
             RingEpoch = plan.Before.Epoch,
             Edits = [.. edits.Select(edit => edit.TextIn(ring))],
-            Warning = WarningOf(plan) ?? PlannedReceiver.SpaceWarning(receivers, partition),
+            Warning = string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null,
             Waiting = [.. node.Peers.Waiting.Outside(ring).Select(waiting => waiting.Name)],
             Members =
             [
@@ -43,8 +49,16 @@ internal static class PlanDescription
             Seconds = Math.Ceiling(duration.TotalSeconds),
             FailuresSurvivable = Math.Min(survivableNow, survivable),
             FailuresSurvivableMeanwhile = Math.Min(survivableDuringMoves, survivable),
+            FailuresSurvivableAfterward = survivableAfterward,
             Ring = withRing ? ShortRing.Of(plan.After) : null,
         };
+    }
+
+    private static string? ToleranceWarning(int before, int after)
+    {
+        if (after >= before) return null;
+        var reduction = $"This change permanently lowers the number of node failures that the cluster survives from {before} to {after}.";
+        return after == 0 ? $"{reduction} Any failure or restart will then make keys unavailable at the default quorums." : reduction;
     }
 
     private static string? WarningOf(RingPlan plan) =>

@@ -191,6 +191,11 @@ public sealed class RingChangeClusterTests
         var plan = await cluster.Http.PostAsync("/cluster/plan:weight?node=n1&weight=2", "");
         Assert.Equal("n1 gets the weight 2", plan.Json.GetProperty("edits")[0].GetString());
         Assert.Equal((1, 1), (plan.Json.GetProperty("failuresSurvivable").GetInt32(), plan.Json.GetProperty("failuresSurvivableMeanwhile").GetInt32()));
+        Assert.Equal(1, plan.Json.GetProperty("failuresSurvivableAfterward").GetInt32());
+
+        var fewer = (await cluster[1].Http.PostAsync("/cluster/plan:replicas?count=2", "")).Json;
+        Assert.Equal(0, fewer.GetProperty("failuresSurvivableAfterward").GetInt32());
+        Assert.Contains("survives from 1 to 0", fewer.GetProperty("warning").GetString(), StringComparison.Ordinal);
 
         // Preview the resulting ring, then unstage one of the edits.
         await cluster.Http.PostAsync("/cluster/plan:weight?node=n2&weight=3", "");

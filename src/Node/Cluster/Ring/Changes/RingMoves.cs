@@ -136,6 +136,10 @@ internal static class RingMoves
             ? Spare(partition.Owners) : Math.Min(Spare(partition.Owners), Spare(partition.Next)));
     }
 
+    /// <summary>Like <see cref="FailuresSurvived"/>, once all moves are done.</summary>
+    public static int FailuresSurvivedAfterMoves(RingDocument ring) => FailuresSurvived(
+        ring with { Partitions = [.. ring.Partitions.Select(partition => new Partition(partition.Target, ring.Epoch))] });
+
     private static bool AreInSameDataCenter(RingDocument ring, int one, int other) =>
         ring.DataCenters.IsEmpty || ring.Members[one].DataCenter == ring.Members[other].DataCenter;
 
