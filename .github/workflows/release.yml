@@ -17,6 +17,14 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - name: Check that the tag names the version
+        if: github.ref_type == 'tag'
+        run: |
+          version=$(dotnet msbuild src/Cli -getProperty:Version)
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "::error::The tag is $GITHUB_REF_NAME, but Directory.Build.props has the version $version."
+            exit 1
+          fi
       - name: Build
         run: bash .ci/release
       - name: Test the packages and the archive
