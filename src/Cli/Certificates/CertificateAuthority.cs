@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
@@ -10,9 +11,6 @@ internal sealed class CertificateAuthority(ECDsa key, X509Certificate2 certifica
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
-
-    /// <summary>Validity begins this long ago, so that a machine with a slower clock accepts a new certificate.</summary>
-    private static readonly TimeSpan ClockSkew = TimeSpan.FromHours(1);
 
     public X509Certificate2 Certificate => certificate;
 
@@ -54,6 +52,7 @@ internal sealed class CertificateAuthority(ECDsa key, X509Certificate2 certifica
                 new X509SubjectKeyIdentifierExtension(new PublicKey(subjectKey), critical: false),
                 X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
                     certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false),
+                new CertificateIssuance(now, lifetime).ToExtension(),
             },
         };
         if (subject.Hosts.Count > 0) request.CertificateExtensions.Add(AlternativeNamesOf(subject.Hosts));
@@ -69,7 +68,9 @@ internal sealed class CertificateAuthority(ECDsa key, X509Certificate2 certifica
 
     private static X509Certificate2 Sign(
         CertificateRequest request, X500DistinguishedName issuer, ECDsa key, DateTimeOffset now, DateTimeOffset until) =>
-        request.Create(issuer, X509SignatureGenerator.CreateForECDsa(key), now - ClockSkew, until, RandomNumberGenerator.GetBytes(16));
+        request.Create(
+            issuer, X509SignatureGenerator.CreateForECDsa(key), now - CertificateIssuance.Backdating, until,
+            RandomNumberGenerator.GetBytes(16));
 
     private static X500DistinguishedName NameOf(string commonName)
     {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
@@ -25,6 +26,7 @@ internal sealed class CertificateManager(CertificateDirectory directory, DateTim
 {
     public static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
     public static readonly TimeSpan CertificateLifetime = TimeSpan.FromDays(365);
+    public static readonly TimeSpan MinimumLifetime = TimeSpan.FromHours(2);
 
     /// <summary>Creates whatever is missing of the two CAs.</summary>
     public async Task CreateAuthoritiesAsync(TimeSpan lifetime)
@@ -64,9 +66,9 @@ internal sealed class CertificateManager(CertificateDirectory directory, DateTim
     }
 
     /// <summary>Replaces node and client certificates with new ones that have new keys and the same names.</summary>
-    /// <param name="lifetime">The lifetime of the new certificates.</param>
+    /// <param name="lifetime">The lifetime of the new certificates; null to keep the lifetime of each.</param>
     /// <param name="within">Renews only the certificates that expire within this time; null for all.</param>
-    public async Task RenewAsync(TimeSpan lifetime, TimeSpan? within)
+    public async Task RenewAsync(TimeSpan? lifetime, TimeSpan? within)
     {
         var plan = CertificateRole.All.Select(role => (Role: role, Files: ReadIssued(role))).Where(each => each.Files.Count > 0).ToList();
         if (plan.Count == 0)
@@ -76,21 +78,22 @@ internal sealed class CertificateManager(CertificateDirectory directory, DateTim
             using var authority = OpenValid(role);
             foreach (var (file, certificate) in files)
             {
+                var subject = CertificateSubject.Of(role, certificate);
                 if (!IsDue(certificate, within)) Keep(file, certificate);
-                else await IssueAsync(authority, CertificateSubject.Of(role, certificate), file, lifetime, CertificateChange.Renewed);
+                else await IssueAsync(authority, subject, file, lifetime ?? LifetimeOf(certificate), CertificateChange.Renewed);
             }
         }
     }
 
     /// <summary>Extends both CAs. They keep their keys, so their certificates stay valid. Other CAs in the same files are kept.</summary>
-    public async Task RenewAuthoritiesAsync(TimeSpan lifetime, TimeSpan? within)
+    public async Task RenewAuthoritiesAsync(TimeSpan? lifetime, TimeSpan? within)
     {
         foreach (var role in CertificateRole.All) Open(role).Dispose();
         foreach (var role in CertificateRole.All)
         {
             using var authority = Open(role);
             using var key = directory.ReadKey(role.AuthorityKeyFile);
-            using var renewed = CertificateAuthority.SelfSign(role, key, now, lifetime);
+            using var renewed = CertificateAuthority.SelfSign(role, key, now, lifetime ?? LifetimeOf(authority.Certificate));
             if (!authority.IsIssuerOf(renewed))
             {
                 throw new CliException(
@@ -109,6 +112,12 @@ internal sealed class CertificateManager(CertificateDirectory directory, DateTim
             await directory.WriteCertificatesAsync(role.AuthorityFile, [renewed, .. others]);
             report(new(CertificateChange.Renewed, directory.PathOf(role.AuthorityFile), renewed));
         }
+    }
+
+    private static TimeSpan LifetimeOf(X509Certificate2 certificate)
+    {
+        var lifetime = CertificateIssuance.Of(certificate).Lifetime;
+        return lifetime > MinimumLifetime ? lifetime : MinimumLifetime;
     }
 
     private static bool HasKey(X509Certificate2 certificate, ECDsa key) =>

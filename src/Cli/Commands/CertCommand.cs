@@ -51,10 +51,10 @@ internal static class CertCommand
         var authorities = new Option<bool>("--ca") { Description = "Extend the two CAs instead. They keep their keys" };
         return Define(
             new Command("renew", "Renew the node and client certificates. Running nodes reload their files.") { within, authorities },
-            terminal, "365d, or 3650d with --ca", Open,
+            terminal, "the lifetime that it had", Open,
             (parsed, manager, lifetime) => parsed.GetValue(authorities)
-                ? manager.RenewAuthoritiesAsync(lifetime ?? CertificateManager.AuthorityLifetime, parsed.GetValue(within))
-                : manager.RenewAsync(lifetime ?? CertificateManager.CertificateLifetime, parsed.GetValue(within)));
+                ? manager.RenewAuthoritiesAsync(lifetime, parsed.GetValue(within))
+                : manager.RenewAsync(lifetime, parsed.GetValue(within)));
     }
 
     private static Command DefineCreation(
@@ -84,7 +84,7 @@ internal static class CertCommand
         command.SetAction(async (parsed, _) =>
         {
             // A bare number means seconds, where the user probably meant days.
-            if (parsed.GetValue(lifetime) < TimeSpan.FromHours(2))
+            if (parsed.GetValue(lifetime) < CertificateManager.MinimumLifetime)
                 throw CliException.Usage("--lifetime must be at least 2h.", "Give it with a unit, such as 90d.");
             if (parsed.GetValue(path) is "") throw CliException.Usage("--dir is empty.", "Omit it to use the directory certs.");
             using var directory = open(parsed.GetValue(path) ?? "certs", FileSync.Instance);
@@ -113,6 +113,7 @@ internal static class CertCommand
         }
 
         terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{result.Change} {result.Path}, valid until {expiry:u}"));
-        if (result.IsCutShort) terminal.Warn($"{result.Path} expires with its CA.", "Extend the CA with `akkakv cert renew --ca`.");
+        if (result.IsCutShort)
+            terminal.Warn($"{result.Path} expires with its CA.", "Extend the CA with `akkakv cert renew --ca`, and --lifetime if needed.");
     }
 }

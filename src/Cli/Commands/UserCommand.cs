@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using AkkaKv.Node;
 using Spectre.Console;
@@ -18,6 +19,7 @@ internal static class UserCommand
         Add(terminal),
         ChangePassword(terminal),
         DropOldPassword(terminal),
+        RevokeCertificates(terminal),
         ChangeGrant(terminal, "grant", "Set a user's right to the keys with a prefix. It replaces any right to the same prefix."),
         ChangeGrant(terminal, "revoke", "Remove a user's grant for a prefix. Grants for other prefixes still apply."),
         AdminQuery.Of<UsersResponse>(
@@ -99,6 +101,48 @@ internal static class UserCommand
             (parsed, _) => Task.FromResult(Post($"users:drop-old-password?name={Encode(parsed.GetRequiredValue(name))}")),
             (parsed, _) => $"{parsed.GetRequiredValue(name)} now has only its current password.");
     }
+
+    private static Command RevokeCertificates(Terminal terminal)
+    {
+        var name = NameArgument();
+        var keep = new Option<string?>("--keep")
+        {
+            Description = "Revoke only the certificates that were issued before the one in this file",
+            HelpName = "FILE",
+        };
+        return Change(
+            new Command("revoke-certificates", "Revoke a user's client certificates. Their open connections lose access too.")
+            {
+                name, keep,
+            },
+            terminal,
+            (parsed, _) =>
+            {
+                var user = parsed.GetRequiredValue(name);
+                var limit = parsed.GetValue(keep) is { } file ? $"&issuedBefore={IssueTimeOf(file, user).ToUnixTimeMilliseconds()}" : "";
+                return Task.FromResult(Post($"users:revoke-certificates?name={Encode(user)}{limit}"));
+            },
+            (parsed, response) => RevokedCertificates(response.Users.Single(user => user.Name == parsed.GetRequiredValue(name))));
+    }
+
+    private static DateTimeOffset IssueTimeOf(string file, string user)
+    {
+        try
+        {
+            var certificate = Protocol.PeerTls.ReadAuthorities(file)
+                .FirstOrDefault(each => CertificateSubject.Of(CertificateRole.Client, each).Name == user);
+            return certificate is null
+                ? throw CliException.Usage($"{file} contains no certificate for '{user}'.", "Pass the certificate that should stay valid.")
+                : CertificateIssuance.Of(certificate).IssuedAt;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        {
+            throw CliException.Usage($"Cannot read '{file}': {error.Message}", "Pass a certificate in PEM or DER format to --keep.");
+        }
+    }
+
+    private static string RevokedCertificates(UserInfo user) => string.Create(
+        CultureInfo.InvariantCulture, $"The certificates of {user.Name} issued before {user.CertificatesRevokedBefore:u} are revoked.");
 
     private static Command ChangeGrant(Terminal terminal, string verb, string description)
     {
@@ -212,5 +256,7 @@ internal static class UserCommand
         console.Write(table);
         if (response.Users.Where(user => user.HasOldPassword).Select(user => user.Name).ToList() is [_, ..] rotating)
             console.WriteLine($"These users still have an old password: {string.Join(", ", rotating)}.");
+        foreach (var user in response.Users.Where(user => user.CertificatesRevokedBefore is not null))
+            console.WriteLine(RevokedCertificates(user));
     }
 }

@@ -88,7 +88,10 @@ internal sealed record AccessPolicy(AccessMode Mode, ImmutableArray<AccessUser> 
 
     public static AccessPolicy Empty { get; } = new(AccessMode.Off, []);
 
-    public bool IsEmpty => Mode == AccessMode.Off && Users.IsEmpty;
+    /// <summary>Empty until the upgrade to 0.3.0 is finalized, because earlier releases would ignore and drop the entries.</summary>
+    public CertificateRevocations Revocations { get; init; } = CertificateRevocations.None;
+
+    public bool IsEmpty => Mode == AccessMode.Off && Users.IsEmpty && Revocations.IsEmpty;
 
     public AccessUser? Find(string name) => Users.FirstOrDefault(user => user.Name == name);
 }

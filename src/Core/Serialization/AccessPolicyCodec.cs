@@ -25,6 +25,11 @@ internal static class AccessPolicyCodec
     {
         Mode = (uint)policy.Mode,
         Users = { policy.Users.Select(ToWire) },
+        Revocations =
+        {
+            policy.Revocations.ByUser.Select(entry => new Wire.CertificateRevocation { Name = entry.Key, IssuedBefore = entry.Value }),
+        },
+        ForgottenRevocations = policy.Revocations.Forgotten,
     };
 
     /// <summary>Rejects unknown modes and rights, because guessing their meaning could grant access.</summary>
@@ -33,7 +38,7 @@ internal static class AccessPolicyCodec
         Require(wire.Mode <= (uint)AccessMode.Enforced, $"its mode is {wire.Mode}");
         Require(wire.Users.Count <= AccessPolicy.MaximumUsers, "it has too many users");
         Require(wire.Users.DistinctBy(user => user.Name).Count() == wire.Users.Count, "two users have the same name");
-        return new AccessPolicy((AccessMode)wire.Mode, [.. wire.Users.Select(FromWire)]);
+        return new AccessPolicy((AccessMode)wire.Mode, [.. wire.Users.Select(FromWire)]) { Revocations = RevocationsOf(wire) };
     }
 
     public static Wire.AccessGrant ToWire(AccessGrant grant) =>
@@ -70,6 +75,23 @@ internal static class AccessPolicyCodec
         {
             OldPassword = wire.OldHash.IsEmpty ? null : password with { Hash = [.. wire.OldHash.Span] },
         };
+    }
+
+    private static CertificateRevocations RevocationsOf(Wire.AccessPolicy wire)
+    {
+        const int Limit = AccessPolicy.MaximumUsers + CertificateRevocations.MaximumRemovedUsers;
+        Require(wire.Revocations.Count <= Limit, "it has too many revocations");
+        Require(IsTime(wire.ForgottenRevocations), "a revocation time is invalid");
+        var revocations = CertificateRevocations.None with { Forgotten = wire.ForgottenRevocations };
+        foreach (var entry in wire.Revocations)
+        {
+            Require(AccessUser.IsValidName(entry.Name) && IsTime(entry.IssuedBefore), "a revocation is invalid");
+            revocations = revocations.With(entry.Name, entry.IssuedBefore);
+        }
+
+        return revocations;
+
+        static bool IsTime(long milliseconds) => milliseconds >= 0 && milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
     }
 
     private static bool IsValid(Wire.AccessGrant grant) =>

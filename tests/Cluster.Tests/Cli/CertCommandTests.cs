@@ -128,8 +128,44 @@ public sealed class CertCommandTests : IDisposable
 
         Assert.Equal(["client.shop.pem"], Contents().Except(before).Select(file => file.Key));
         var renewed = Certificate("client.shop.pem");
-        Assert.Equal((old.Subject, TimeSpan.FromDays(345)), (renewed.Subject, renewed.NotAfter.ToUniversalTime() - old.NotAfter.ToUniversalTime()));
+        Assert.Equal((old.Subject, TimeSpan.FromDays(20)), (renewed.Subject, renewed.NotAfter.ToUniversalTime() - old.NotAfter.ToUniversalTime()));
         Assert.NotEqual(old.GetPublicKey(), renewed.GetPublicKey());
+    }
+
+    [Fact]
+    public async Task Renewal_should_keep_each_lifetime_unless_one_is_given()
+    {
+        await SucceedsAsync("create-ca", "--lifetime", "100d");
+        await SucceedsAsync("create-client", "week", "--lifetime", "7d");
+        await SucceedsAsync("create-node", "kv1", "--lifetime", "90d");
+
+        // The node's certificate is cut short by its CA, which must not shorten its later ones.
+        _time.Advance(TimeSpan.FromDays(50));
+        await SucceedsAsync("renew");
+        Assert.Equal((7, 50), (DaysLeft("client.week.pem"), DaysLeft("node.kv1.pem")));
+        await SucceedsAsync("renew", "--ca");
+        await SucceedsAsync("renew");
+        Assert.Equal((100, 7, 90), (DaysLeft("ca.crt"), DaysLeft("client.week.pem"), DaysLeft("node.kv1.pem")));
+
+        await SucceedsAsync("renew", "--lifetime", "30d");
+        Assert.Equal((30, 30), (DaysLeft("client.week.pem"), DaysLeft("node.kv1.pem")));
+
+        double DaysLeft(string file) => Math.Round((Certificate(file).NotAfter.ToUniversalTime() - _time.GetUtcNow()).TotalDays, 3);
+    }
+
+    [Fact]
+    public async Task Revocation_should_keep_the_certificate_in_a_file()
+    {
+        await CreateAsync();
+        await using var cluster = await Cluster.Tests.InProcessCluster.StartAsync(1);
+        await cluster.JsonAsync("user", "add", "root", "--no-password");
+
+        var wrong = await cluster.RunAsync("user", "revoke-certificates", "root", "--keep", _folder["node.kv1.pem"]);
+        var users = await cluster.JsonAsync("user", "revoke-certificates", "root", "--keep", _folder["client.root.pem"]);
+
+        Assert.Contains("contains no certificate for 'root'", wrong.Error, StringComparison.Ordinal);
+        var revokedBefore = users.GetProperty("users")[0].GetProperty("certificatesRevokedBefore").GetDateTimeOffset();
+        Assert.Equal(_time.GetUtcNow().ToUnixTimeMilliseconds(), revokedBefore.ToUnixTimeMilliseconds());
     }
 
     [Fact]
@@ -190,7 +226,7 @@ public sealed class CertCommandTests : IDisposable
     private Dictionary<string, string> Contents() => new DirectoryInfo(_folder.Path).GetFiles().Where(file => file.Name != ".lock")
         .ToDictionary(file => file.Name, file => File.ReadAllText(file.FullName));
 
-    private X509Certificate2 Certificate(string file) => X509Certificate2.CreateFromPemFile(_folder[file]);
+    private X509Certificate2 Certificate(string file) => X509Certificate2.CreateFromPem(File.ReadAllText(_folder[file]));
 
     private async Task CreateAsync()
     {

@@ -73,6 +73,54 @@ public sealed class ClientCertificateTests : IAsyncDisposable, IAsyncLifetime
     }
 
     [Fact]
+    public async Task Reused_name_should_accept_only_certificates_issued_after_the_removal()
+    {
+        await StartAsync(Enforced);
+        var old = Presenting(_clients.Write("app"));
+        using var http = HttpWith(old);
+        Assert.Equal(HttpStatusCode.OK, (await Kv(http).GetAsync("/whoami")).Status);
+
+        Assert.Equal(HttpStatusCode.OK, (await Kv(http).PostAsync("/cluster/users:remove?name=app", "", Basic("root"))).Status);
+        await Server.UseAsync(Server.Running.Parts.Context.Access.Policy!.User("app").Grant("app", AccessRight.Admin, ""));
+
+        Assert.Contains("has been revoked", (await Kv(http).GetAsync("/kv/app/key")).Message, StringComparison.Ordinal);
+        using var redis = await RespClient.ConnectAsync(Server.Running.RedisEndPoint!, old);
+        Assert.StartsWith("Error NOAUTH", await redis.TextAsync("GET", "key"), StringComparison.Ordinal);
+        using var renewed = HttpWith(Presenting(_clients.Write("app", recordsIssuance: true)));
+        Assert.Equal(HttpStatusCode.NoContent, (await Kv(renewed).PutAsync("/kv/app/key", "1")).Status);
+    }
+
+    [Fact]
+    public async Task Revocation_should_end_only_the_connections_of_earlier_certificates()
+    {
+        await StartAsync(Enforced);
+        var old = Presenting(_clients.Write("app", since: TimeSpan.FromMinutes(30)));
+        var current = Presenting(_clients.Write("app", since: TimeSpan.FromMinutes(10)));
+        using var oldLane = await RawLane.OpenAsync(Server, RawLane.Hello(), old);
+        using var oldRedis = await RespClient.ConnectAsync(Server.Running.RedisEndPoint!, old);
+        using var redis = await RespClient.ConnectAsync(Server.Running.RedisEndPoint!, current);
+        Assert.IsType<Written>(await oldLane.AskAsync(Write));
+        foreach (var each in new[] { oldRedis, redis }) Assert.Equal("Bulk app", await each.TextAsync("ACL", "WHOAMI"));
+        using var admin = HttpWith(Presenting(_clients.Write("root")));
+        var between = DateTimeOffset.UtcNow.AddMinutes(-20);
+
+        Assert.Equal(HttpStatusCode.Conflict, await RevokeAsync("name=root"));
+        Assert.Equal(HttpStatusCode.BadRequest, await RevokeAsync($"name=app&issuedBefore={between.ToUnixTimeSeconds()}"));
+        Assert.Equal(HttpStatusCode.BadRequest, await RevokeAsync($"name=app&issuedBefore={between.AddDays(1).ToUnixTimeMilliseconds()}"));
+        Assert.Equal(HttpStatusCode.OK, await RevokeAsync($"name=app&issuedBefore={between.ToUnixTimeMilliseconds()}"));
+
+        Assert.IsType<Unauthorized>(await oldLane.AskAsync(Write));
+        Assert.StartsWith("Error NOAUTH", await oldRedis.TextAsync("GET", "key"), StringComparison.Ordinal);
+        Assert.Equal("Bulk app", await redis.TextAsync("ACL", "WHOAMI"));
+        Assert.Equal(HttpStatusCode.OK, await RevokeAsync("name=app"));
+        Assert.StartsWith("Error NOAUTH", await redis.TextAsync("GET", "key"), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, (await Kv(admin).GetAsync("/whoami", Basic("app"))).Status);
+
+        async Task<HttpStatusCode> RevokeAsync(string query) =>
+            (await Kv(admin).PostAsync($"/cluster/users:revoke-certificates?{query}", "")).Status;
+    }
+
+    [Fact]
     public async Task Certificate_of_an_admin_should_not_act_as_a_node()
     {
         await StartAsync(Enforced);

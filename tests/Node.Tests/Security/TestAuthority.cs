@@ -42,7 +42,8 @@ internal sealed class TestAuthority : IDisposable
     public string OwnFile => _directory["authority.pem"];
 
     /// <summary>Issues a certificate for a name and writes it with its key.</summary>
-    public (string Certificate, string Key) Write(string name, TimeSpan? since = null, TimeSpan? until = null, string? onlyFor = null)
+    public (string Certificate, string Key) Write(
+        string name, TimeSpan? since = null, TimeSpan? until = null, string? onlyFor = null, bool recordsIssuance = false)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
@@ -52,6 +53,7 @@ internal sealed class TestAuthority : IDisposable
         request.CertificateExtensions.Add(names.Build());
         if (onlyFor is not null) request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(onlyFor)], false));
         var now = DateTimeOffset.UtcNow;
+        if (recordsIssuance) request.CertificateExtensions.Add(new CertificateIssuance(now, TimeSpan.FromHours(10)).ToExtension());
         var serial = RandomNumberGenerator.GetBytes(8);
         using var signed = request.Create(
             _authority, now - (since ?? TimeSpan.FromMinutes(30)), now + (until ?? TimeSpan.FromHours(10)), serial);

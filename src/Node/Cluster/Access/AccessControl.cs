@@ -17,7 +17,8 @@ internal sealed class AccessControl
         "This cluster requires a login. Send a user name and password, or a certificate from the cluster's client CA. "
         + "For the CLI, set AKKAKV_USER and AKKAKV_PASSWORD, or AKKAKV_CLIENT_CERT.");
 
-    private static readonly Unauthorized LoginRevoked = new("The user has been removed or has a new password. Log in again.");
+    private static readonly Unauthorized LoginRevoked =
+        new("The user has been removed or has a new password, or its certificate has been revoked. Log in again.");
     private static readonly Forbidden ViewerHasNoKeys = new("The viewer token does not give access to keys. Log in as a user.");
     private static readonly NotReady NoRing = new("it has no ring yet");
 

@@ -25,7 +25,11 @@ internal static class AccessEdits
         }
 
         var users = policy.Users.Add(new AccessUser(name, password, []));
-        return policy with { Users = [.. users.OrderBy(user => user.Name, StringComparer.Ordinal)] };
+        return policy with
+        {
+            Users = [.. users.OrderBy(user => user.Name, StringComparer.Ordinal)],
+            Revocations = policy.Revocations.With(name, policy.Revocations.Forgotten),
+        };
     }
 
     /// <summary>Gives a cluster without users its first administrator, and enforces access control.</summary>
@@ -36,6 +40,14 @@ internal static class AccessEdits
 
     public static AccessPolicy WithoutUser(this AccessPolicy policy, string name) =>
         policy with { Users = policy.Users.RemoveAll(user => user.Name == name) };
+
+    /// <summary>Removes a user, and revokes its certificates so that they cannot log in as a later user of the same name.</summary>
+    public static AccessPolicy WithoutUserAndCertificates(this AccessPolicy policy, string name, DateTimeOffset now) =>
+        policy.Find(name) is null ? policy : policy.WithoutCertificates(name, now).WithoutUser(name);
+
+    /// <summary>Revokes the certificates of a user that were issued before a time.</summary>
+    public static AccessPolicy WithoutCertificates(this AccessPolicy policy, string name, DateTimeOffset issuedBefore) =>
+        policy with { Revocations = policy.Revocations.With(policy.Require(name).Name, issuedBefore.ToUnixTimeMilliseconds()) };
 
     public static AccessPolicy WithPassword(this AccessPolicy policy, string name, PasswordHash password) =>
         policy.Edit(name, user => user with { Password = password, OldPassword = null });
@@ -73,11 +85,14 @@ internal static class AccessEdits
         policy.Find(name) ?? throw new RingChangeException($"There is no user '{name}'. Run 'akkakv user list' to list the users.");
 
     /// <summary>The next ring, with a new policy; null if the ring already has that policy. No partition is affected.</summary>
+    /// <remarks>A ring that is not finalized stores no revocations. A caller that depends on them must check that first.</remarks>
     public static RingDocument? Apply(RingDocument ring, AccessPolicy policy)
     {
+        var canRevoke = GatedFeature.CertificateRevocation.IsEnabledIn(ring);
+        policy = policy with { Revocations = canRevoke ? policy.Revocations.Bounded(policy.Users) : CertificateRevocations.None };
         var encoded = AccessPolicyCodec.Encode(policy);
         if (encoded.AsSpan().SequenceEqual(AccessPolicyCodec.Encode(ring.Access))) return null;
-        if (Validate(policy, encoded.Length) is { } error) throw new RingChangeException(error);
+        if (Validate(ring.Access, policy, encoded.Length) is { } error) throw new RingChangeException(error);
         var next = ring.Needing(NodeFeature.AccessControl) with { Epoch = ring.Epoch + 1, Access = policy };
         // Nothing of a rotation remains once it is finished, so earlier releases can use the ring again.
         return RingSize.Marked(policy.Users.Any(user => user.OldPassword is not null)
@@ -85,7 +100,7 @@ internal static class AccessEdits
             : next with { Features = next.Features.Remove(NodeFeature.PasswordRotation) });
     }
 
-    private static string? Validate(AccessPolicy policy, int bytes)
+    private static string? Validate(AccessPolicy before, AccessPolicy policy, int bytes)
     {
         if (policy.Users.Length > AccessPolicy.MaximumUsers)
             return $"A cluster can have at most {AccessPolicy.MaximumUsers} users. Remove one first.";
@@ -93,11 +108,14 @@ internal static class AccessEdits
             return $"A user can have at most {AccessPolicy.MaximumGrants} grants. Grant '{full.Name}' a shorter prefix instead.";
         if (bytes > AccessPolicy.MaximumBytes)
             return $"The users and their grants would exceed {AccessPolicy.MaximumBytes / 1024} KiB. Remove some, or use shorter prefixes.";
-        // An admin token does not count, because it is a setting of individual nodes.
-        return policy.Mode == AccessMode.Enforced && !policy.Users.Any(user => user.IsClusterAdmin)
+        // An admin token does not count, because it is a setting of individual nodes. But a cluster that starts enforced has nothing else.
+        return LacksAdmin(policy) && !LacksAdmin(before)
             ? "Enforced access control needs at least one user with the admin right to all keys. Run 'akkakv user grant NAME admin' first."
             : null;
     }
+
+    private static bool LacksAdmin(AccessPolicy policy) =>
+        policy.Mode == AccessMode.Enforced && !policy.Users.Any(user => user.IsClusterAdmin);
 
     private static AccessPolicy Edit(this AccessPolicy policy, string name, Func<AccessUser, AccessUser> edit)
     {

@@ -83,10 +83,9 @@ internal sealed class AuditLog(NodeMeters meters, TimeProvider time)
     }
 
     /// <summary>A trusted CA has signed the certificate, so its user name is logged even if there is no such user.</summary>
-    public void CertificateRejected(ClientCertificate certificate, IPAddress? source)
+    public void CertificateRejected(ClientCertificate certificate, string reason, IPAddress? source)
     {
         meters.FailedLogins.Add(1, new KeyValuePair<string, object?>("reason", "rejected"));
-        var reason = certificate.IsCurrent ? "unknown-user" : "expired";
         Write(_failedLogins, Caller.Anonymous, source, $"{reason} certificate {AuditText.Quote(certificate.User)}");
     }
 

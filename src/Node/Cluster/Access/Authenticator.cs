@@ -46,6 +46,7 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
             foreach (var user in policy.Users)
             {
                 if (!_accounts.Remove(user.Name, out var account)) account = new Account(user);
+                account.CertificateCaller.RevokeCertificates(policy.Revocations.Of(user.Name));
                 if (account.Update(user)) _generation++;
                 accounts.Add(user.Name, account);
             }
@@ -94,14 +95,33 @@ internal sealed class Authenticator(AuditLog audit, TimeProvider time)
     /// <summary>Logs in as the user that a certificate names. Nothing can be guessed, so these logins are not throttled.</summary>
     public Login LogIn(ClientCertificate certificate, IPAddress? source)
     {
+        if (!certificate.IsCurrent)
+            return Reject("expired", "The client certificate has expired or is not valid yet. Renew it with 'akkakv cert renew'.");
         Caller? caller;
-        lock (_gate) caller = certificate.IsCurrent ? _accounts.GetValueOrDefault(certificate.User)?.CertificateCaller : null;
-        if (caller is not null) return Succeed(caller, LoginMethod.Certificate, source);
-        audit.CertificateRejected(certificate, source);
-        return Login.Failed(new Unauthorized(certificate.IsCurrent
-            ? $"The client certificate is for the user {AuditText.Quote(certificate.User)}, which does not exist. "
-                + "An administrator can add it with 'akkakv user add'."
-            : "The client certificate has expired or is not valid yet. Renew it with 'akkakv cert renew'."));
+        lock (_gate) caller = _accounts.GetValueOrDefault(certificate.User)?.CertificateCaller.ForCertificate(certificate.IssuedAt);
+        if (caller is null)
+        {
+            return Reject(
+                "unknown-user",
+                $"The client certificate is for the user {AuditText.Quote(certificate.User)}, which does not exist. "
+                + "An administrator can add it with 'akkakv user add'.");
+        }
+
+        if (caller.IsRevoked)
+        {
+            return Reject(
+                "revoked",
+                "The client certificate has been revoked, or belongs to an earlier user of the same name. "
+                + $"Issue a new one with 'akkakv cert create-client {certificate.User} --overwrite'.");
+        }
+
+        return Succeed(caller, LoginMethod.Certificate, source);
+
+        Login Reject(string reason, string message)
+        {
+            audit.CertificateRejected(certificate, reason, source);
+            return Login.Failed(new Unauthorized(message));
+        }
     }
 
     /// <summary>Hashes a new password within the same concurrency limit as logins.</summary>

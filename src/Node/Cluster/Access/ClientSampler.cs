@@ -15,10 +15,11 @@ internal sealed class ClientSampler(TimeSpan interval)
     /// <summary>Returns the number of this client's events that were skipped since its last one, or null if this one is skipped.</summary>
     public long? Admit(Caller caller, IPAddress? source, long nowMilliseconds, string topic = "")
     {
+        var key = (caller.Shared, source, topic);
         lock (_gate)
         {
-            if (_clients.Count == ClientLimit && !_clients.ContainsKey((caller, source, topic))) _clients.Clear();
-            ref var client = ref CollectionsMarshal.GetValueRefOrAddDefault(_clients, (caller, source, topic), out var isKnown);
+            if (_clients.Count == ClientLimit && !_clients.ContainsKey(key)) _clients.Clear();
+            ref var client = ref CollectionsMarshal.GetValueRefOrAddDefault(_clients, key, out var isKnown);
             if (isKnown && nowMilliseconds < client.DueAt)
             {
                 client.Skipped++;

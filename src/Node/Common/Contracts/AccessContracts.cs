@@ -21,6 +21,9 @@ internal sealed record UserInfo
     [Description("True during a rotation, while the previous password is still accepted.")]
     public bool HasOldPassword { get; set; }
 
+    [Description("Client certificates that were issued before this time cannot log in. Absent if none is revoked.")]
+    public DateTimeOffset? CertificatesRevokedBefore { get; set; }
+
     public IReadOnlyList<GrantInfo> Grants { get; set; } = [];
 }
 

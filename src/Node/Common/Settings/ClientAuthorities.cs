@@ -60,7 +60,7 @@ internal sealed class ClientAuthorities(X509Certificate2Collection initial, Peer
         // An expired certificate is still recognized, so that its holder gets an error instead of becoming anonymous.
         if (!isCurrent) policy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         return TrustAnchors.Validate(peer, policy, sent?.ChainPolicy.ExtraStore ?? []) is null && nodes?.Accepts(peer, sent, out _) != true
-            ? new ClientCertificate(user, isCurrent)
+            ? new ClientCertificate(user, isCurrent, CertificateIssuance.Of(peer).IssuedAt)
             : null;
     }
 
@@ -82,4 +82,5 @@ internal sealed class ClientAuthorities(X509Certificate2Collection initial, Peer
 /// <summary>A certificate from a client CA.</summary>
 /// <param name="User">The common name of its subject.</param>
 /// <param name="IsCurrent">False if it had expired or was not yet valid at the handshake.</param>
-internal sealed record ClientCertificate(string User, bool IsCurrent);
+/// <param name="IssuedAt">When it was issued, which decides whether it is revoked.</param>
+internal sealed record ClientCertificate(string User, bool IsCurrent, DateTimeOffset IssuedAt);

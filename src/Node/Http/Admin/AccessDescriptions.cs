@@ -9,7 +9,7 @@ internal static class AccessDescriptions
     {
         Mode = AccessNames.Of(ring.Access.Mode),
         RingEpoch = ring.Epoch,
-        Users = [.. ring.Access.Users.Select(Of)],
+        Users = [.. ring.Access.Users.Select(user => Of(user, ring.Access.Revocations.Of(user.Name)))],
     };
 
     public static GrantInfo Of(AccessGrant grant) => new()
@@ -19,6 +19,11 @@ internal static class AccessDescriptions
         Prefix64 = ApiJson.Base64Of(grant.Prefix.AsSpan()),
     };
 
-    private static UserInfo Of(AccessUser user) =>
-        new() { Name = user.Name, HasOldPassword = user.OldPassword is not null, Grants = [.. user.Grants.Select(Of)] };
+    private static UserInfo Of(AccessUser user, long revokedBefore) => new()
+    {
+        Name = user.Name,
+        HasOldPassword = user.OldPassword is not null,
+        CertificatesRevokedBefore = revokedBefore > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(revokedBefore) : null,
+        Grants = [.. user.Grants.Select(Of)],
+    };
 }

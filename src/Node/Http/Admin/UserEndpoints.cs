@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Http.Features;
 using static AkkaKv.Node.ApiParameter;
@@ -25,8 +26,10 @@ internal static class UserEndpoints
             () => [Name, KeepOld], hasPassword: true),
         Post("/cluster/users:drop-old-password", (_, target, _) => Task.FromResult(DropOldPassword(target)),
             "dropOldPassword", "Finish a password rotation", () => [Name]),
-        Post("/cluster/users:remove", (_, target, current) => Task.FromResult(Remove(target, current)),
-            "removeUser", "Remove a user", () => [Name]),
+        Post("/cluster/users:remove", (http, target, current) => Task.FromResult(Remove(http, target, current)),
+            "removeUser", "Remove a user and revoke its client certificates", () => [Name]),
+        Post("/cluster/users:revoke-certificates", (http, target, _) => Task.FromResult(RevokeCertificates(http, target)),
+            "revokeCertificates", "Revoke a user's client certificates", () => [Name, IssuedBefore]),
         Post("/cluster/users:grant", (_, target, _) => Task.FromResult(Grant(target)),
             "grant", "Set a user's right to a prefix", () => [Name, Right.AsRequired(), Prefix]),
         Post("/cluster/users:revoke", (_, target, current) => Task.FromResult(Revoke(target, current)),
@@ -45,6 +48,9 @@ internal static class UserEndpoints
 
     private static ApiParameter RequireCertificate =>
         new("requireCertificate", "true to fail unless the caller presents a valid client certificate for this user.");
+
+    private static ApiParameter IssuedBefore =>
+        new("issuedBefore", "Revokes the certificates issued before this time, in Unix milliseconds. Defaults to now.", ApiType.Integer);
 
     private static ApiParameter Right => new("right", "read, write or admin.");
 
@@ -127,10 +133,43 @@ internal static class UserEndpoints
         return new Change($"drop-old-password {name}", policy => policy.WithoutOldPassword(name));
     }
 
-    private static Change Remove(RequestTarget target, AccessPolicy current)
+    private static Change Remove(HttpContext http, RequestTarget target, AccessPolicy current)
     {
         var name = current.Require(NameIn(target)).Name;
-        return new Change($"remove {name}", policy => policy.WithoutUser(name));
+        var now = http.RequestServices.GetRequiredService<NodeParts>().Context.Time.GetUtcNow();
+        return new Change($"remove {name}", policy => policy.WithoutUserAndCertificates(name, now));
+    }
+
+    private static Change RevokeCertificates(HttpContext http, RequestTarget target)
+    {
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var name = NameIn(target);
+        var issuedBefore = IssuedBeforeIn(target, node.Context.Time.GetUtcNow());
+        if (!GatedFeature.CertificateRevocation.IsEnabledIn(node.RequireRing().Document))
+            throw new RingChangeException(GatedFeature.CertificateRevocation.Refusal);
+        // An administrator without a password would be locked out.
+        var own = HttpLogin.CallerOf(http).UsesCertificate ? http.Features.Get<ClientCertificate>() : null;
+        if (own is not null && own.User == name && own.IssuedAt < issuedBefore)
+        {
+            throw new RingChangeException(
+                "This would revoke the certificate of this request. Issue a new one, log in with it, and pass it to --keep.");
+        }
+
+        return new Change(
+            $"revoke-certificates {name} issued-before={issuedBefore.UtcDateTime:O}",
+            policy => policy.WithoutCertificates(name, issuedBefore));
+    }
+
+    /// <summary>A revocation cannot be undone, so its time may be ahead of this node's clock only by the tolerated skew.</summary>
+    private static DateTimeOffset IssuedBeforeIn(RequestTarget target, DateTimeOffset now)
+    {
+        if (target.TextOf(IssuedBefore.Name) is not { } text) return now;
+        var latest = (now + CertificateIssuance.Backdating).ToUnixTimeMilliseconds();
+        // Any smaller number is a time in seconds, which would revoke nothing.
+        const long Earliest = 100_000_000_000;
+        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var time) && time >= Earliest && time <= latest
+            ? DateTimeOffset.FromUnixTimeMilliseconds(time)
+            : throw new BadHttpInput($"'{IssuedBefore.Name}' must be a past time in Unix milliseconds.");
     }
 
     private static Change Grant(RequestTarget target)

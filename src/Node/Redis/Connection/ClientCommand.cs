@@ -112,7 +112,7 @@ internal static class ClientCommand
 
     private static bool MaySee(RedisSession viewer, RedisSession other) =>
         viewer == other || viewer.Caller.Has(AccessRight.Admin, [])
-        || (viewer.Caller == other.Caller && viewer.Services.Cluster.Ring is not null);
+        || (viewer.Caller.Shared == other.Caller.Shared && viewer.Services.Cluster.Ring is not null);
 
     /// <summary>Some client libraries require all the buffer fields. Those that have no counterpart here are 0.</summary>
     private static string Describe(RedisSession session, long now)

@@ -16,9 +16,21 @@ internal static class RestoreUsers
         var isNewCluster = !request.Overwrite && !request.SkipExisting && ring.ClusterId != request.Source.ClusterId;
         if (!request.Prefix.IsEmpty || !(policy.Users.IsEmpty || isNewCluster)) return policy;
         var missing = request.Source.Access.Users.Where(user => policy.Find(user.Name) is null).ToList();
-        return missing.Count == 0
-            ? policy
-            : policy with { Users = [.. policy.Users.Concat(missing).OrderBy(user => user.Name, StringComparer.Ordinal)] };
+        var revocations = RevocationsOf(policy, request.Source.Access);
+        if (missing.Count == 0 && revocations == policy.Revocations) return policy;
+        return policy with
+        {
+            Users = [.. policy.Users.Concat(missing).OrderBy(user => user.Name, StringComparer.Ordinal)],
+            Revocations = revocations,
+        };
+    }
+
+    /// <summary>Rejects a restore whose revoked certificates would work again, because the ring cannot store revocations yet.</summary>
+    public static void RequireRevocations(RingDocument ring, RestoreRequest request)
+    {
+        var feature = GatedFeature.CertificateRevocation;
+        if (!feature.IsEnabledIn(ring) && !Of(ring, request).Revocations.IsEmpty)
+            throw new RingChangeException($"The backup has removed users or revoked certificates. {feature.Refusal}");
     }
 
     /// <summary>The names of the backup's users that have the same password and grants in the policy.</summary>
@@ -41,6 +53,18 @@ internal static class RestoreUsers
             yield return "The backup's cluster enforced access control, but this one does not, so anyone who reaches it can use the "
                 + "restored keys. Enforce it with 'akkakv user mode'.";
         }
+    }
+
+    /// <summary>Adds the backup's revocations, except for the names of existing users.</summary>
+    private static CertificateRevocations RevocationsOf(AccessPolicy policy, AccessPolicy backup)
+    {
+        var revocations = policy.Revocations with { Forgotten = Math.Max(policy.Revocations.Forgotten, backup.Revocations.Forgotten) };
+        foreach (var (name, issuedBefore) in backup.Revocations.ByUser)
+        {
+            if (policy.Find(name) is null) revocations = revocations.With(name, issuedBefore);
+        }
+
+        return revocations;
     }
 
     private static byte[] Encode(AccessUser user) => AccessPolicyCodec.Encode(AccessPolicy.Empty with { Users = [user] });
