@@ -5,7 +5,7 @@ import { bytes, count, some, time } from './format.js';
 import { linkTo } from './routes.js';
 
 const CRITICAL = new Set(['no-write-quorum', 'disk', 'lost-rows', 'certificate-expired']);
-const NOTE = new Set(['node-waits', 'moves-paused']);
+const NOTE = new Set(['node-waits', 'moves-paused', 'upgrade-not-finalized']);
 const kindOf = ({ kind }) => CRITICAL.has(kind) ? 'critical' : NOTE.has(kind) ? 'note' : 'warning';
 
 export function showFindings(status) {
@@ -17,13 +17,27 @@ export function showFindings(status) {
       nextStep, link ? h('a', { href: link.href }, link.text) : command && h('code', { class: 'command' }, command))));
 }
 
-const findingsOf = status => [...status.allFindings, ...status.warnings ?? []].map(finding => ({
+const findingsOf = status => [...status.allFindings, ...status.warnings ?? [], ...pendingUpgrade(status)].map(finding => ({
   ...finding,
   kind: kindOf(finding),
   what: finding.what.replace(/\.$/, ''),
-  details: finding.since && `Since ${time(finding.since)} UTC.`,
+  details: finding.since ? `Since ${time(finding.since)} UTC.` : finding.details,
   ...consoleDetails(finding, status),
 }));
+
+/** An upgrade that is not finalized. The node does not report it as a finding, because the cluster is healthy. */
+function pendingUpgrade({ upgrade }) {
+  if (!upgrade || upgrade.finalized) return [];
+  const { version, waiting, blockers } = upgrade;
+  const isBlocked = blockers.length > 0;
+  return [{
+    kind: 'upgrade-not-finalized',
+    what: `The upgrade to version ${version} is not finalized`,
+    details: waiting.length > 0 && `Waiting: ${waiting.map(({ description }) => description).join('; ')}.`,
+    nextStep: isBlocked ? `Cannot finalize yet: ${blockers[0]}${blockers.length > 1 ? ` (and ${blockers.length - 1} more)` : ''}.` : 'Finalize it when you no longer need a rollback.',
+    command: !isBlocked && 'akkakv cluster finalize',
+  }];
+}
 
 /** Adds details about unreachable members, and links to next steps within the console. */
 function consoleDetails({ kind, subject }, status) {

@@ -40,6 +40,7 @@ internal static class RingChangeCommands
             terminal, "cancel", "Cancel unfinished partition moves. The old owners keep the data.",
             HttpMethod.Post, "/cluster/moves:cancel"),
         Recover(terminal),
+        FinalizeCommand.Create(terminal),
     ];
 
     private static Command Simple(Terminal terminal, string name, string description, HttpMethod method, string target) =>
@@ -180,6 +181,9 @@ internal static class RingChangeCommands
                         console.MarkupLineInterpolated($"{Words(property.Name)}: {item.ToString()}");
                     break;
                 case JsonValueKind.Object when property.Name == "progress":
+                    break;
+                case JsonValueKind.Number when property.Name == "failuresSurvivable":
+                    console.MarkupLineInterpolated($"failures survivable now: {property.Value.ToString()}");
                     break;
                 default:
                     console.MarkupLineInterpolated($"{Words(property.Name)}: {property.Value.ToString()}");

@@ -53,6 +53,8 @@ internal static class StatusCommand
                 Print(finding, console);
             foreach (var warning in status.Warnings ?? [])
                 Print(warning, console);
+            if (status.Upgrade is { Finalized: false } upgrade)
+                Print(upgrade, console);
             foreach (var line in Condition(status))
                 console.MarkupLine(line);
             if (status.Autoscaler is { } autoscaler)
@@ -89,6 +91,17 @@ internal static class StatusCommand
             console.MarkupLineInterpolated($"  {step}");
         if (finding.Command is { } command)
             console.MarkupLineInterpolated($"  [bold]{command}[/]");
+    }
+
+    private static void Print(UpgradeStatus upgrade, IAnsiConsole console)
+    {
+        console.MarkupLineInterpolated($"[yellow]The upgrade to version {upgrade.Version} is not finalized,[/] so it can be rolled back.");
+        foreach (var feature in upgrade.Waiting)
+            console.MarkupLineInterpolated($"  Waiting: {feature.Description}");
+        foreach (var blocker in upgrade.Blockers)
+            console.MarkupLineInterpolated($"  Cannot finalize yet: {blocker}");
+        if (upgrade.Blockers.Count == 0)
+            console.MarkupLine("  All members are upgraded. To finalize, run [bold]akkakv cluster finalize[/]");
     }
 
     private static void Print(AutoscalerInfo autoscaler, IAnsiConsole console)

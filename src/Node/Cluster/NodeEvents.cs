@@ -50,6 +50,8 @@ internal sealed class NodeEvents
             Add("member-left", $"{member.Name} left the ring");
         if (!before.IsMoving && ring.IsMoving) Add("moves-began", "Partition moves started");
         if (before.IsMoving && !ring.IsMoving) Add("moves-ended", "Partition moves finished");
+        if (UpgradeLevel.Of(ring.Document) is { } level && level != UpgradeLevel.Of(before.Document))
+            Add("upgrade-finalized", $"The upgrade to version {level.Version} was finalized");
         AddRuleChanges(before.Document.ConflictRules, ring.Document.ConflictRules);
     }
 

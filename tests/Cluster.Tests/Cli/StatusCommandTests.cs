@@ -124,6 +124,25 @@ public sealed class StatusCommandTests
         Assert.Contains("The certificate CN=[red] on n2 expired.\nThe HTTP port of n2 is open.\n  Add users.\n", run.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "akkakv cluster finalize")]
+    [InlineData("\"n2 runs an earlier release\"", "Cannot finalize yet: n2 runs an earlier release")]
+    public async Task Status_should_print_what_waits_for_finalization(string blockers, string nextStep)
+    {
+        var upgrade = $$"""
+            "upgrade":{"finalized":false,"version":"0.3.0","waiting":[{"name":"a","description":"A feature"}],"blockers":[{{blockers}}]},
+            """;
+        await using var server = await ServerAsync(
+            200, Serving.Replace("\"failuresSurvivable\"", upgrade + "\"failuresSurvivable\"", StringComparison.Ordinal));
+
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
+
+        Assert.Equal(ExitCode.Success, run.ExitCode);
+        Assert.Contains("The upgrade to version 0.3.0 is not finalized", run.Text, StringComparison.Ordinal);
+        Assert.Contains("  Waiting: A feature\n", run.Text, StringComparison.Ordinal);
+        Assert.Contains(nextStep, run.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Status_should_print_each_finding_with_the_command_to_paste()
     {

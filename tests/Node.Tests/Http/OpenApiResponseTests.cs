@@ -151,6 +151,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
             await CheckAsync(null, $"POST /cluster/plan:{edit}");
         foreach (var command in new[] { "plan:clear", "moves:pause", "moves:resume", "moves:cancel", "links:cut?node=n3", "links:restore" })
             await CheckAsync(200, $"POST /cluster/{command}");
+        await CheckAsync(200, "POST /cluster/finalize");
         await CheckAsync(202, "POST /cluster/akka:down-unreachable");
     }
 
@@ -159,6 +160,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, "POST /cluster/users:add?name=app", """{"password":"first password"}""");
         await CheckAsync(400, "POST /cluster/users:password?name=app", """{"password":"short"}""");
         await CheckAsync(200, "POST /cluster/users:drop-old-password?name=app");
+        await CheckAsync(200, "POST /cluster/users:revoke-certificates?name=app");
         await CheckAsync(409, "POST /cluster/users:init?name=root&requireCertificate=true", """{"password":"first password"}""");
         await CheckAsync(200, "POST /cluster/users:grant?name=app&right=read&prefix=%FF");
         await CheckAsync(200, "POST /cluster/access:mode?mode=permissive");

@@ -1,4 +1,4 @@
-# Creates the user "root" if it does not exist, and enforces access control. Users are stored in the cluster, so the nodes need no settings.
+# Creates the user "root" if it does not exist, and enforces access control, which an existing cluster may not do yet.
 apiVersion: batch/v1
 kind: Job
 metadata:

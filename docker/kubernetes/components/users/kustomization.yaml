@@ -6,3 +6,6 @@ components:
   - ../tls
 resources:
   - job.yaml
+patches:
+  - path: statefulset.yaml
+    target: { kind: StatefulSet }

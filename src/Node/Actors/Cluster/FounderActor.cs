@@ -45,6 +45,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
             (to, message) => _keepers[to].Tell(message, Self))
         {
             Validate = peers.Features.Validate,
+            Supports = peers.Features.Knows,
         };
         Receive<Step>(_ => OnStep());
         Receive<LaneHello>(peers.Features.Note);

@@ -41,6 +41,9 @@ internal sealed class FoundingProposal(
     /// <summary>Returns the reason that a ring's members cannot use it, or null if they can.</summary>
     public Func<RingDocument, string?> Validate { get; init; } = _ => null;
 
+    /// <summary>Whether a present node has reported a feature.</summary>
+    public Func<ReplicaId, NodeFeature, bool> Supports { get; init; } = (_, _) => false;
+
     /// <summary>Why the first ring cannot be created even though enough nodes are present, or null.</summary>
     public string? Obstacle { get; private set; }
 
@@ -123,7 +126,7 @@ internal sealed class FoundingProposal(
         }
 
         // A previously accepted ring may have been decided, so propose it again, to exactly its own members.
-        var proposed = _found.Length > 0 ? RingCodec.Decode(_found) : RingFounding.Found(cards, settings);
+        var proposed = _found.Length > 0 ? RingCodec.Decode(_found) : NewRing(cards);
         var missing = proposed.Members.Where(member => !_present.ContainsKey(member.ReplicaId.Value)).Select(member => member.Name)
             .ToList();
         if (missing.Count > 0)
@@ -143,6 +146,12 @@ internal sealed class FoundingProposal(
         _attempt = new RingProposer(new Ballot(++_round, self.Value), RingCodec.Encode(proposed), _voters.Count);
         _isPersisted = false;
         StartPhase(_attempt.Begin());
+    }
+
+    private RingDocument NewRing(List<MemberCard> cards)
+    {
+        var ring = RingFounding.Found(cards, settings);
+        return settings.StartsFinalized ? Finalization.OfFirstRing(ring, Supports) : ring;
     }
 
     /// <summary>Starts the next Paxos phase by sending its request to all voters.</summary>

@@ -41,9 +41,15 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
     public ImmutableArray<NodeFeature> Reported => Supported.RemoveAll(IsWithheld);
 
     /// <summary>Why this release cannot use a ring, or null if it can.</summary>
-    public static string? Obstacle(RingDocument ring) => Shortfall(ring, Own) is { Length: > 0 } lacking
-        ? $"The ring (epoch {ring.Epoch}) requires the feature {lacking}, which this release does not support. Upgrade this node."
-        : null;
+    public static string? Obstacle(RingDocument ring)
+    {
+        if (Shortfall(ring, Own) is not { Length: > 0 } lacking) return null;
+        var cause = ring.Features.Max() > UpgradeLevel.Latest.Feature
+            ? " The cluster was finalized for a later version, so it cannot be rolled back."
+            : "";
+        return $"The ring (epoch {ring.Epoch}) requires the feature {lacking}, which this release does not support.{cause} "
+            + "Upgrade this node.";
+    }
 
     /// <summary>Why a node of this release cannot use a ring with these settings, or null if it can.</summary>
     public static string? Obstacle(RingDocument ring, SecuritySettings security) => Obstacle(ring)
@@ -105,8 +111,7 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
     }
 
     /// <summary>Why the members of a first ring cannot use it, or null if they can.</summary>
-    public string? Validate(RingDocument first) =>
-        first.Features.Select(feature => Validate(first.Members, feature)).FirstOrDefault(error => error is not null);
+    public string? Validate(RingDocument first) => ObstacleTo(first with { Members = [] }, first);
 
     private string? Validate(IEnumerable<RingMember> members, NodeFeature feature)
     {

@@ -14,7 +14,7 @@ internal static class RingFounding
     {
         var members = MembersOf(cards);
         var replicas = ReplicasOf(members, settings);
-        return RingSize.Marked(RuleChange.Marked(new RingDocument
+        var ring = new RingDocument
         {
             ClusterId = Guid.NewGuid(),
             Epoch = 1,
@@ -27,7 +27,10 @@ internal static class RingFounding
             ReadQuorum = settings.ReadQuorum,
             ContextKey = [.. RandomNumberGenerator.GetBytes(32)],
             ConflictRules = settings.ConflictRules,
-        }));
+        };
+        if (settings.StartsEnforced)
+            ring = ring.Needing(NodeFeature.AccessControl) with { Access = AccessPolicy.Empty with { Mode = AccessMode.Enforced } };
+        return RingSize.Marked(RuleChange.Marked(ring));
     }
 
     /// <summary>Why these nodes cannot hold the configured replicas; null if they can.</summary>

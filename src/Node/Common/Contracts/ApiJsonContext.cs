@@ -48,6 +48,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(RingResponse))]
 [JsonSerializable(typeof(RulesResponse))]
 [JsonSerializable(typeof(ShortRingResponse))]
+[JsonSerializable(typeof(UpgradeStatus))]
 [JsonSerializable(typeof(UsersResponse))]
 [JsonSerializable(typeof(WatchEventResponse))]
 internal sealed partial class ApiJsonContext : JsonSerializerContext;

@@ -69,6 +69,9 @@ internal sealed record ClusterStatus
     [Description("Absent if the autoscaler is off, has not reported yet, or runs on an older release.")]
     public AutoscalerInfo? Autoscaler { get; set; }
 
+    [Description("Absent if the responding node runs a release before 0.3.0.")]
+    public UpgradeStatus? Upgrade { get; set; }
+
     [Description("How many more nodes in this data center can fail before a key becomes unavailable.")]
     public int? FailuresSurvivable { get; set; }
 

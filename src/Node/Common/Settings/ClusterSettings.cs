@@ -35,6 +35,12 @@ public sealed record ClusterSettings
     /// <summary>True if join requests are committed automatically, without an operator.</summary>
     public bool AutoCommit { get; init; }
 
+    /// <summary>True if the first ring is finalized, provided that all of its members run this release.</summary>
+    internal bool StartsFinalized { get; init; }
+
+    /// <summary>True if the first ring enforces access control, although it has no users yet.</summary>
+    internal bool StartsEnforced { get; init; }
+
     internal static ClusterSettings Read(SettingsReader read)
     {
         const string Replicas = "akkakv.cluster.replicas";
@@ -52,6 +58,8 @@ public sealed record ClusterSettings
             ReadQuorum = read.Number("akkakv.cluster.read-quorum", 1, most, Replicas),
             ConflictRules = ConflictRuleSettings.Read(read),
             AutoCommit = read.Switch("akkakv.cluster.auto-commit"),
+            StartsFinalized = read.Switch("akkakv.cluster.start-finalized"),
+            StartsEnforced = ReadStartsEnforced(read),
         };
         if (!BitOperations.IsPow2(settings.Partitions))
             read.Fail("akkakv.cluster.partitions", $"is {settings.Partitions}; it must be a power of two");
@@ -64,6 +72,16 @@ public sealed record ClusterSettings
         }
 
         return settings;
+    }
+
+    private static bool ReadStartsEnforced(SettingsReader read)
+    {
+        const string Key = "akkakv.cluster.start-enforced";
+        const string Token = "akkakv.http.admin-token";
+        var isOn = read.Switch(Key);
+        if (isOn && read.Text(Token).Length == 0 && read.Text($"{Token}-file").Length == 0)
+            read.Fail(Key, $"is on, but {Token} is not set; without the token, nobody could add the first user");
+        return isOn;
     }
 
     private static ImmutableSortedDictionary<string, int> ReadReplicasByDataCenter(SettingsReader read)

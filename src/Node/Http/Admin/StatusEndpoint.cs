@@ -80,6 +80,7 @@ internal static class StatusEndpoint
             Repair = local.Repair,
             LastBackup = node.Backups.LastBackup.Latest,
             Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
+            Upgrade = node.Peers.Finalization.Describe(document),
             FailuresSurvivable = view.FailuresSurvivable,
             PartitionsWithoutWriteQuorum = view.PartitionsWithoutWriteQuorum,
             PartitionsWithoutMajority = view.Ring.Conflicts.HasStrong ? view.PartitionsWithoutMajority : null,

@@ -15,6 +15,7 @@ internal static class RouteTable
         ("Diagnostics",
         [
             StatusEndpoint.Route, RingEndpoint.Route, ExplainEndpoint.Route, HintsEndpoint.Route, EventsEndpoint.Route, DisksEndpoint.Route,
+            FinalizeEndpoint.Route,
             ConfigEndpoint.Route, .. FaultInjectionEndpoints.Routes,
         ]),
         ("Repair", [ExchangesEndpoint.Route, .. RepairEndpoints.Routes, .. CompactionEndpoints.Routes]),

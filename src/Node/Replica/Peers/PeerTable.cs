@@ -65,6 +65,9 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         AllowsTransactions = context.Settings.AllowsTransactions,
     };
 
+    /// <summary>Finalizes an upgrade, given the members' current versions and reachability.</summary>
+    public Finalization Finalization => new(Features.Knows, replica => replica == context.Self || IsReachable(replica));
+
     /// <summary>Each peer's last reported sync progress, persisted on disk.</summary>
     public PeerProgressFile Progress => peerProgress;
 
