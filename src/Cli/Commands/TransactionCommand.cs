@@ -1,24 +1,25 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
 internal static class TransactionCommand
 {
-    /// <summary>The node's limit for a JSON body.</summary>
-    private const int LimitBytes = 2 * Transact.MaximumBytes;
-
     public static Command Create(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "JSON file with the lists 'if' and 'then', or - for standard input" };
-        var command = new Command("txn", "Run a transaction on strong keys. Prints its results as JSON.") { file };
+        var encoding = new Option<string?>("--encoding")
+        {
+            Description = "File encoding if not UTF-8 or UTF-16, such as windows-1252",
+            HelpName = "NAME",
+        };
+        var command = new Command("txn", "Run a transaction on strong keys. Prints its results as JSON.") { file, encoding };
         var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "Timeout, including retries");
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var request = KvRequest.Transaction(await ReadAsync(parsed.GetRequiredValue(file), terminal, cancellationToken));
+            var body = await ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(encoding), terminal, cancellationToken);
+            var request = KvRequest.Transaction(body);
             var response = await SendAsync(connection, request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess)
                 throw response.ToException();
@@ -28,21 +29,15 @@ internal static class TransactionCommand
         return command;
     }
 
-    private static async Task<ReadOnlyMemory<byte>> ReadAsync(string path, Terminal terminal, CancellationToken cancellationToken)
+    private static async Task<ReadOnlyMemory<byte>> ReadAsync(
+        string path, string? encodingName, Terminal terminal, CancellationToken cancellationToken)
     {
+        var encoding = encodingName is null ? null : TextEncoding.Named(encodingName);
+        if (path == "-") return await TransactionFile.ReadAsync(terminal.Input, "standard input", encoding, cancellationToken);
         if (Directory.Exists(path)) throw CliException.Usage($"{path} is a directory.", "Pass a JSON file.");
-        await using var file = path == "-" ? null : File.OpenRead(path);
-        var buffer = new byte[LimitBytes + 1];
-        var length = await (file ?? terminal.Input).ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken);
-        return length <= LimitBytes
-            ? ToUtf8(buffer.AsMemory(0, length))
-            : throw CliException.Usage($"The transaction is larger than {LimitBytes:N0} bytes.", "Split it into smaller ones.");
+        await using var file = File.OpenRead(path);
+        return await TransactionFile.ReadAsync(file, path, encoding, cancellationToken);
     }
-
-    /// <summary>Windows PowerShell writes files as UTF-16.</summary>
-    private static ReadOnlyMemory<byte> ToUtf8(ReadOnlyMemory<byte> text) => text.Span is [0xff, 0xfe, ..]
-        ? Encoding.UTF8.GetBytes(Encoding.Unicode.GetString(text.Span[2..]))
-        : text;
 
     private static async Task<KvResponse> SendAsync(KvClient client, KvRequest request, TimeSpan timeout, CancellationToken cancellation)
     {

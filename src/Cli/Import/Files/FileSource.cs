@@ -32,7 +32,8 @@ internal sealed class FileSource : IRecordSource
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        _input = await InputText.OpenAsync(_file, _name, _options.Encoding, _options.Format?.Kind == FormatKind.Tsv, cancellationToken);
+        var isExact = _options.Format?.Kind == FormatKind.Tsv;
+        _input = await InputText.OpenAsync(_file, _name, _options.Encoding, isExact, isLive: !_file.CanSeek, cancellationToken);
         var (rules, columns) = (CreateRules(isTable: false), CreateRules(isTable: true));
         var layout = FileLayout.Of(_input.Text.Head, _input.Text.IsWhole, _name, _options.Format, columns);
         if (layout.Kind is RecordLayout.JsonLines or RecordLayout.JsonText)

@@ -100,6 +100,6 @@ internal sealed class HeadStream : ForwardOnlyStream
         };
         return reason is null
             ? null
-            : new CliException(ExitCode.Failed, $"{_name} {reason}.", "Check the file and import it again.", "BadInput");
+            : new CliException(ExitCode.Failed, $"{_name} {reason}.", "Check the file and run the command again.", "BadInput");
     }
 }

@@ -25,13 +25,12 @@ internal sealed class InputText : IAsyncDisposable
     /// <param name="name">The display name of the file.</param>
     /// <param name="encoding">The encoding that the user specified, or null to detect it.</param>
     /// <param name="isExact">True if bytes must be preserved, so only a byte order mark can select an encoding other than UTF-8.</param>
+    /// <param name="isLive">True for a pipe whose writer may be waiting for its first lines to be processed.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="CliException">The file is not text, or is corrupt.</exception>
     public static async Task<InputText> OpenAsync(
-        Stream file, string name, Encoding? encoding, bool isExact, CancellationToken cancellationToken)
+        Stream file, string name, Encoding? encoding, bool isExact, bool isLive, CancellationToken cancellationToken)
     {
-        // Input from a pipe may be interactive or slow.
-        var isLive = !file.CanSeek;
         var bytes = new HeadStream(file, name);
         await bytes.FillAsync(isLive, cancellationToken);
         if (IsCompressed(bytes.Head))

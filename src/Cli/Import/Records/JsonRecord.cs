@@ -7,7 +7,7 @@ namespace AkkaKv.Cli;
 internal static class JsonRecord
 {
     /// <summary>Trailing commas and comments are harmless, but duplicate properties are ambiguous.</summary>
-    private static readonly JsonDocumentOptions Options = new()
+    public static readonly JsonDocumentOptions Options = new()
     {
         AllowTrailingCommas = true,
         CommentHandling = JsonCommentHandling.Skip,

@@ -186,7 +186,7 @@ internal sealed class RecordFields
         known is not null && (name == known || (MatchesNamesLoosely && Plain(name) == Plain(known)));
 
     /// <summary>Lowercases a name and removes spaces, hyphens and underscores: <c>Expires At</c> becomes <c>expiresat</c>.</summary>
-    private static string Plain(string name) =>
+    public static string Plain(string name) =>
         string.Concat(name.Where(each => each is not ('_' or '-') && !char.IsWhiteSpace(each)).Select(char.ToLowerInvariant));
 
     /// <exception cref="FormatException">A field is neither part of a record nor metadata.</exception>
