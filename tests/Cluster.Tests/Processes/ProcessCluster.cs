@@ -53,11 +53,18 @@ internal sealed class ProcessCluster : IAsyncDisposable
     }
 
     /// <summary>Starts three nodes of a release (<see cref="ReleasedBuild"/>) and waits until they serve.</summary>
-    public static async Task<ProcessCluster> StartReleasedAsync(string release, string hocon = "", int spares = 0)
+    /// <param name="release">The release's commit.</param>
+    /// <param name="hocon">Additional settings.</param>
+    /// <param name="spares">Nodes that may be started later.</param>
+    /// <param name="hoconOf">Returns additional settings for one node.</param>
+    /// <param name="upgraded">How many of the first nodes run this build instead.</param>
+    public static async Task<ProcessCluster> StartReleasedAsync(
+        string release, string hocon = "", int spares = 0, Func<int, string>? hoconOf = null, int upgraded = 0)
     {
         var cluster = new ProcessCluster(3 + spares);
         Array.Fill(cluster._programs, await ReleasedBuild.ProgramAsync(release));
-        for (var node = 0; node < 3 + spares; node++) cluster.WriteConfiguration(node, hocon);
+        for (var node = 0; node < upgraded; node++) cluster.UseCurrentBuild(node);
+        for (var node = 0; node < 3 + spares; node++) cluster.WriteConfiguration(node, $"{hocon}\n{hoconOf?.Invoke(node)}");
         await cluster.StartAsync(0, 1, 2);
         return cluster;
     }

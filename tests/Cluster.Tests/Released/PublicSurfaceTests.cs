@@ -33,11 +33,12 @@ public sealed partial class PublicSurfaceTests
 
     [ReleaseFact]
     [Trait("Category", "Slow")]
-    public Task Public_api_of_the_latest_release_should_still_exist() => AssertApiExistsAsync(ReleasedBuild.Third);
+    public Task Public_api_of_the_latest_release_should_still_exist() => AssertApiExistsAsync(ReleasedBuild.Latest);
 
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
+    [InlineData(ReleasedBuild.Third)]
     [Trait("Category", "Slow")]
     [Trait("Category", "Soak")]
     public Task Public_api_of_earlier_releases_should_still_exist(string release) => AssertApiExistsAsync(release);

@@ -2,10 +2,11 @@ using System.Security.Cryptography;
 using System.Text;
 using AkkaKv.Cli;
 using AkkaKv.Protocol;
+using StackExchange.Redis;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Restores a full and an incremental backup that release 4e8907b made of its golden data directory. These files never change.</summary>
+/// <summary>Restores the full and incremental backups that releases made of their golden data directories. These files never change.</summary>
 [Trait("Category", "Slow")]
 public sealed class ReleasedBackupTests
 {
@@ -38,6 +39,40 @@ public sealed class ReleasedBackupTests
         (cluster.Environment["AKKAKV_USER"], cluster.Environment["AKKAKV_PASSWORD"]) = ("reader", "golden-reader");
         Assert.Equal("name-1", (await cluster.JsonAsync("get", "user/1")).GetProperty("value").GetString());
         Assert.NotEqual(ExitCode.Success, (await cluster.RunAsync("get", "page")).ExitCode);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Encrypted_backup_should_restore_collections_and_transactions(bool isIncremental)
+    {
+        using var folder = new Cli.Tests.TemporaryFolder();
+        var target = folder["backups"];
+        Node.Tests.TempDirectory.Copy(Path.Combine(Backups, "..", "backup-e99ae6e8"), target);
+        var ids = Directory.GetFiles(Path.Combine(target, "manifests")).Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal).ToList();
+        await using var cluster = await InProcessCluster.StartAsync(1, RedisNodes.Hocon);
+
+        await cluster.JsonAsync("backup", "restore", target, "--id", ids[isIncremental ? 1 : 0], "--key-file", folder.Write("key", new string('1', 64)));
+
+        for (var user = 0; user < 100; user++)
+            Assert.Equal(user < 50 || isIncremental ? $"name-{user}" : null, await cluster.Client.GetAsync<string>($"user/{user}"));
+        Assert.Equal(isIncremental ? null : "x", await cluster.Client.GetAsync<string>("deleted"));
+        await cluster.SendAsync<Transacted>(new Transact([], [new Add("strong/from", -1), new Add("strong/to", 1)]));
+        var moved = isIncremental ? 43 : 41;
+        Assert.Equal((-moved, moved), (await cluster.Client.GetAsync<int>("strong/from"), await cluster.Client.GetAsync<int>("strong/to")));
+
+        await using var connection = await RedisNodes.ConnectAsync(cluster.RedisPortOf(0));
+        var redis = connection.GetDatabase();
+        foreach (var (name, size) in new[] { ("small", 1), ("paged", isIncremental ? 800 : 700) })
+        {
+            RedisValue[] members = [.. Enumerable.Range(1, size).Select(n => (RedisValue)$"member-{n}")];
+            Assert.Equal(members, await redis.ListRangeAsync($"{name}:list"));
+            Assert.Equal(members.Order(), (await redis.SetMembersAsync($"{name}:set")).Order());
+            Assert.Equal(members, await redis.SortedSetRangeByRankAsync($"{name}:zset"));
+            Assert.Equal(members, await redis.HashKeysAsync($"{name}:hash"));
+            Assert.Equal(members, (await redis.StreamRangeAsync($"{name}:stream")).Select(entry => entry["f"]));
+            Assert.Equal(1, await redis.StreamAcknowledgeAsync($"{name}:stream", "workers", "1-1"));
+        }
     }
 
     /// <summary>The rows in the notation of <see cref="InProcessCluster.RowsAsync"/>, which decodes values as Latin-1.</summary>

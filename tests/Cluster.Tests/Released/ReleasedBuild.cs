@@ -17,6 +17,14 @@ internal static class ReleasedBuild
     /// <summary>The release that added users, watches, ordered listings, backups and the Redis protocol.</summary>
     public const string Third = "4e8907b746fbfcdea2cbc732ecf1c5eb1d6c63b7";
 
+    /// <summary>The release that added transactions, Redis collections, client certificates and encrypted backups.</summary>
+    public const string Fourth = "e99ae6e8a2e0f23584435ff7164833ec1988d8ae";
+
+    /// <summary>The only release that CI builds. The soak tests run the earlier ones.</summary>
+    public const string Latest = Fourth;
+
+    public static readonly string[] All = [First, Second, Third, Fourth];
+
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Folders = new();
 
     /// <summary>Why the releases cannot be built in this checkout, or null if they can.</summary>

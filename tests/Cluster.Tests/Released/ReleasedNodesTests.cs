@@ -16,18 +16,32 @@ public sealed class ReleasedNodesTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [ReleaseFact]
-    public Task Nodes_data_and_clients_of_the_latest_release_should_work_with_new_ones() => UpgradeAsync(ReleasedBuild.Third);
+    public Task Nodes_data_and_clients_of_the_latest_release_should_work_with_new_ones() => UpgradeAsync(ReleasedBuild.Latest);
 
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
+    [InlineData(ReleasedBuild.Third)]
     [Trait("Category", "Soak")]
     public Task Nodes_data_and_clients_of_earlier_releases_should_work_with_new_ones(string release) => UpgradeAsync(release);
+
+    [ReleaseFact]
+    [Trait("Category", "Soak")]
+    public async Task Cluster_founded_with_a_released_node_should_not_start_finalized()
+    {
+        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Latest, "akkakv.cluster.partitions = 16", upgraded: 2);
+        await cluster.UntilReadyAsync(0, 1, 2);
+
+        var status = await Cli.Tests.CliRun.Of("status", "--json", "--timeout", "90s", "--server", cluster.AddressOf(0).ToString());
+
+        Assert.False(status.Json.GetProperty("upgrade").GetProperty("finalized").GetBoolean());
+    }
 
     private static async Task UpgradeAsync(string release)
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
+        var isBeforeUsersAndWatches = release is ReleasedBuild.First or ReleasedBuild.Second;
         var written = new Dictionary<string, string>();
         await WriteEverywhereAsync("released");
         await PutAsync("kv/siblings?value=one", await ContextOfAsync("released-0"), HttpStatusCode.BadRequest);
@@ -39,7 +53,7 @@ public sealed class ReleasedNodesTests
         await cluster.UpgradeAsync(0);
         await cluster.UntilReadyAsync(0, 1, 2);
         await WriteEverywhereAsync("one-is-new");
-        if (release == ReleasedBuild.Third)
+        if (!isBeforeUsersAndWatches)
         {
             await OrderedListingAndWatchShouldWorkAsync();
         }
@@ -74,6 +88,8 @@ public sealed class ReleasedNodesTests
         await WeighAsync(planner: 2, "n1", 1);
         await WriteEverywhereAsync("moved-by-released");
         await VerifyKeysAsync();
+        await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
+        await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
 
         await cluster.UpgradeAsync(2);
         await cluster.UntilReadyAsync(0, 1, 2);
@@ -89,7 +105,39 @@ public sealed class ReleasedNodesTests
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
         await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
+        await FinalizationShouldRuleOutARollbackAsync();
         await EnforcedAccessShouldFailClearlyAsync();
+
+        Task<Cli.Tests.CliRun> RunAsync(int node, params string[] arguments) =>
+            Cli.Tests.CliRun.Of([.. arguments, "--timeout", "90s", "--server", cluster.AddressOf(node).ToString()]);
+
+        Task FinalizationShouldFailAsync(int node, string reason) => Eventually.HoldsAsync(Limit, async () =>
+        {
+            var run = await RunAsync(node, "cluster", "finalize");
+            Assert.NotEqual(Cli.ExitCode.Success, run.ExitCode);
+            return run.Error.Contains(reason, StringComparison.Ordinal);
+        }, $"n{node} reports that {reason}");
+
+        async Task FinalizationShouldRuleOutARollbackAsync()
+        {
+            Assert.Contains("Waiting: Revocation of client certificates", (await RunAsync(0, "status")).Text, StringComparison.Ordinal);
+            await Eventually.HoldsAsync(
+                Limit, async () => (await RunAsync(2, "cluster", "finalize")).ExitCode == Cli.ExitCode.Success, "the upgrade is finalized");
+            Assert.Contains("is finalized", (await RunAsync(2, "cluster", "finalize")).Text, StringComparison.Ordinal);
+            Assert.DoesNotContain("finalized", (await RunAsync(2, "status")).Text, StringComparison.Ordinal);
+            // The first release has no feature lists. Its peers reject it instead.
+            if (release == ReleasedBuild.First) return;
+
+            await cluster.StopAsync(2);
+            await cluster.UseReleaseAsync(2, release);
+            cluster.Begin(2);
+            Assert.NotEqual(0, await cluster[2].WaitForExitAsync(Limit));
+            Assert.Matches("100, (which this release does not support|a feature that this release does not know)", cluster[2].Log);
+            cluster.UseCurrentBuild(2);
+            await cluster.StartAsync(2);
+            await cluster.UntilReadyAsync(0, 1, 2);
+            await VerifyKeysAsync();
+        }
 
         // The released client has not logged in. Its open lanes get an error that it can decode, and that it does not retry.
         async Task EnforcedAccessShouldFailClearlyAsync()
@@ -104,7 +152,7 @@ public sealed class ReleasedNodesTests
             Exception? denial = null;
             await Eventually.HoldsAsync(
                 Limit, async () => (denial = await Record.ExceptionAsync(() => client.GetAsync("released-0"))) is not null, "the read is denied");
-            var error = release == ReleasedBuild.Third ? "Unauthorized" : "BadRequest";
+            var error = isBeforeUsersAndWatches ? "BadRequest" : "Unauthorized";
             Assert.StartsWith($"{error}: This cluster requires a login.", denial!.Message, StringComparison.Ordinal);
         }
 

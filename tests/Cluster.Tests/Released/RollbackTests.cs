@@ -2,10 +2,11 @@ using System.Text;
 using AkkaKv.Cli;
 using AkkaKv.Cli.Tests;
 using AkkaKv.Protocol;
+using StackExchange.Redis;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Upgrades a cluster from the latest release, uses only that release's features, and rolls it back node by node.</summary>
+/// <summary>Upgrades a cluster from a release, uses that release's features, and rolls it back node by node without finalizing.</summary>
 [Trait("Category", "Slow")]
 public sealed class RollbackTests
 {
@@ -17,6 +18,9 @@ public sealed class RollbackTests
     private const int Nodes = 3;
     private const int Keys = 8;
 
+    /// <summary>Enough elements for a collection to have pages after the first round.</summary>
+    private const int ElementsPerRound = 100;
+
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     /// <summary>The values of each live key, sorted and joined by a bar.</summary>
@@ -25,9 +29,19 @@ public sealed class RollbackTests
     private long _fencingToken;
 
     [ReleaseFact]
-    public async Task Released_nodes_should_serve_everything_that_new_nodes_wrote()
+    public Task Latest_release_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Latest);
+
+    [ReleaseFact]
+    [Trait("Category", "Soak")]
+    public Task Release_without_transactions_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Third);
+
+    private async Task RollBackAsync(string release)
     {
-        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Third, Settings);
+        // Collections and password rotation were released together with transactions.
+        var hasTransactions = release != ReleasedBuild.Third;
+        var redisPorts = ProcessCluster.FreePorts(Nodes);
+        await using var cluster = await ProcessCluster.StartReleasedAsync(
+            release, Settings, hoconOf: node => $"akkakv.redis.port = {redisPorts[node]}");
         Uri[] addresses = [.. Enumerable.Range(0, Nodes).Select(cluster.AddressOf)];
         await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [.. addresses.Select(url => url.ToString())], Timeout = Limit });
         await WriteAndCompareAsync();
@@ -38,9 +52,13 @@ public sealed class RollbackTests
         string[] rotate = ["user", "password", "alice", "--keep-old", "--password-file", cluster.PathOf("next-password")];
         for (var node = 0; node < Nodes; node++)
         {
-            // A released node would ignore the old password, so every node must refuse a rotation.
-            var refused = await CliRun.Of([.. rotate, "--timeout", "90s", .. cluster.ServerOptions]);
-            Assert.Contains(node == 0 ? "Unknown parameter 'keepOld'" : "Upgrade them", refused.Error, StringComparison.Ordinal);
+            if (!hasTransactions)
+            {
+                // A released node would ignore the old password, so every node must refuse a rotation.
+                var refused = await CliRun.Of([.. rotate, "--timeout", "90s", .. cluster.ServerOptions]);
+                Assert.Contains(node == 0 ? "Unknown parameter 'keepOld'" : "Upgrade them", refused.Error, StringComparison.Ordinal);
+            }
+
             await cluster.UpgradeAsync(node);
             await WriteAndCompareAsync();
         }
@@ -48,6 +66,10 @@ public sealed class RollbackTests
         // Make the new nodes write rings, streamed partitions, compacted tables and the record of a backup.
         await RunAsync(rotate);
         await RunAsync("user", "drop-old-password", "alice");
+        await RunAsync("user", "add", "bob", "--no-password");
+        await RunAsync("user", "remove", "bob");
+        var revocation = await CliRun.Of(["user", "revoke-certificates", "alice", "--timeout", "90s", .. cluster.ServerOptions]);
+        Assert.Contains("akkakv cluster finalize", revocation.Error, StringComparison.Ordinal);
         await ChangeRingAsync("replicas?count=2");
         await ChangeRingAsync("replicas?count=3");
         await RunAsync("compact");
@@ -58,7 +80,7 @@ public sealed class RollbackTests
         {
             // The first node must also replay commit logs that were not closed.
             await (node == 0 ? cluster.KillAsync(node) : cluster.StopAsync(node));
-            await cluster.UseReleaseAsync(node, ReleasedBuild.Third);
+            await cluster.UseReleaseAsync(node, release);
             await cluster.StartAsync(node);
             await WriteAndCompareAsync();
 
@@ -68,7 +90,7 @@ public sealed class RollbackTests
 
         Assert.Null(await kv.TryAcquireAsync("strong/held", Limit));
         Assert.Contains("alice", await RunAsync("user", "list"), StringComparison.Ordinal);
-        var released = await ReleasedBuild.ProgramAsync(ReleasedBuild.Third);
+        var released = await ReleasedBuild.ProgramAsync(release);
         await Command.RunAsync(Command.Repository, "dotnet", released, "backup", "verify", cluster.PathOf("backups"));
 
         await RunAsync("user", "mode", "permissive");
@@ -79,6 +101,12 @@ public sealed class RollbackTests
         {
             await cluster.UntilReadyAsync(0, 1, 2);
             await WriteAsync(kv);
+            if (hasTransactions)
+            {
+                await TransactAsync(kv);
+                await GrowAndCompareCollectionsAsync(redisPorts[_round % Nodes]);
+            }
+
             Assert.Equal(_expected, await ReadAsync(kv));
         }
 
@@ -102,7 +130,7 @@ public sealed class RollbackTests
         }
     }
 
-    /// <summary>Lists all keys except the held lock from all of their replicas.</summary>
+    /// <summary>Lists all keys except the held lock and the collections from all of their replicas.</summary>
     private static async Task<Dictionary<string, string>> ReadAsync(IAkkaKvClient kv)
     {
         var (rows, list) = (new Dictionary<string, string>(), new ListKeys { R = Consistency.All });
@@ -116,9 +144,39 @@ public sealed class RollbackTests
         }
         while (!list.From.IsEmpty);
         rows.Remove("strong/held");
+        foreach (var key in rows.Keys.Where(key => key.StartsWith("redis/", StringComparison.Ordinal)).ToList()) rows.Remove(key);
         return rows;
 
         static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
+    }
+
+    private async Task TransactAsync(IAkkaKvClient kv)
+    {
+        // Transactions are rejected until a restarted node has reported its features.
+        var transfer = new Transact([], [new Put("strong/from", $"-{_round}"), new Put("strong/to", $"{_round}")]);
+        await Eventually.HoldsAsync(Limit, async () => await kv.SendAsync(transfer) is Transacted, "a transaction commits");
+        _expected["strong/from"] = $"-{_round}";
+        _expected["strong/to"] = $"{_round}";
+    }
+
+    /// <summary>Adds this round's elements to a collection of each type, and reads those of all rounds.</summary>
+    private async Task GrowAndCompareCollectionsAsync(int port)
+    {
+        await using var connection = await RedisNodes.ConnectAsync(port);
+        var redis = connection.GetDatabase();
+        RedisValue[] all = [.. Enumerable.Range(0, _round * ElementsPerRound).Select(n => (RedisValue)$"{n:D5}{new string('.', 100)}")];
+        var added = all[^ElementsPerRound..];
+        await redis.ListRightPushAsync("list", added);
+        await redis.SetAddAsync("set", added);
+        await redis.SortedSetAddAsync("zset", [.. added.Select(member => new SortedSetEntry(member, _round))]);
+        await redis.HashSetAsync("hash", [.. added.Select(field => new HashEntry(field, _round))]);
+        await redis.StreamAddAsync("stream", "round", _round);
+
+        Assert.Equal(all, await redis.ListRangeAsync("list"));
+        Assert.Equal(all, (await redis.SetMembersAsync("set")).Order());
+        Assert.Equal(all, await redis.SortedSetRangeByRankAsync("zset"));
+        Assert.Equal(all, (await redis.HashKeysAsync("hash")).Order());
+        Assert.Equal(Enumerable.Range(1, _round), (await redis.StreamRangeAsync("stream")).Select(entry => (int)entry["round"]));
     }
 
     /// <summary>Writes new keys of each kind, and changes or deletes some that the previous round wrote.</summary>
