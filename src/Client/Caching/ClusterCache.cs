@@ -82,7 +82,7 @@ internal sealed class ClusterCache : IDistributedCache
             : options.AbsoluteExpiration?.ToUnixTimeMilliseconds() ?? CacheEntry.Never;
         if (latest <= now) throw new ArgumentOutOfRangeException(nameof(options), "The absolute expiration must be in the future.");
         var window = options.SlidingExpiration is { } sliding ? Math.Max(1, (long)sliding.TotalMilliseconds) : 0;
-        return RequestBuilder.SendAsync(_client, PutOf(Id(key), CacheEntry.Set(now, latest, window, value), now), token);
+        return StoreAsync(PutOf(Id(key), CacheEntry.Set(now, latest, window, value), now), token);
     }
 
     /// <inheritdoc/>
@@ -103,7 +103,9 @@ internal sealed class ClusterCache : IDistributedCache
         return RequestBuilder.SendAsync(_client, new Delete(Id(key)), token);
     }
 
-    /// <summary>Picks the sibling that was set last, breaking ties by latest expiration. Null if any sibling is a delete.</summary>
+    /// <summary>
+    /// Picks the sibling that was set last, breaking ties by latest expiration and then by latest version. Null if any sibling is a delete.
+    /// </summary>
     internal static CacheEntry? Present(Found found)
     {
         CacheEntry? present = null;
@@ -111,10 +113,25 @@ internal sealed class ClusterCache : IDistributedCache
         {
             if (version.IsDeleted) return null;
             if (CacheEntry.Decode(version.Value) is not { } entry) continue;
-            if (present is not { } best || (entry.SetAt, entry.Until).CompareTo((best.SetAt, best.Until)) > 0) present = entry;
+            if (present is not { } best || (entry.SetAt, entry.Until).CompareTo((best.SetAt, best.Until)) >= 0) present = entry;
         }
 
         return present;
+    }
+
+    /// <summary>Under the keep-concurrent policy, each put adds a sibling. At the key's limit, the put must replace those.</summary>
+    private async Task StoreAsync(Put put, CancellationToken token)
+    {
+        try
+        {
+            await RequestBuilder.SendAsync(_client, put, token).ConfigureAwait(false);
+        }
+        catch (AkkaKvException e) when (e.Failure is TooManySiblings)
+        {
+            var current = await RequestBuilder.SendAsync(_client, new Get(put.Key), token).ConfigureAwait(false);
+            var replacement = current is Found found ? put with { Context = found.Context } : put;
+            await RequestBuilder.SendAsync(_client, replacement, token).ConfigureAwait(false);
+        }
     }
 
     private async Task TouchAsync(ReadOnlyMemory<byte> key, Found found, CacheEntry entry, long now)
