@@ -15,27 +15,38 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
     private readonly TemporaryFolder _folder = new();
     private readonly AkkaKvNode?[] _nodes;
+    private readonly int _founders;
     private readonly int _firstPort;
     private IAkkaKvClient? _client;
 
-    private InProcessCluster(int nodes) => (_nodes, _firstPort) = (new AkkaKvNode?[nodes], LoopbackPorts.Reserve(2 * nodes));
+    private InProcessCluster(int nodes, int spares)
+    {
+        _founders = nodes;
+        _nodes = new AkkaKvNode?[nodes + spares];
+        _firstPort = LoopbackPorts.Reserve(2 * _nodes.Length);
+    }
 
     /// <summary>The CLI's environment.</summary>
     public Dictionary<string, string?> Environment { get; } = [];
 
     /// <summary>Only the first node, so that tests can stop the others.</summary>
-    public string Address => $"http://127.0.0.1:{_firstPort + 1}";
+    public string Address => AddressOf(0);
 
     public IAkkaKvClient Client => LazyInitializer.EnsureInitialized(
         ref _client, () => AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [Address], Timeout = TimeSpan.FromSeconds(30) }));
+
+    public string AddressOf(int node) => $"http://127.0.0.1:{_firstPort + (2 * node) + 1}";
+
+    public string DataDirectoryOf(int node) => _folder[$"n{node}"];
 
     public int RedisPortOf(int node) => _nodes[node]!.RedisEndPoint!.Port;
 
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="hocon">Additional settings under <c>akkakv</c>.</param>
-    public static async Task<InProcessCluster> StartAsync(int nodes, string hocon = "")
+    /// <param name="spares">Nodes that may be started later.</param>
+    public static async Task<InProcessCluster> StartAsync(int nodes, string hocon = "", int spares = 0)
     {
-        var cluster = new InProcessCluster(nodes);
+        var cluster = new InProcessCluster(nodes, spares);
         await Task.WhenAll(Enumerable.Range(0, nodes).Select(node => cluster.StartNodeAsync(node, hocon)));
         await cluster.UntilUpAsync(nodes);
         return cluster;
@@ -43,14 +54,21 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
     public async Task StartNodeAsync(int node, string hocon = "")
     {
-        var seeds = Enumerable.Range(0, _nodes.Length).Select(seed => $"\"127.0.0.1:{_firstPort + (2 * seed)}\"");
+        await BeginNodeAsync(node, hocon);
+        await _nodes[node]!.WhenServing.WaitAsync(Limit);
+    }
+
+    /// <summary>Starts a node without waiting for it to serve.</summary>
+    public async Task BeginNodeAsync(int node, string hocon = "")
+    {
+        var seeds = Enumerable.Range(0, _founders).Select(seed => $"\"127.0.0.1:{_firstPort + (2 * seed)}\"");
         _nodes[node] = await AkkaKvNode.StartAsync(NodeSettings.FromHocon($$"""
             akkakv {
-              node { name = n{{node}}, data-directory = "{{_folder[$"n{node}"]}}" }
+              node { name = n{{node}}, data-directory = "{{DataDirectoryOf(node)}}" }
               remote.port = {{_firstPort + (2 * node)}}
               http.port = {{_firstPort + (2 * node) + 1}}
-              cluster { seed-nodes = [{{string.Join(", ", seeds)}}], expect = {{_nodes.Length}}, partitions = 16 }
-              {{(_nodes.Length == 1 ? "cluster { replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
+              cluster { seed-nodes = [{{string.Join(", ", seeds)}}], expect = {{_founders}}, partitions = 16 }
+              {{(_founders == 1 ? "cluster { replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
               log-level = error
               {{hocon}}
             }
@@ -63,7 +81,6 @@ internal sealed class InProcessCluster : IAsyncDisposable
               cluster-sharding-shutdown-region.timeout = 300ms
             }
             """));
-        await _nodes[node]!.WhenServing.WaitAsync(Limit);
     }
 
     public async Task StopNodeAsync(int node)
