@@ -7,6 +7,7 @@ internal sealed class MemoryKeyIndexStore : IKeyIndexStore
 {
     private readonly SortedSet<byte[]> _keys = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
     private byte[]? _state;
+    private ulong _stamp;
     private bool _isDamaged;
     private int _failures;
 
@@ -19,6 +20,26 @@ internal sealed class MemoryKeyIndexStore : IKeyIndexStore
 
     /// <summary>Damages the entries. The next scan or open finds out.</summary>
     public void Corrupt() => _isDamaged = true;
+
+    /// <summary>Copies the index as an operator would, without the stamp. Returns an action that puts the copy back.</summary>
+    public Action Copy()
+    {
+        var (keys, state) = (_keys.ToList(), _state);
+        return () =>
+        {
+            _keys.Clear();
+            _keys.UnionWith(keys);
+            _state = state;
+        };
+    }
+
+    public ulong ReadStamp() => _stamp;
+
+    public void WriteStamp(ulong stamp)
+    {
+        if (!IsFailing || ++_failures % 2 == 0) _stamp = stamp;
+        if (IsFailing) throw new IOException("The simulated key index's stamp cannot be written.");
+    }
 
     public KeyIndexState? Open()
     {
@@ -57,6 +78,7 @@ internal sealed class MemoryKeyIndexStore : IKeyIndexStore
         Close();
         _keys.Clear();
         (_state, _isDamaged) = (null, false);
+        _stamp = 0;
     }
 
     public void Close() => IsWritable = IsCorrupt = false;

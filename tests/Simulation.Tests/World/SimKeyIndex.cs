@@ -37,6 +37,9 @@ internal sealed class SimKeyIndex(SimNode node)
     private KeyIndex _index = null!;
     private StoreNotes _notes = null!;
     private IDisposable? _load;
+
+    /// <summary>Puts back a copy of the index from a random earlier moment; null if none was taken.</summary>
+    private Action? _restoreCopy;
     private ulong _flushed;
     private ulong _sequence;
     private ulong _visible;
@@ -104,9 +107,16 @@ internal sealed class SimKeyIndex(SimNode node)
         return new KeyScan([_index], [], scan).Read();
     }
 
-    /// <summary>Sometimes replaces the index with the one from the first start, which ends before the log begins.</summary>
+    /// <summary>Sometimes replaces the index with a recent copy, or with the one from the first start, which ends before the log begins.</summary>
     private void RestoreOldCopy()
     {
+        if (_restoreCopy is not null && _random.Next(2) == 0)
+        {
+            _restoreCopy();
+            Simulation.Checker.Cover("key index restored");
+            return;
+        }
+
         if (_flushed == 0 || _random.Next(4) > 0) return;
         _entries.IsFailing = false;
         _entries.Delete();
@@ -121,6 +131,7 @@ internal sealed class SimKeyIndex(SimNode node)
     private void Load(byte[] rowKey, Row row)
     {
         if (Simulation.Bug == PlantedBug.KeyIndexMissesBulkLoad) return;
+        if (_random.Next(2) == 0) _restoreCopy = _entries.Copy();
         var keys = new BulkKeys();
         if (RecordOutline.Of(row.Value).IsIndexed) keys.Add(rowKey);
         _load = _index.AddBulk(keys);

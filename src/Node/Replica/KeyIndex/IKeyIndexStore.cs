@@ -21,6 +21,16 @@ internal interface IKeyIndexStore
     /// <summary>Applies the changes in order and replaces the state, atomically. Durable on return.</summary>
     void Commit(IEnumerable<KeyChange> changes, KeyIndexState state);
 
+    /// <summary>
+    /// Reads the random number that changes whenever the indexed store's rows change without a sequence number; 0 if there is none. It is
+    /// kept with the rows, so that a copy of the index does not include it.
+    /// </summary>
+    /// <exception cref="InvalidDataException">The stamp is corrupt.</exception>
+    ulong ReadStamp();
+
+    /// <summary>Replaces the stamp atomically. Durable on return.</summary>
+    void WriteStamp(ulong stamp);
+
     /// <summary>The keys in [from, until), in ascending order. An empty bound means unbounded.</summary>
     IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
@@ -36,7 +46,7 @@ internal interface IKeyIndexStore
     /// <summary>Frees the space of all removed entries. May be called at any time, from any thread.</summary>
     Task CompactAllAsync() => Task.CompletedTask;
 
-    /// <summary>Closes the store if it is open, and deletes it. Durable on return.</summary>
+    /// <summary>Closes the store if it is open, and deletes it and the stamp. Durable on return.</summary>
     void Delete();
 
     void Close();

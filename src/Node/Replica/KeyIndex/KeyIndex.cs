@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
@@ -31,7 +32,8 @@ internal enum MaintenanceResult
 /// sequence number that it has reached. If the log does not continue from there, the index is deleted and built again.</para>
 /// <para><b>Rows without notes.</b> A dropped range is marked as stale, and a sweep of the whole index removes its entries. The keys of a
 /// bulk load are added before their rows exist. Removals in the load's token range are deferred to a sweep, because they may concern a row
-/// that the load is about to replace.</para>
+/// that the load is about to replace. Neither a drop nor a load has a sequence number, so each gives the store a new random stamp. An index
+/// with another stamp, such as a copy from before a load, is deleted and built again.</para>
 /// <para><b>Failures</b> never reach the store. While the index cannot be written, listings use it together with the backlog. It is built
 /// again only if it is corrupt, or if the backlog outgrows <see cref="BacklogLimitBytes"/>.</para>
 /// <para>Thread-safe. All writes to the index hold one lock for a bounded step; <see cref="Take"/> and <see cref="Read"/> never take it.
@@ -141,9 +143,10 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
             // Each batch releases the lock, so that a large load does not delay a flush or a range drop.
             foreach (var batch in keys.Batches)
             {
-                if (!TryAddBulk(batch)) break;
+                if (!TryWriteBulk(() => entries.Commit(KeyChanges.Read(batch), _state!))) return load;
             }
 
+            TryWriteBulk(RenewStamp);
             return load;
         }
         catch
@@ -224,7 +227,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         }
     }
 
-    private bool TryAddBulk(ReadOnlyMemory<byte> batch)
+    private bool TryWriteBulk(Action write)
     {
         lock (_writeLock)
         {
@@ -232,7 +235,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
             var isAdded = TryWrite(() =>
             {
                 ApplyBacklog();
-                entries.Commit(KeyChanges.Read(batch), _state!);
+                write();
             });
             if (isAdded) return true;
             if (_isClosed) throw new IOException("The key index is closed.");
@@ -278,8 +281,10 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
                 return;
             }
 
-            if (WhyInvalid(state) is not { } invalid)
+            var stamp = entries.ReadStamp();
+            if (WhyInvalid(state, stamp) is not { } invalid)
             {
+                state = state with { Stamp = stamp, NextStamp = null };
                 _backlog.Discard(state.Sequence);
                 // A load that was interrupted by a crash may have added keys whose rows never arrived.
                 _dropped = _dropped.With(state.Loading.Ranges);
@@ -301,11 +306,26 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         BeginBuild();
     }
 
-    private string? WhyInvalid(KeyIndexState state) =>
-        state.StoreId != storeId ? "its store was replaced"
-        : state.Sequence < _backlog.After ? "it missed writes, for example those of an older release"
-        : state.Sequence > _backlog.Through ? "it was newer than its store"
-        : null;
+    private string? WhyInvalid(KeyIndexState state, ulong stamp)
+    {
+        if (state.StoreId != storeId) return "its store was replaced";
+        if (state.Sequence < _backlog.After) return "it missed writes, for example those of an older release";
+        if (state.Sequence > _backlog.Through) return "it was newer than its store";
+        return stamp == state.Stamp || stamp == state.NextStamp ? null : "it did not match its store, for example after a restore";
+    }
+
+    private static ulong NewStamp() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
+
+    /// <summary>Invalidates all earlier copies of the index. This one stays valid wherever a crash interrupts the change.</summary>
+    private void RenewStamp()
+    {
+        var next = NewStamp();
+        // After a failed renewal, the store may have either stamp.
+        var current = _state!.NextStamp is null ? _state.Stamp : entries.ReadStamp();
+        Commit([], _state with { Stamp = current, NextStamp = next });
+        entries.WriteStamp(next);
+        _state = _state with { Stamp = next, NextStamp = null };
+    }
 
     private void BeginBuild()
     {
@@ -313,7 +333,9 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         // The build reads the rows of all batches so far, and those of the loads in progress once they have ended.
         var through = _backlog.Through;
         _loads.ForEach(load => load.IsIndexed = false);
-        Commit([], new KeyIndexState(storeId, through) { BuildFrom = [] });
+        var stamp = NewStamp();
+        entries.WriteStamp(stamp);
+        Commit([], new KeyIndexState(storeId, through) { BuildFrom = [], Stamp = stamp });
         _backlog.Discard(through);
         WorkArrived?.Invoke();
     }
@@ -344,6 +366,8 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         var (changes, through) = _backlog.Snapshot();
         Commit(changes, state with { Sequence = through, Stale = state.Stale.With(_dropped.Ranges), Loading = loading });
         _backlog.Discard(through);
+        // A sweep removes keys that a copy of the store from before the drop still has.
+        if (!_dropped.IsEmpty) RenewStamp();
         _dropped = TokenSet.Empty;
     }
 

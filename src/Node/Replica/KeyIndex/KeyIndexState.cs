@@ -11,6 +11,12 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
 {
     private const uint Version = 1;
 
+    /// <summary>The <see cref="IKeyIndexStore.ReadStamp">stamp</see> that the indexed store has.</summary>
+    public ulong Stamp { get; init; }
+
+    /// <summary>The stamp that the store is about to get, and for which the index is valid too; null for none.</summary>
+    public ulong? NextStamp { get; init; }
+
     /// <summary>The row key at which the build continues; null once the index is complete.</summary>
     public byte[]? BuildFrom { get; init; }
 
@@ -40,6 +46,8 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
         Sweeping = { BoundsOf(Sweeping) },
         SweepFrom = ByteString.CopyFrom(SweepFrom),
         Loading = { BoundsOf(Loading) },
+        Stamp = Stamp,
+        NextStamp = NextStamp ?? 0,
     }.ToByteArray();
 
     /// <exception cref="InvalidDataException">The bytes are invalid, or another release wrote them in an unknown format.</exception>
@@ -63,6 +71,8 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
             Sweeping = SetOf(wire.Sweeping),
             SweepFrom = wire.SweepFrom.ToByteArray(),
             Loading = SetOf(wire.Loading),
+            Stamp = wire.Stamp,
+            NextStamp = wire.NextStamp == 0 ? null : wire.NextStamp,
         };
     }
 

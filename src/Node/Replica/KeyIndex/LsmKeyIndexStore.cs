@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
@@ -41,6 +42,8 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     public bool IsCorrupt => _engine?.DamagedRanges().Count > 0;
 
     private LsmStore Engine => _engine ?? throw new ObjectDisposedException(nameof(LsmKeyIndexStore));
+
+    private string StampPath => directory + ".stamp";
 
     public static string DirectoryOf(string storeDirectory) => Path.Combine(storeDirectory, "keys");
 
@@ -93,6 +96,22 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     }
 
     /// <inheritdoc/>
+    public ulong ReadStamp() => CheckedFile.Read(files, StampPath) switch
+    {
+        null => 0,
+        { Length: sizeof(ulong) } bytes => BinaryPrimitives.ReadUInt64LittleEndian(bytes),
+        _ => throw new InvalidDataException($"The file {StampPath} has the wrong length."),
+    };
+
+    /// <inheritdoc/>
+    public void WriteStamp(ulong stamp)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, stamp);
+        CheckedFile.Write(files, StampPath, bytes);
+    }
+
+    /// <inheritdoc/>
     public IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
         Engine.Scan(RowKeyOf(from.Span), EndOf(until.Span)).Select(row => row.Key[1..]);
 
@@ -137,6 +156,8 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         files.SyncDirectory(directory);
         foreach (var name in names) files.Delete(Path.Combine(directory, name));
         files.SyncDirectory(directory);
+        files.Delete(StampPath);
+        files.SyncDirectory(Path.GetDirectoryName(directory)!);
     }
 
     /// <inheritdoc/>

@@ -20,14 +20,16 @@ internal sealed class IndexedStore : IAsyncDisposable
 
     public LsmStore Store { get; }
 
-    public static IndexedStore Open(IFileSystem files, ulong storeId = 1, long backlogLimitBytes = 1 << 20, INoteKeeper? leaves = null)
+    public static IndexedStore Open(
+        IFileSystem files, ulong storeId = 1, long backlogLimitBytes = 1 << 20, INoteKeeper? leaves = null, bool isSharded = false)
     {
         var options = LsmKeyIndexStore.OptionsFrom(Options, Directory, memtableBytes: 8 << 10) with { BlockBytes = 256 };
         var entries = new LsmKeyIndexStore(files, IndexDirectory, options, TimeProvider.System) { SparseBytes = 1_024 };
         var index = new KeyIndex(entries, storeId) { Steps = new KeyIndexSteps(rowLimit: 16), BacklogLimitBytes = backlogLimitBytes };
         try
         {
-            var store = LsmStore.Open(Directory, Options with { NoteKeeper = new StoreNotes(leaves, index) }, files);
+            var storeOptions = Options with { NoteKeeper = new StoreNotes(leaves, index), Sharding = isSharded ? new() : null };
+            var store = LsmStore.Open(Directory, storeOptions, files);
             index.Start(store.TakeSnapshot);
             return new IndexedStore(index, store);
         }
@@ -78,6 +80,15 @@ internal sealed class IndexedStore : IAsyncDisposable
 
     /// <summary>Adds rows without a note, as the second half of a bulk load.</summary>
     public Task IngestAsync(params IEnumerable<string> keys) => CommitAsync(Store, new CommitRound(), keys, RecordOf(isTombstone: false));
+
+    /// <summary>Adds a row in a table of its own, which does not advance the sequence number. The store must be sharded.</summary>
+    public async Task IngestTableAsync(string key)
+    {
+        using var ingestion = Store.TryBeginIngestion(default, RowKey.End)!;
+        ingestion.Add(RowKeyOf(key), RecordCodec.Encode(RecordOf(isTombstone: false)));
+        ingestion.Finish();
+        await ingestion.CommitAsync();
+    }
 
     /// <summary>Drops a quarter of the tokens.</summary>
     public Task DropAsync(int quarter) => Store.DropRangeAsync(

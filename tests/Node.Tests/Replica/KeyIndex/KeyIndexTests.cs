@@ -96,10 +96,53 @@ public sealed class KeyIndexTests
         await using (var store = Open(_files)) await store.PutAsync(Keys("key", 50));
         var backup = _files.Copy();
         await using (var store = Open(_files)) await store.DeleteAsync(Keys("key", 10));
-        foreach (var name in backup.ListFiles(IndexDirectory)) backup.Delete($"{IndexDirectory}/{name}");
-        foreach (var name in _files.ListFiles(IndexDirectory)) backup.Overwrite($"{IndexDirectory}/{name}", _files.Peek($"{IndexDirectory}/{name}"));
+        CopyIndex(from: _files, to: backup);
 
         await ShouldRebuildAsync(backup, "newer than its store");
+    }
+
+    [Fact]
+    public async Task Index_from_before_a_bulk_load_should_cause_a_rebuild()
+    {
+        await using (var store = Open(_files)) await store.PutAsync(Keys("key", 50));
+        var backup = _files.Copy();
+        await using (var store = Open(_files, isSharded: true))
+        {
+            using (store.BeginLoad("loaded")) await store.IngestTableAsync("loaded");
+        }
+
+        await using (var store = Open(_files.Copy())) Assert.Contains("loaded", store.Listed()!);
+        CopyIndex(from: backup, to: _files);
+
+        await ShouldRebuildAsync(_files, "did not match its store");
+    }
+
+    [Fact]
+    public async Task Index_from_after_a_range_drop_should_cause_a_rebuild()
+    {
+        await using (var store = Open(_files)) await store.PutAsync(Keys("key", 50));
+        var backup = _files.Copy();
+        await using (var store = Open(_files))
+        {
+            await store.DropAsync(quarter: 1);
+            store.Settle();
+        }
+
+        CopyIndex(from: _files, to: backup);
+
+        await ShouldRebuildAsync(backup, "did not match its store");
+    }
+
+    [Fact]
+    public void Stamp_should_keep_its_format()
+    {
+        var entries = new LsmKeyIndexStore(_files, IndexDirectory, Options, TimeProvider.System);
+        _files.CreateDirectory(IndexedStore.Directory);
+        entries.WriteStamp(0x0102);
+        var state = new KeyIndexState(StoreId: 0, Sequence: 0) { Stamp = 7, NextStamp = 9 };
+
+        Assert.Equal("0201000000000000", Convert.ToHexString(CheckedFile.Read(_files, "/store/keys.stamp")!));
+        Assert.Equal("0801" + "2001" + "510700000000000000" + "590900000000000000", Convert.ToHexString(state.Encode()));
     }
 
     [Fact]
@@ -356,6 +399,12 @@ public sealed class KeyIndexTests
     });
 
     private static bool IsOfIndex(IoCall call) => call.Path.StartsWith(IndexDirectory, StringComparison.Ordinal);
+
+    private static void CopyIndex(FaultInjectionFileSystem from, FaultInjectionFileSystem to)
+    {
+        foreach (var name in to.ListFiles(IndexDirectory)) to.Delete($"{IndexDirectory}/{name}");
+        foreach (var name in from.ListFiles(IndexDirectory)) to.Overwrite($"{IndexDirectory}/{name}", from.Peek($"{IndexDirectory}/{name}"));
+    }
 
     private static async Task ShouldRebuildAsync(IFileSystem files, string reason)
     {
