@@ -12,6 +12,7 @@ internal static class ClientWatchCodec
         IsPrefix = watch.IsPrefix,
         IncludesExisting = watch.IncludesExisting,
         OmitsValues = watch.OmitsValues,
+        IgnoresExpiry = watch.IgnoresExpiry,
         ResumeToken = watch.ResumeToken,
         Id = watch.Id,
     };
@@ -21,6 +22,7 @@ internal static class ClientWatchCodec
         IsPrefix = wire.IsPrefix,
         IncludesExisting = wire.IncludesExisting,
         OmitsValues = wire.OmitsValues,
+        IgnoresExpiry = wire.IgnoresExpiry,
         ResumeToken = wire.ResumeToken,
         Id = wire.Id,
     };

@@ -278,6 +278,46 @@ public sealed class WatchScenarios
         Assert.Empty(watcher.Events.OfType<WatchReset>());
     }
 
+    [Theory]
+    [InlineData("w/ordinary", 1_000)]
+    [InlineData("w/ordinary", 3)]
+    [InlineData("w/strong", 3)]
+    public void Watch_without_a_listing_should_report_the_expiry_of_earlier_values(string prefix, int maxExpiries)
+    {
+        _cluster = Start(WatchShape.Default.Settings with { MaxExpiries = maxExpiries });
+        Write(new Put($"{prefix}-expired", "1") { TimeToLive = TimeSpan.FromSeconds(1) });
+        Write(new Put($"{prefix}-permanent", "1"));
+        var keys = Enumerable.Range(10, 10).Select(number => $"{prefix}{number}").ToList();
+        foreach (var (index, key) in keys.Index()) Write(new Put(key, "1") { TimeToLive = TimeSpan.FromSeconds(10 + (2 * index)) });
+        _cluster.Wait(2_000);
+        _cluster.Answer(B, new Call { Request = new Get($"{prefix}-expired") });
+        var watcher = Watch(A, Prefix with { IncludesExisting = false });
+
+        _cluster.Wait(17_000);
+        Assert.Equal(keys[..5], watcher.View.Keys.Order(StringComparer.Ordinal));
+        watcher.Connect(B);
+        _cluster.Wait(15_000);
+
+        Assert.Equal(keys, watcher.View.Keys.Order(StringComparer.Ordinal));
+        Assert.All(watcher.Events, next => Assert.True(next is KeyDeleted or WatchCaughtUp));
+    }
+
+    [Theory]
+    [InlineData(false, 50)]
+    [InlineData(true, 0)]
+    public void Watchers_without_a_listing_should_share_one_search_for_expiries(bool ignoresExpiry, int reads)
+    {
+        WriteKeys(50);
+        _cluster.Wait(100);
+        for (var count = 0; count < 3; count++)
+        {
+            Watch(A, Prefix with { IncludesExisting = false, IgnoresExpiry = ignoresExpiry });
+            _cluster.Wait(2_000);
+        }
+
+        Assert.Equal(reads, A.Watches!.Reads);
+    }
+
     [Fact]
     public void Rejected_write_of_a_strong_key_should_not_be_an_event()
     {

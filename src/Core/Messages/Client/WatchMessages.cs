@@ -32,6 +32,9 @@ public sealed record WatchKeys : IWatchCommand
     /// <summary>True to receive rows without their values.</summary>
     public bool OmitsValues { get; init; }
 
+    /// <summary>True if no value with the prefix has a time to live, so that the node need not list it to learn of expiries.</summary>
+    internal bool IgnoresExpiry { get; init; }
+
     /// <summary>
     /// The last <see cref="WatchBatch.ResumeToken"/> of an earlier watch of the same key or prefix, from any node; empty for a new watch.
     /// </summary>

@@ -104,6 +104,7 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
         }
 
         if (Request.IncludesExisting) return false;
+        if (!Request.IgnoresExpiry) Topic.TrackAllExpiries();
         _phase = Phase.Following;
         Send([CaughtUp]);
         return true;

@@ -18,6 +18,9 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
     /// <summary>The <see cref="KeyResolver.NextStamp"/> at which a watcher last joined.</summary>
     private long _lastJoin;
     private bool _isAwaitingMembers;
+
+    /// <summary>True once <see cref="Expiries"/> covers the values that no watcher has listed.</summary>
+    private bool _tracksAllExpiries;
     private (PrefixToken Value, string Text)? _token;
 
     public KeyFilter Filter => filter;
@@ -78,6 +81,15 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
     /// <summary>Returns the stamp from which on a watcher receives the results of reads.</summary>
     public long Join() => _lastJoin = context.Resolver.NextStamp();
 
+    /// <summary>Lists the prefix in the background to learn when its values expire, unless that has been done.</summary>
+    public void TrackAllExpiries()
+    {
+        if (_tracksAllExpiries) return;
+        _tracksAllExpiries = true;
+        Expiries.LowerHorizon(context.Environment.WallTime);
+        context.Expiries.Update(this);
+    }
+
     /// <summary>Buffers the result of a read if it is news to a watcher. Returns true if it is.</summary>
     public bool Observe(ResolvedKey resolved, bool isReported)
     {
@@ -93,6 +105,7 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
     /// <summary>Makes the watchers of a prefix list it again.</summary>
     public void Reset(WatchResetReason reason)
     {
+        _tracksAllExpiries = false;
         foreach (var watcher in Watchers) (watcher as PrefixWatcher)?.Reset(reason);
         Wake();
     }

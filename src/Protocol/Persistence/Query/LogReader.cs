@@ -32,7 +32,7 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
     {
         if (refresh is null) to = Math.Min(to, await EndAsync(id, cancellationToken).ConfigureAwait(false));
         var (next, misses) = (from, 0);
-        var watch = new WatchKeys(Rows.PrefixOf(id)) { IsPrefix = true, OmitsValues = true };
+        var watch = new WatchKeys(Rows.PrefixOf(id)) { IsPrefix = true, OmitsValues = true, IgnoresExpiry = true };
         using var wakeup = new QueryWakeup(requests, watch, static item => item is not KeyDeleted, cancellationToken);
         var pause = refresh.GetValueOrDefault();
         for (long? row = null; next <= to;)
