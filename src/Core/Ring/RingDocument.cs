@@ -153,6 +153,11 @@ public sealed record RingDocument
     public long RevisionFloor { get; init; }
 
     /// <summary>
+    /// The tokens whose acknowledged strong writes a recovery may have lost, as the first and last token of each range, in ascending order.
+    /// </summary>
+    internal ImmutableArray<ulong> LostTokens { get; init; } = [];
+
+    /// <summary>
     /// The target partition count of a partition merge in progress, a power of two below the current count; 0 if there is no merge.
     /// </summary>
     public int PartitionsWanted { get; init; }

@@ -42,6 +42,7 @@ public static class RingCodec
         }
 
         wire.Features.AddRange(ring.Features.Select(feature => (uint)feature));
+        wire.LostTokens.AddRange(ring.LostTokens);
         wire.MergeFrom(ring.UnknownFields.AsSpan());
         return wire.ToByteArray();
     }
@@ -67,6 +68,7 @@ public static class RingCodec
                 DeferredRules = wire.DeferredRules is { } next ? new([.. next.Rules.Select(FromWire)], (long)next.KnownInEpoch) : null,
                 Generation = (int)wire.Generation,
                 RevisionFloor = (long)wire.RevisionFloor,
+                LostTokens = [.. wire.LostTokens],
                 PartitionsWanted = (int)wire.PartitionsWanted,
                 Features = [.. wire.Features.Select(feature => (NodeFeature)feature)],
                 Access = wire.Access is null ? AccessPolicy.Empty : AccessPolicyCodec.FromWire(wire.Access),

@@ -19,6 +19,7 @@ internal static class RingRecovery
     public static RingDocument AfterLoss(RingDocument ring, IReadOnlyCollection<string> lost)
     {
         var next = RingChange.Recovered(ring, lost);
+        next = LostWrites.Recorded(ring, next, partition => LostWrites.ArePossible(partition, next.Members));
         return WithSurvivors(ring, next, partition =>
             partition.Phase != MovePhase.None || partition.Owners.Any(index => !next.Members[index].IsPresent));
     }
@@ -31,7 +32,7 @@ internal static class RingRecovery
         var next = canGather && StrongOwners.Have(ring)
             ? WithSurvivors(ring, RingChange.Recovered(ring, []), _ => true)
             : ring with { Epoch = ring.Epoch + RingChange.RecoveryEpochs };
-        return next with { Generation = ring.Generation + 1 };
+        return LostWrites.Recorded(ring, next, _ => true) with { Generation = ring.Generation + 1 };
     }
 
     /// <summary>Raises the revision floor of a recovered ring above every revision that may have been lost.</summary>
