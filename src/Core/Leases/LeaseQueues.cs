@@ -6,7 +6,8 @@ namespace AkkaKv.Protocol;
 /// them, and after a failover the waiters simply queue again. A waiter keeps its place by polling.</para>
 /// <para>A one-off attempt must not reserve the lease, because its caller is gone. A caller therefore counts as waiting only if it says so
 /// (<see cref="Acquire.IsWaiting"/>) or retries with the same holder ID. Callers that retry with a new ID each time are indistinguishable.
-/// They share one place, which delays waiters but never another one-off attempt.</para>
+/// They share one place, which delays waiters but never another one-off attempt. If they compete with each other
+/// (<see cref="IsCompeting"/>), the coordinator orders the attempts that are in flight.</para>
 /// </remarks>
 internal sealed class LeaseQueues
 {
@@ -46,7 +47,7 @@ internal sealed class LeaseQueues
                 Refused(key, acquire, now);
                 break;
             case (Acquire { FencingToken: 0 } acquire, Acquired):
-                Remove(Find(key, acquire.Holder) ?? (acquire.IsWaiting ? null : Find(key, null)));
+                Granted(key, acquire);
                 break;
             case (Release release, _):
                 Withdraw(key, release.Holder);
@@ -56,6 +57,24 @@ internal sealed class LeaseQueues
 
     /// <summary>Removes a caller that no longer waits.</summary>
     public void Withdraw(byte[] key, Guid holder) => Remove(Find(key, holder));
+
+    /// <summary>True if a request that has just been rejected is a one-off attempt, and other such attempts have won the lease.</summary>
+    public bool IsCompeting(byte[] key, Acquire rejected) =>
+        Find(key, rejected.Holder) is { IsWaiting: false } && Find(key, null) is { HasWon: true };
+
+    private void Granted(byte[] key, Acquire request)
+    {
+        if (Find(key, request.Holder) is { } own)
+        {
+            Remove(own);
+        }
+        else if (!request.IsWaiting && Find(key, null) is { } shared)
+        {
+            // The other callers that share the place have not had their turn, so it stays, but reserves nothing until they poll again.
+            shared.Polls = 0;
+            shared.HasWon = true;
+        }
+    }
 
     private void Refused(byte[] key, Acquire request, long now)
     {
@@ -68,8 +87,21 @@ internal sealed class LeaseQueues
             return;
         }
 
-        if (place is null && !request.IsWaiting) Poll(Find(key, null) ?? Append(key, null, isDeclared: false), now);
+        if (place is null && !request.IsWaiting) PollShared(key, now);
         Poll(place ?? Append(key, request.Holder, request.IsWaiting), now);
+    }
+
+    private void PollShared(byte[] key, long now)
+    {
+        var shared = Find(key, null);
+        if (shared is { Polls: 0 })
+        {
+            // The place has had its turn, so it queues at the end.
+            _queues[key].Remove(shared);
+            _queues[key].Add(shared);
+        }
+
+        Poll(shared ?? Append(key, null, isDeclared: false), now);
     }
 
     private Place? Find(byte[] key, Guid? holder) => _queues.GetValueOrDefault(key)?.Find(place => place.Holder == holder);
@@ -118,6 +150,9 @@ internal sealed class LeaseQueues
         public bool IsDeclared { get; } = isDeclared;
 
         public long Polls { get; set; }
+
+        /// <summary>True once one of the callers that share this place has acquired the lease.</summary>
+        public bool HasWon { get; set; }
 
         public long LastPoll { get; set; }
 

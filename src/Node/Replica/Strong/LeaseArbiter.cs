@@ -27,7 +27,7 @@ internal sealed class LeaseArbiter(ulong minimumToken)
         var remaining = _watch.LeftOf(rowKey, held, now);
         var terms = call.Request is Acquire acquire
             ? new LeaseTerms(remaining, _watch.IsAgeUnknown(rowKey), _queues.WaitersAhead(rowKey, acquire, now), minimumToken)
-            : default;
+            : new LeaseTerms(remaining, remaining > 0 && _watch.IsAgeUnknown(rowKey), WaitersAhead: 0, minimumToken);
         var (next, reply) = call.Apply(held, wallTime, terms);
         _watch.Proposed(rowKey, next, now);
         return (next, reply);
@@ -35,4 +35,10 @@ internal sealed class LeaseArbiter(ulong minimumToken)
 
     /// <summary>Updates the key's queue only after consensus, so that no waiter loses its place to a failed round.</summary>
     public void Decided(byte[] rowKey, ClientRequest request, ClientReply reply, long now) => _queues.Record(rowKey, request, reply, now);
+
+    /// <inheritdoc cref="LeaseQueues.IsCompeting"/>
+    public bool IsCompeting(byte[] rowKey, Acquire rejected) => _queues.IsCompeting(rowKey, rejected);
+
+    /// <summary>Forgets a rejected attempt, so that running it again does not count as a second poll of the same holder.</summary>
+    public void Withdraw(byte[] rowKey, Acquire rejected) => _queues.Withdraw(rowKey, rejected.Holder);
 }

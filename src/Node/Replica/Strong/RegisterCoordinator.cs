@@ -94,6 +94,7 @@ internal sealed class RegisterCoordinator
         Broadcaster = new RegisterBroadcaster(environment, port, ring);
         Promises = new RegisterPromises(environment.PromisedBytesLimit);
         Leases = new LeaseArbiter(environment.MinimumFencingToken);
+        DeferredAttempts = new DeferredAttempts(this);
         Ids = ProposerIds.Of(environment.Process);
         FirstRingEpoch = ring.Epoch;
         ImplicitPromises = environment.PartitionPromises is { } partitions ? new ImplicitPromises(this, partitions) : null;
@@ -121,6 +122,8 @@ internal sealed class RegisterCoordinator
 
     /// <summary>Decides when leases expire, and which waiter is next.</summary>
     public LeaseArbiter Leases { get; }
+
+    public DeferredAttempts DeferredAttempts { get; }
 
     /// <summary>When <see cref="Sweep"/> is next due, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
     public long DueAt => _waits.TryPeek(out _, out var time) ? Math.Min(time, Broadcaster.DueAt) : Broadcaster.DueAt;

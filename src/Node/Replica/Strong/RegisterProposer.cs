@@ -228,6 +228,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         }
 
         // Requests that timed out during the prepare phase are not applied.
+        EndOverdueAcquires();
         for (var i = Math.Min(informed, _waiting.Count) - 1; i >= 0; i--) informed -= _waiting[i].IsOver ? 1 : 0;
         RemoveEnded();
 
@@ -302,15 +303,18 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         if (record is not null) coordinator.Promises.Keep(RowKey, new RegisterPromise(_ring!.Epoch, promised, record));
         var now = coordinator.Now;
         var reservation = _batch is [.., { IsOver: false } last] && ReservedFor(last) > 0 ? last : null;
-        for (var i = 0; i < _batch.Count; i++)
-        {
-            coordinator.Leases.Decided(RowKey, _batch[i].Request, _replies[i], now);
-            _batch[i].Respond(_replies[i]);
-        }
-
+        for (var i = 0; i < _batch.Count; i++) Conclude(_batch[i], _replies[i], now);
         ClearBatch();
         if (reservation is null) Start();
         else Pause(reservation);
+    }
+
+    private void Conclude(RegisterCall call, ClientReply reply, long now)
+    {
+        coordinator.Leases.Decided(RowKey, call.Request, reply, now);
+        var resumed = coordinator.DeferredAttempts.OnDecided(RowKey, call.Request, reply);
+        if (resumed.Count > 0) _waiting.InsertRange(0, resumed);
+        if (!coordinator.DeferredAttempts.TryDefer(RowKey, call, reply)) call.Respond(reply);
     }
 
     /// <summary>How many milliseconds a request asks the other writers to wait.</summary>
@@ -346,6 +350,15 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         _batch.Clear();
         _replies.Clear();
         _proposed = null;
+    }
+
+    /// <summary>After a pause of this process, the replicas' responses can be handled before the sweep that enforces deadlines.</summary>
+    private void EndOverdueAcquires()
+    {
+        for (var i = 0; i < _waiting.Count; i++)
+        {
+            if (_waiting[i].Request is Acquire && _waiting[i].Deadline <= coordinator.Now) _waiting[i].Respond(new RequestTimeout(0, 0));
+        }
     }
 
     private void RemoveEnded() => _waiting.RemoveAll(static call => call.IsOver);
