@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>What commands need from their connection.</summary>
 internal interface IRedisConnection
 {
-    /// <summary>True if the client has closed its side, even if the connection has not read that far.</summary>
+    /// <summary>True if the client has closed its side, even if the connection has not read that far. Any loop may read it.</summary>
     bool HasClientLeft => false;
 
     /// <summary>Checks the logged-in user's right to a stored key. Returns null if it is granted.</summary>

@@ -30,6 +30,17 @@ public sealed class RedisTlsTests : IDisposable
     }
 
     [Fact]
+    public async Task Pipeline_behind_a_blocked_command_should_run_only_if_the_client_stays()
+    {
+        var (certificate, key) = _authority.Write("first");
+        var tls = $"akkakv.redis.tls {{ enabled = on, certificate-file = \"{certificate}\", key-file = \"{key}\" }}\n";
+        await using var cluster = await OneNode.StartAsync(RedisCluster.Hocon + RedisCluster.LongTimeouts + tls);
+
+        await BlockingTests.CheckPipelineAsync(
+            () => RespClient.ConnectAsync(cluster[0].Running.RedisEndPoint!, Trusting(_authority)), largeCommands: 12);
+    }
+
+    [Fact]
     public async Task Renewed_certificate_should_be_presented_while_open_connections_continue()
     {
         using var next = new TestAuthority();

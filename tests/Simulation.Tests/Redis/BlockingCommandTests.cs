@@ -49,6 +49,39 @@ public sealed class BlockingCommandTests() : RedisScenario(hasTransactions: true
         Assert.Equal(("NullArray", "Array [Bulk q, Bulk job]"), (Client.Wait(abandoned), Client.Wait(next)));
     }
 
+    [Theory]
+    [InlineData("BLPOP q 0", "RPUSH q job")]
+    [InlineData("BRPOP none q 5", "RPUSH q job")]
+    [InlineData("BLMOVE q taken LEFT LEFT 0", "RPUSH q job")]
+    [InlineData("BRPOPLPUSH q taken 0", "RPUSH q job")]
+    [InlineData("BLMPOP 0 1 q LEFT", "RPUSH q job")]
+    [InlineData("BZPOPMIN q 0", "ZADD q 1 job")]
+    [InlineData("BZPOPMAX none q 0", "ZADD q 1 job")]
+    [InlineData("BZMPOP 0 1 q MIN", "ZADD q 1 job")]
+    [InlineData("XREADGROUP GROUP g c BLOCK 0 STREAMS q >", "XGROUP CREATE q g $ MKSTREAM; XADD q * name job")]
+    public void Client_that_leaves_before_its_attempt_has_read_the_key_should_take_no_element(string command, string write)
+    {
+        Other.Run(write);
+
+        var abandoned = Client.SendAsync(command);
+        Client.HasClientLeft = true;
+
+        Assert.Equal(RedisFailures.ClientLeft.ToString(), Client.Wait(abandoned));
+        Assert.Contains("Bulk job", Other.Run(command), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("RPUSH q job; LPOP q", "Bulk job")]
+    [InlineData("RPUSH q job; MULTI; BLPOP q 0; EXEC", "Array [Array [Bulk q, Bulk job]]")]
+    [InlineData("XADD q 1-1 name job; XREAD BLOCK 0 STREAMS q 0", "Bulk job")]
+    [InlineData("XGROUP CREATE q g $ MKSTREAM; XADD q * name job; XREADGROUP GROUP g c STREAMS q >", "Bulk job")]
+    public void Command_that_does_not_wait_to_take_an_element_should_run_after_the_client_has_closed_its_side(string commands, string reply)
+    {
+        Client.HasClientLeft = true;
+
+        Assert.Contains(reply, Client.Run(commands).Split("; ")[^1], StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Client_that_waits_for_another_type_should_not_hold_up_the_others()
     {

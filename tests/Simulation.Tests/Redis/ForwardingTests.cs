@@ -109,6 +109,33 @@ public sealed class ForwardingTests : RedisScenario
     }
 
     [Fact]
+    public void Blocking_pop_should_be_forwarded_only_while_its_client_is_connected()
+    {
+        Other.Run("RPUSH k first second");
+        Assert.Equal(("Array [Bulk k, Bulk first]", 1), (_client.Run("BLPOP k 0"), _requests));
+
+        _client.HasClientLeft = true;
+
+        Assert.Equal((RedisFailures.ClientLeft.ToString(), 1), (_client.Run("BLPOP k 0"), _requests));
+        Assert.Equal("Integer 1", Other.Run("LLEN k"));
+    }
+
+    [Fact]
+    public void Delayed_blocking_pop_should_take_no_element_for_a_client_that_has_left()
+    {
+        Other.Run("RPUSH k job");
+        _network = async (request, deliver) =>
+        {
+            _client.HasClientLeft = true;
+            await _origin.DelayAsync(210);
+            return await deliver(request);
+        };
+
+        Assert.Equal((RedisFailures.ClientLeft.ToString(), 1), (_client.Run("BLPOP k 0"), _requests));
+        Assert.Equal("Integer 1", Other.Run("LLEN k"));
+    }
+
+    [Fact]
     public void Executor_with_other_settings_should_be_skipped()
     {
         _executor.ValueBytesLimit = 1;

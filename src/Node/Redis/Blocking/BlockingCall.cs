@@ -34,7 +34,11 @@ internal sealed record BlockingRule(Func<CommandArguments, long?> ParseTimeout)
 }
 
 /// <summary>Repeats a command whenever one of its keys may have changed, until it has a reply. It runs alone on its connection.</summary>
-/// <remarks>Each attempt is an ordinary command, so waking too many clients or too few cannot duplicate or lose an element.</remarks>
+/// <remarks>
+/// <para>Each attempt is an ordinary command, so waking too many clients or too few cannot duplicate or lose an element.</para>
+/// <para>An attempt that finds an element checks the client before it commits (<see cref="DataCall.NeedsClient"/>). If the client has left
+/// without being served, its later commands are discarded, as in Redis.</para>
+/// </remarks>
 internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command, CommandArguments arguments)
 {
     private BlockingRule Rule => command.Blocking!;
@@ -50,6 +54,8 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
         try
         {
             var reply = await RepeatAsync(waiter).ConfigureAwait(false);
+            var isServed = !IsNil(reply) && !reply.IsError;
+            if (!isServed && session.Connection.HasClientLeft) session.Connection.Close();
             return RedisFailures.IsTransient(reply) ? ReportOutage(reply) : reply;
         }
         finally
@@ -80,7 +86,7 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
         while (IsNil(reply))
         {
             var cause = await Services.CallEngineAsync(_ => Services.Waiters.WaitAsync(waiter)).ConfigureAwait(false);
-            if (cause == WakeCause.Timeout || session.Connection.HasClientLeft) return RespValue.NullArray;
+            if (cause == WakeCause.Timeout || session.IsClosed || session.Connection.HasClientLeft) return RespValue.NullArray;
             if (cause == WakeCause.Tick) continue;
             reply = await AttemptAsync(command, arguments).ConfigureAwait(false);
             waiter.HasSeenOtherType = Rule.SplitByKey is not null && IsWrongType(reply);

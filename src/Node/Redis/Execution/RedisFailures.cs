@@ -20,6 +20,10 @@ internal static class RedisFailures
     public static RespValue Skipped { get; } =
         RespValue.Error("TRYAGAIN An earlier command of this connection failed, so this one did not run. Nothing was changed. Try again.");
 
+    public static RespValue ClientLeft { get; } = RespValue.Error(
+        "ERR The client has closed its side of the connection, so this blocking command and the commands after it did not run. "
+        + "Keep the connection open until the reply arrives, or use a command that does not block.");
+
     public static RespValue Unsettled { get; } = RespValue.Error(
         "TRYAGAIN An earlier write of the key is still unconfirmed. Nothing was changed. "
         + "Use another node, or run `akkakv status` to check the nodes.");

@@ -4,7 +4,9 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>Stands for a connection to another node, with the rights that its user has there.</summary>
-internal sealed class DelegatedConnection(IEnumerable<Wire.AccessGrant> grants) : IRedisConnection
+/// <param name="grants">The user's rights.</param>
+/// <param name="mayHaveLeft">Whether the other node saw the client too long ago to rely on it.</param>
+internal sealed class DelegatedConnection(IEnumerable<Wire.AccessGrant> grants, Func<bool> mayHaveLeft) : IRedisConnection
 {
     private static readonly Forbidden _denied = new("The user has no right to the key.");
 
@@ -12,6 +14,9 @@ internal sealed class DelegatedConnection(IEnumerable<Wire.AccessGrant> grants) 
 
     /// <summary>Set by a failed check, which the client's node must repeat for its audit log.</summary>
     public bool WasDenied { get; set; }
+
+    /// <summary>A blocking command then returns to its own node, which can check the socket.</summary>
+    public bool HasClientLeft => mayHaveLeft();
 
     public RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right)
     {

@@ -32,6 +32,9 @@ internal sealed class ForwardedBatch(RedisSession session) : ICallBatch
 
     public int AnsweredCount => _replies?.Calls.Count ?? Count;
 
+    /// <summary>True if the batch would take an element for a client that has left.</summary>
+    public bool IsAbandoned => _calls.Exists(call => call.NeedsClient) && session.Connection.HasClientLeft;
+
     /// <summary>Adds a call, unless it must run on this node or does not fit.</summary>
     public bool TryAdd(DataCall call)
     {

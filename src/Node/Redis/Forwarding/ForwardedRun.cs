@@ -10,6 +10,9 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands request)
 {
+    /// <summary>How long after a request was sent its blocked clients are presumed to be connected.</summary>
+    private const int ClientPresenceMilliseconds = 200;
+
     /// <summary>The run takes no further calls after this time.</summary>
     private static readonly TimeSpan TimeLimit = TimeSpan.FromMilliseconds(100);
 
@@ -22,6 +25,9 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
     private Wire.ForwardedReplies? _replies;
 
     private WriteId Id => new(new Guid(request.Writer.Span), request.Stamp);
+
+    private long AgeMilliseconds =>
+        services.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds() - new HybridTimestamp(Id.Number).UnixMilliseconds;
 
     /// <summary>Never throws.</summary>
     public async Task<ReplicaReply> CommitAsync()
@@ -48,7 +54,7 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
         foreach (var source in request.Scripts) services.Scripts.TryAdd(source.Span, out _, out _);
         foreach (var pipeline in request.Pipelines)
         {
-            var connection = new DelegatedConnection(pipeline.Grants);
+            var connection = new DelegatedConnection(pipeline.Grants, () => AgeMilliseconds > ClientPresenceMilliseconds);
             var session = new RedisSession(services, connection) { Database = (int)pipeline.Database };
             var calls = pipeline.Calls.Select(call => ForwardingCodec.FromWire(call, session))
                 .TakeWhile(call => call?.Commands.All(command => IsPrepared(session, command)) == true);

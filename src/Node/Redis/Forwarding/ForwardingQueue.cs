@@ -33,6 +33,8 @@ internal sealed class ForwardingQueue(CommandForwarder forwarder)
         {
             // Let the other commands of this loop iteration join the request.
             await Services.Cluster.DelayAsync(0).ConfigureAwait(false);
+            DeclineAbandoned();
+            if (_waiting.Count == 0) break;
             var batches = TakeBatches();
             try
             {
@@ -57,6 +59,15 @@ internal sealed class ForwardingQueue(CommandForwarder forwarder)
         ForwardedBatch[] batches = [.. _waiting];
         _waiting.Clear();
         foreach (var batch in batches) batch.Decline();
+    }
+
+    private void DeclineAbandoned()
+    {
+        foreach (var batch in _waiting.FindAll(batch => batch.IsAbandoned))
+        {
+            _waiting.Remove(batch);
+            batch.Decline();
+        }
     }
 
     private List<ForwardedBatch> TakeBatches()

@@ -47,6 +47,9 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private int _turnLeft = CommandsPerTurn;
     private bool _isResumeScheduled;
     private bool _isEnding;
+
+    /// <summary>True if the command that started last can wait for a key.</summary>
+    private bool _mayBlock;
     private StallTimer _command, _input, _output, _login;
 
     /// <exception cref="SocketException">The connection has already been reset.</exception>
@@ -54,7 +57,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         (_server, _group) = (group.Server, group);
         var clients = _server.Services.Node.Context.Settings.Security.Clients;
-        _socket = new RedisSocket(socket, group.Loop, group.Output, _server.Certificate, clients, this);
+        _socket = new RedisSocket(socket, group.Loop, group.Input, group.Output, _server.Certificate, clients, this);
         _parser = new RespParser(_server.Settings.CommandBytes, group.Input);
         _replies = new ReplyQueue(this, group);
         Session = new RedisSession(_server.Services, this)
@@ -75,9 +78,12 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     public bool IsClosed => _socket.IsClosed;
 
-    public bool HasClientLeft => _isEnding || _socket.HasPeerClosed();
+    public bool HasClientLeft => _socket.HasPeerClosed();
 
     public bool IsIdle => _replies.IsEmpty && UnsentBytes == 0;
+
+    /// <summary>The limit keeps blocked clients, which can wait forever, from making memory scarce for the others.</summary>
+    bool IRedisSocketHandler.WantsReadAhead => _mayBlock && _replies.IsExclusive && _group.Input.Used < _group.Input.Limit / 4;
 
     private AccessControl Access => _server.Services.Node.Context.Access;
 
@@ -150,6 +156,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     public void Sweep(long now)
     {
         LogInWithCertificate();
+        _socket.ReadAhead();
         var timeout = (long)_server.Settings.ClientTimeout.TotalMilliseconds;
         var shortTimeout = Math.Min(timeout, ShortTimeoutMilliseconds);
         var isFinished = _isEnding && _replies.IsEmpty;
@@ -255,6 +262,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             : command.Traits.HasFlag(CommandTraits.Pipelined) ? Overlap.Pipelined : Overlap.Never;
         if (!_replies.CanStart(overlap)) return false;
         _next = null;
+        _mayBlock = command is MultiKeyCommand { Blocking: not null };
         _group.CountCommand(Session.Client, command);
         var isQueued = IsQueued(command);
         if (isQueued) _transactionBytes += parsed.Bytes;

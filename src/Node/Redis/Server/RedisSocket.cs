@@ -9,6 +9,9 @@ namespace AkkaKv.Node;
 /// <summary>What a <see cref="RedisSocket"/> reports. The calls are made on its loop.</summary>
 internal interface IRedisSocketHandler
 {
+    /// <summary>True if the handler has paused, but must learn when the client closes its side.</summary>
+    bool WantsReadAhead { get; }
+
     /// <summary>Consumes received bytes, and returns how many. The rest waits for <see cref="RedisSocket.Redeliver"/>.</summary>
     int OnReceived(ReadOnlySpan<byte> input);
 
@@ -21,7 +24,7 @@ internal interface IRedisSocketHandler
 /// <summary>The socket of a Redis connection, which its event loop reads and writes. It holds buffers only for bytes that wait.</summary>
 /// <remarks>
 /// The socket is read at most once per iteration, into a buffer that all connections share, and is not read while the handler has input
-/// left. Output is sent at the end of the iteration.
+/// left, except by <see cref="ReadAhead"/>. Output is sent at the end of the iteration.
 /// </remarks>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "Close releases them.")]
 internal sealed class RedisSocket : ISocketHandler
@@ -41,6 +44,9 @@ internal sealed class RedisSocket : ISocketHandler
 
     /// <summary>The bytes for the socket: TLS records, or <see cref="_output"/> itself for plaintext.</summary>
     private readonly OutputBuffer _wire;
+
+    /// <summary>Bytes from the socket that follow <see cref="_unread"/>, still encrypted. Empty while nothing is unread.</summary>
+    private readonly OutputBuffer _ahead;
     private readonly ServerCertificate? _certificate;
     private readonly ClientAuthorities? _clients;
     private readonly TlsSession? _tls;
@@ -54,18 +60,23 @@ internal sealed class RedisSocket : ISocketHandler
     private bool _isEnding;
     private bool _isShutDown;
 
+    /// <summary>True once reading ahead has reached the end of the input.</summary>
+    private bool _isEndAhead;
+
     /// <param name="socket">An accepted socket in non-blocking mode.</param>
     /// <param name="loop">The calling thread's loop.</param>
+    /// <param name="inputBudget">Is charged for the bytes that are read ahead.</param>
     /// <param name="budget">Is charged for unsent bytes.</param>
     /// <param name="certificate">The server's certificate; null for plaintext.</param>
     /// <param name="clients">The CAs of client certificates; null to ask for none.</param>
     /// <param name="handler">Receives the input.</param>
     public RedisSocket(
-        Socket socket, EventLoop loop, ByteBudget budget, ServerCertificate? certificate, ClientAuthorities? clients,
-        IRedisSocketHandler handler)
+        Socket socket, EventLoop loop, ByteBudget inputBudget, ByteBudget budget, ServerCertificate? certificate,
+        ClientAuthorities? clients, IRedisSocketHandler handler)
     {
         (_pump, _certificate, _clients, _handler) = (new SocketPump(socket, loop, this), certificate, clients, handler);
         _wire = _output = new OutputBuffer(budget);
+        _ahead = new OutputBuffer(inputBudget);
         if (certificate is not null) (_tls, _wire, IsHandshaking) = (new TlsSession(), new OutputBuffer(budget), true);
     }
 
@@ -79,8 +90,8 @@ internal sealed class RedisSocket : ISocketHandler
 
     public bool HasUnread => _unread.Count > 0;
 
-    /// <summary>True if the operating system holds input.</summary>
-    public bool HasBufferedInput => !IsClosed && _pump.Socket.Available > 0;
+    /// <summary>True if input has arrived that has not been offered to the handler.</summary>
+    public bool HasBufferedInput => !IsClosed && (_ahead.Length > 0 || _pump.Socket.Available > 0);
 
     /// <summary>True once the client has closed its side. It may still be reading.</summary>
     public bool IsInputEnded { get; private set; }
@@ -91,13 +102,23 @@ internal sealed class RedisSocket : ISocketHandler
 
     public void Start() => _pump.Start();
 
-    /// <summary>While input is unread, the socket is not read to its end, so this asks Linux for the state of the connection.</summary>
+    /// <summary>Asks the operating system, because the loop may not have read the end of the input yet. Any thread may call it.</summary>
     public bool HasPeerClosed()
     {
         const int TcpInfo = 11, Established = 1;
-        if (IsInputEnded || IsClosed || !HasUnread || !OperatingSystem.IsLinux()) return IsInputEnded || IsClosed;
-        Span<byte> state = stackalloc byte[1];
-        return _pump.Socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, state) == 1 && state[0] != Established;
+        if (IsInputEnded || IsClosed || _isEndAhead) return true;
+        Span<byte> first = stackalloc byte[1];
+        try
+        {
+            // The first byte of tcp_info is the state of the connection, which reveals a close even behind unread data.
+            if (OperatingSystem.IsLinux())
+                return _pump.Socket.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, first) == 1 && first[0] != Established;
+            return _pump.Socket.Receive(first, SocketFlags.Peek, out var error) == 0 && error != SocketError.WouldBlock;
+        }
+        catch (Exception e) when (e is ObjectDisposedException or SocketException)
+        {
+            return true;
+        }
     }
 
     /// <summary>Returns the buffer for output, which is sent at the end of the iteration.</summary>
@@ -114,10 +135,37 @@ internal sealed class RedisSocket : ISocketHandler
         var consumed = _handler.OnReceived(_unread);
         if (!HasUnread) return;
         _unread = _unread[consumed..];
-        if (HasUnread) return;
-        DropUnread();
-        Decrypt();
-        _pump.SetReading(!IsInputEnded);
+        if (!HasUnread)
+        {
+            DropUnread();
+            Decrypt();
+            DeliverAhead();
+            _pump.SetReading(!IsInputEnded);
+        }
+
+        ReadAhead();
+    }
+
+    /// <summary>
+    /// Buffers the input behind the unread bytes, if the handler wants that. TCP delivers a client's close only after all of its data, so a
+    /// long pipeline would otherwise hide it.
+    /// </summary>
+    public void ReadAhead()
+    {
+        if (!HasUnread) return;
+        while (CanReadAhead())
+        {
+            var buffer = _shared ??= new byte[ReadBytes];
+            var count = _pump.Receive(buffer);
+            if (count < 0)
+            {
+                _pump.SetReading(true);
+                return;
+            }
+
+            _isEndAhead = count == 0;
+            _ahead.Write(buffer.AsSpan(0, count));
+        }
     }
 
     /// <summary>
@@ -129,6 +177,7 @@ internal sealed class RedisSocket : ISocketHandler
         if (_isEnding || IsClosed) return;
         _isEnding = true;
         DropUnread();
+        _ahead.Clear();
         _pump.SetReading(!IsInputEnded);
         _pump.ScheduleFlush();
     }
@@ -139,8 +188,9 @@ internal sealed class RedisSocket : ISocketHandler
     void ISocketHandler.OnReadable()
     {
         // Pausing only when more input arrives saves two system calls in the common case.
-        if (HasUnread || _isTlsBusy) _pump.SetReading(false);
-        else Receive();
+        if (!HasUnread && !_isTlsBusy) Receive();
+        else if (!CanReadAhead()) _pump.SetReading(false);
+        ReadAhead();
     }
 
     void ISocketHandler.OnWritable()
@@ -164,7 +214,24 @@ internal sealed class RedisSocket : ISocketHandler
         if (!_isTlsBusy) _tls?.Dispose();
         _output.Clear();
         _wire.Clear();
+        _ahead.Clear();
         _handler.OnClosed();
+    }
+
+    private bool CanReadAhead() => HasUnread && !_isEndAhead && !IsInputEnded && !IsClosed && _handler.WantsReadAhead;
+
+    /// <summary>Delivers the bytes that were read ahead, until the handler pauses.</summary>
+    private void DeliverAhead()
+    {
+        while (_ahead.Length > 0 && !HasUnread && !IsInputEnded)
+        {
+            var buffer = _tls is null ? (_shared ??= new byte[ReadBytes]).AsSpan() : _tls.Records.GetSpan(ReadBytes);
+            var count = Math.Min(_ahead.First.Length, ReadBytes);
+            _ahead.First.Span[..count].CopyTo(buffer);
+            _ahead.Consume(count);
+            if (_tls is null) Deliver(buffer[..count]);
+            else Decrypt(count);
+        }
     }
 
     private void Receive()

@@ -61,11 +61,48 @@ public sealed class BlockingTests(SmallPageCluster cluster)
         await client.CheckAsync("LLEN abandoned => 1");
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(12)]
+    public Task Pipeline_behind_a_blocked_command_should_run_only_if_the_client_stays(int largeCommands) =>
+        CheckPipelineAsync(() => cluster.ConnectAsync(), largeCommands);
+
+    /// <param name="connect">Connects to one node.</param>
+    /// <param name="largeCommands">The number of commands of 500 KB in the pipeline, which can exceed the sockets' buffers.</param>
+    internal static async Task CheckPipelineAsync(Func<Task<RespClient>> connect, int largeCommands)
+    {
+        var key = $"pipelined:{largeCommands}";
+        var texts = Enumerable.Range(0, largeCommands).Select(number => $"{number}{new string('v', 500_000)}").ToList();
+        byte[] pipeline =
+        [
+            .. RespClient.Encode("BRPOP", key, 0), .. RespClient.Encode("BRPOP", key, 0), .. RespClient.Encode("RPOP", key),
+            .. RespClient.Encode("INCR", $"{key}:runs"), .. texts.SelectMany(text => RespClient.Encode("ECHO", text)),
+        ];
+        using var producer = await connect();
+        using (var gone = await connect())
+        {
+            await gone.SendRawAsync(pipeline);
+            await WaitForBlockedAsync(producer, 1);
+        }
+
+        await WaitForBlockedAsync(producer, 0);
+        using var staying = await connect();
+        await staying.SendRawAsync(pipeline);
+        await WaitForBlockedAsync(producer, 1);
+        await producer.CallAsync("LPUSH", key, "a", "b", "c");
+
+        Assert.Equal(
+            [$"Array [Bulk {key}, Bulk a]", $"Array [Bulk {key}, Bulk b]", "Bulk c", "Integer 1", .. texts.Select(text => $"Bulk {text}")],
+            (await staying.ReadAsync(4 + largeCommands)).Select(reply => reply.ToString()));
+    }
+
+    private static Task WaitForBlockedAsync(RespClient client, int count) => Eventually.HoldsAsync(
+        async () => (await client.TextAsync("INFO", "clients")).Contains($"blocked_clients:{count}", StringComparison.Ordinal),
+        $"{count} clients are blocked");
+
     private async Task WaitForBlockedAsync(int count)
     {
         using var client = await cluster.ConnectAsync();
-        await Eventually.HoldsAsync(
-            async () => (await client.TextAsync("INFO", "clients")).Contains($"blocked_clients:{count}", StringComparison.Ordinal),
-            $"{count} clients are blocked");
+        await WaitForBlockedAsync(client, count);
     }
 }

@@ -67,7 +67,7 @@ public sealed class ForwardingTests(RedisCluster cluster)
         foreach (var mode in Enum.GetValues<AccessMode>())
         {
             access.Use(TestPolicy.Enforced.WithMode(mode));
-            var delegated = new DelegatedConnection([.. access.DelegateRights(caller, null).Select(AccessPolicyCodec.ToWire)]);
+            var delegated = new DelegatedConnection([.. access.DelegateRights(caller, null).Select(AccessPolicyCodec.ToWire)], () => false);
             foreach (var right in Enum.GetValues<AccessRight>())
                 Assert.All(keys, key => Assert.Equal(access.CheckKey(caller, key, right, null) is null, delegated.CheckKey(key, right) is null));
         }

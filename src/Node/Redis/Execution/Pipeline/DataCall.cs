@@ -11,6 +11,9 @@ internal abstract class DataCall
 
     public virtual bool CanJoinBatch => true;
 
+    /// <summary>True for an attempt of a blocking command that takes an element. It must not commit once its client has left.</summary>
+    public virtual bool NeedsClient => false;
+
     /// <summary>True if the call will probably be a transaction even if it runs alone.</summary>
     public virtual bool ExpectsSeveralKeys => false;
 
@@ -54,7 +57,9 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
 
     private bool IsAtomic => OnlyKey is null && session.Services.HasTransactions;
 
-    public override TransactionPlan ToPlan() => new(session, session.Database, command.MayWrite, run => command.Run(run, arguments));
+    public override bool NeedsClient => command.MayWrite && command.Blocking?.TimeoutOf(arguments) is not null;
+
+    public override TransactionPlan ToPlan() => new(session, session.Database, command.MayWrite, RunBodyAsync);
 
     public override ValueTask<RespValue> RunAsync()
     {
@@ -62,6 +67,14 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
         if (!IsAtomic) return RunKeyByKeyAsync();
         var transaction = new MultiKeyTransaction(session.Services);
         return transaction.TryAdd(this) ? transaction.RunAsync(fallback: RunKeyByKeyAsync) : RunKeyByKeyAsync();
+    }
+
+    /// <summary>The client is checked after the keys were read, so it never takes an element that arrived after it had left.</summary>
+    private async ValueTask<RespValue> RunBodyAsync(KeyTransaction run)
+    {
+        var reply = await command.Run(run, arguments).ConfigureAwait(false);
+        var hasResult = !reply.IsError && reply.Kind is not (RespKind.Null or RespKind.NullArray);
+        return hasResult && NeedsClient && session.Connection.HasClientLeft ? run.Abort(RedisFailures.ClientLeft) : reply;
     }
 
     private ValueTask<RespValue> RunOnOneKeyAsync() =>
