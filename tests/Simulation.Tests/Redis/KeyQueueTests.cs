@@ -5,6 +5,8 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>How commands on one key become requests, and what they return when those fail.</summary>
 public sealed class KeyQueueTests : RedisScenario
 {
+    private const int FillerKeyBytes = 1_000;
+
     [Theory]
     [InlineData("GET k", "Get", true)]
     [InlineData("SET k v", "Put", true)]
@@ -91,6 +93,40 @@ public sealed class KeyQueueTests : RedisScenario
         Cluster.Send<StaleWrite>(Server.Requests[0]);
         Server.Requests.Clear();
         Assert.Equal((value, "Get"), (Client.Run("GET k"), Server.Sent));
+    }
+
+    [Fact]
+    public void Uncertain_write_should_keep_its_guarantee_when_too_many_keys_are_uncertain()
+    {
+        Server.Refuse = request => request is Put { WriteId.IsRetry: false } ? new RequestTimeout(0, 0) : new NotEnoughReplicas(2, 1);
+        Assert.StartsWith("Error UNCERTAIN", Client.Run("SET k late"), StringComparison.Ordinal);
+        var late = Server.Requests[0];
+        FillUncertainKeys();
+        Server.Refuse = request => IsFiller(request) ? new NotEnoughReplicas(2, 1) : null;
+
+        Assert.Equal("Null", Client.Run("GET k"));
+
+        Cluster.Send<StaleWrite>(late);
+        Assert.Equal("Null", Client.Run("GET k"));
+    }
+
+    [Fact]
+    public void Writes_should_be_refused_only_until_the_uncertain_keys_have_been_settled_in_the_background()
+    {
+        FillUncertainKeys();
+        Server.Refuse = request => IsFiller(request) ? new NotEnoughReplicas(2, 1) : null;
+        Assert.Matches("^Error TRYAGAIN .* unconfirmed", Client.Run("SET k v"));
+        Assert.Equal("Null", Client.Run("GET k"));
+
+        Server.Refuse = request => request switch
+        {
+            Delete when IsFiller(request) => new PreconditionFailed("", "") { IsRecorded = true },
+            Get when IsFiller(request) => new NotFound(default),
+            _ => null,
+        };
+        Sleep(1_000);
+
+        Assert.Equal("Status OK", Client.Run("SET k v"));
     }
 
     [Fact]
@@ -204,5 +240,13 @@ public sealed class KeyQueueTests : RedisScenario
         foreach (var node in Cluster.Owners) node.TakeRing(Cluster.Simulation.Ring);
         Assert.Equal("Integer 11", Client.Wait(increment));
         Assert.Equal(["11"], ScriptedCluster.ValuesOf(Cluster.Send<Found>(new Get("redis/0/k"))));
+    }
+
+    private static bool IsFiller(ClientRequest request) => request.Key.Length == FillerKeyBytes;
+
+    private void FillUncertainKeys()
+    {
+        for (var number = 0; number <= UncertainKeys.BytesLimit / FillerKeyBytes; number++)
+            Server.Services.Keys.Uncertain.Add(System.Text.Encoding.ASCII.GetBytes($"{number}".PadRight(FillerKeyBytes, '-')));
     }
 }

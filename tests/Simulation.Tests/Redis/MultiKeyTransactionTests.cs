@@ -70,6 +70,38 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
     }
 
     [Fact]
+    public void Watch_should_notice_that_a_missing_key_is_set_and_deleted_just_before_the_commit()
+    {
+        var hasInterfered = false;
+        Client.Run("WATCH k");
+        BeforeNextWrite("SET k other; DEL k");
+        Cluster.Simulation.InterceptStep = (_, step, send) =>
+        {
+            if (step is not StageIntent || hasInterfered) return send(step);
+            hasInterfered = true;
+            Other.Run("SET k other; DEL k");
+            return send(step);
+        };
+
+        Assert.EndsWith("NullArray", Client.Run("MULTI; SET k mine; EXEC"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("GET k", 1, "Array [Integer 1, Integer 1]")]
+    [InlineData("GET k", 100_000, "Array [Integer 1, Integer 1]")]
+    [InlineData("SET k old", 100_000, "NullArray")]
+    public void Watch_should_work_on_a_key_that_was_written_before_it_became_strong(string meanwhile, int elementBytes, string reply)
+    {
+        Cluster.SetRule(ConflictPolicy.Siblings);
+        Client.Run("SET k old");
+        Cluster.SetRule(ConflictPolicy.Strong);
+        Client.Run("WATCH k");
+        Other.Run(meanwhile);
+
+        Assert.EndsWith(reply, Client.Run($"MULTI; DEL k; RPUSH k {new string('x', elementBytes)}; EXEC"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Concurrent_MSETs_should_not_interleave()
     {
         for (var round = 0; round < 30; round++)
@@ -99,7 +131,7 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
     [Fact]
     public void Uncertain_write_should_be_settled_before_a_transaction_on_its_key()
     {
-        Server.Services.Keys.MarkUncertain("redis/0/a"u8.ToArray());
+        Server.Services.Keys.Uncertain.Add("redis/0/a"u8.ToArray());
         Assert.EndsWith("Array [Integer 1, Integer 1]", Client.Run("MULTI; INCR a; INCR b; EXEC"), StringComparison.Ordinal);
         Assert.Equal("Delete Get", Server.Sent);
     }

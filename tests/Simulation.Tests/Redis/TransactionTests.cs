@@ -72,6 +72,38 @@ public sealed class TransactionTests : RedisScenario
         Assert.EndsWith("NullArray; Bulk other", Client.Run("MULTI; SET k mine; EXEC; GET k"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("GET k", "Array [Status OK]")]
+    [InlineData("SET k other; DEL k", "NullArray")]
+    public void Watch_of_a_missing_key_should_be_exact_while_other_nodes_lack_reservations(string meanwhile, string reply)
+    {
+        Server.HasReservations = false;
+        Client.Run("WATCH k");
+        Other.Run(meanwhile);
+
+        Assert.EndsWith(reply, Client.Run("MULTI; SET k mine; EXEC"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Server.Requests, request => request is Reserve { IsLocal: false });
+    }
+
+    [Theory]
+    [InlineData("GET k", "Array [Status OK]; Bulk mine")]
+    [InlineData("SET k other; DEL k", "NullArray; Null")]
+    public void Watch_of_a_missing_key_should_be_exact_if_its_coordinator_fails_before_the_commit(string meanwhile, string replies)
+    {
+        Client.Run("WATCH k");
+        Server.Refuse = request =>
+        {
+            if (request is not Put) return null;
+            Server.Refuse = _ => null;
+            Servers[0].Node.Crash();
+            foreach (var survivor in Servers.Skip(1)) survivor.Node.Believe(Servers[0].Node, isReachable: false);
+            Assert.DoesNotContain("Error", Other.Run(meanwhile), StringComparison.Ordinal);
+            return null;
+        };
+
+        Assert.EndsWith(replies, Client.Run("MULTI; SET k mine; EXEC; GET k"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Pipelined_transactions_should_share_a_commit()
     {

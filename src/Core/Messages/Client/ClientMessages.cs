@@ -50,6 +50,13 @@ public readonly record struct WriteCondition(WriteConditionKind Kind, string Tex
 
     /// <summary>The expected <c>ETag</c> (without quotes) or version; empty for other conditions.</summary>
     public string Text { get => field ?? ""; init => field = UnicodeText.Checked(value); } = UnicodeText.Checked(Text);
+
+    /// <summary>True for a <see cref="StillMissing"/> condition. Not serialized, so this node must coordinate the write.</summary>
+    internal bool ComparesTag { get; private init; }
+
+    /// <summary>Holds if a strong key has had no value since it was read with this <see cref="KeyRead.Tag"/>.</summary>
+    internal static WriteCondition StillMissing(ulong tag) =>
+        new(WriteConditionKind.DoesNotExist, tag.ToString(System.Globalization.CultureInfo.InvariantCulture)) { ComparesTag = true };
 }
 
 /// <summary>The kinds of <see cref="WriteCondition"/>. The numeric values are part of the wire format.</summary>

@@ -116,5 +116,7 @@ internal sealed record KeyRead(ulong Revision) : ClientReply
     public ulong ImageSnapshot { get; init; }
 
     /// <summary>Equal in two reads only if the key has not changed between them. A purge can change the tag of a missing key.</summary>
-    public ulong Tag => (Revision << 1) | (IsUnwritten ? 1UL : 0);
+    public ulong Tag => TagOf(Revision, IsUnwritten);
+
+    public static ulong TagOf(ulong revision, bool isUnwritten) => (revision << 1) | (isUnwritten ? 1UL : 0);
 }

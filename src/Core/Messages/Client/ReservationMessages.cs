@@ -18,8 +18,15 @@ internal sealed record Reserve : WriteRequest
 
     /// <summary>How long the other writers wait at most. Zero only reads the key, and ends this writer's reservation.</summary>
     public TimeSpan Duration { get; init; }
+
+    /// <summary>True if this node must coordinate the request, so that the others need not support it. Not serialized.</summary>
+    public bool IsLocal { get; init; }
 }
 
 /// <summary>The response to a <see cref="Reserve"/> for a key without a value.</summary>
-/// <param name="Revision">The key's revision, which reveals that a value was written and deleted between two reads.</param>
-internal sealed record NoValue(ulong Revision) : ClientReply;
+/// <param name="Revision">The key's revision.</param>
+internal sealed record NoValue(ulong Revision) : ClientReply
+{
+    /// <summary>The key's <see cref="KeyRead.Tag"/> if the request was <see cref="Reserve.IsLocal"/>. Not serialized.</summary>
+    public ulong? Tag { get; init; }
+}

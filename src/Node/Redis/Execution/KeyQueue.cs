@@ -119,7 +119,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         if (!isStrong && NeedsStrongKey(_first!))
             return new NotReady(Cluster.Ring is null ? "it has no ring yet" : "the consistency of the keys with this prefix is changing");
 
-        if (isStrong && queues.IsUncertain(key) && await FenceAsync().ConfigureAwait(false) is { } unsettled) return unsettled;
+        if (isStrong && queues.Uncertain.Contains(key) && await FenceAsync().ConfigureAwait(false) is { } unsettled) return unsettled;
         if (_needsTransaction || (isStrong && _first!.Access != KeyAccess.Read && queues.Transactions?.IsWriting(key) == true))
             return await TransactAsync().ConfigureAwait(false);
 
@@ -142,10 +142,12 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
 
         // Expiry times come from this node's clock, which the coordinator does not check.
         if (batch.Result.ExpiresAt is not null && Cluster.ClockFault is { } off) return off;
+        if (isStrong && queues.Uncertain.IsFull) return UncertainKeys.Full;
         var write = batch.Result.ToWrite(key, batch.Condition, isStrong ? queues.NextWriteId() : null, UnixMilliseconds);
         var sentAt = Cluster.Time.GetTimestamp();
         var outcome = await Cluster.SendAsync(write).ConfigureAwait(false);
         if (outcome is RequestTimeout && isStrong) outcome = await Cluster.ResolveAsync(write, sentAt).ConfigureAwait(false);
+        if (outcome is RequestTimeout && isStrong) queues.Uncertain.Add(key);
         return Finish(batch, outcome, wasReserved: read is Reserve { Duration.Ticks: > 0 });
     }
 
@@ -168,7 +170,7 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
         var fence = new Delete(key) { Condition = WriteCondition.Never, WriteId = queues.NextWriteId().AsRetry() };
         var failure = (RequestFailure)await Cluster.SendAsync(fence).ConfigureAwait(false);
         if (failure.Outcome != AttemptOutcome.Final) return failure;
-        queues.MarkSettled(key);
+        queues.Uncertain.MarkSettled(key);
         return null;
     }
 
@@ -183,9 +185,9 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
             holdsValue |= operation.HoldsValue;
         }
 
-        var wantsReservation = level == ReadLevel.Revision || (mayWrite && _reservingBatches > 0);
-        return isStrong && wantsReservation && CanReserve
-            ? (Reservation(mayWrite ? _reservationMilliseconds : 0), count, holdsValue)
+        if (isStrong && level == ReadLevel.Tag) return (Reservation(0) with { IsLocal = true }, count, holdsValue);
+        return isStrong && mayWrite && _reservingBatches > 0 && CanReserve
+            ? (Reservation(_reservationMilliseconds), count, holdsValue)
             : (new Get(key) { OmitsMetadata = level == ReadLevel.Value || !isStrong, ReturnsHead = true }, count, holdsValue);
     }
 
@@ -236,7 +238,6 @@ internal sealed class KeyQueue(KeyQueues queues, byte[] key)
                 for (var i = 0; i < batch.Count; i++) Dequeue().Complete();
                 return null;
             case RequestTimeout timeout:
-                queues.MarkUncertain(key);
                 Fail(batch.Count, timeout, isSent: true);
                 return null;
             case PreconditionFailed:

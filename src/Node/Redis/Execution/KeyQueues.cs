@@ -9,8 +9,6 @@ internal sealed class KeyQueues(IClusterClient cluster)
     /// <summary>The maximum number of waiting operations. The listener also limits each connection's commands and their size.</summary>
     public const int OperationLimit = 1 << 19;
 
-    private const int UncertainKeyLimit = 16_384;
-
     /// <summary>Smaller replies are bounded by the number of operations.</summary>
     private const int SmallReplyBytes = 4 * 1024;
 
@@ -18,9 +16,6 @@ internal sealed class KeyQueues(IClusterClient cluster)
         RespValue.Error("TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
 
     private readonly Dictionary<byte[], KeyQueue> _queues = new(KeyComparer.Instance);
-
-    /// <summary>The keys whose last write may still take effect.</summary>
-    private readonly HashSet<ReadOnlyMemory<byte>> _uncertain = new(KeyComparer.Instance);
     private readonly NodeWriter _writer = new(cluster.Time, Guid.NewGuid);
 
     public IClusterClient Cluster => cluster;
@@ -34,6 +29,8 @@ internal sealed class KeyQueues(IClusterClient cluster)
     public ByteBudget UncommittedReplies { get; } = new(2L * ReplyBudget.BytesLimit);
 
     public LargeValueBudget LargeValues { get; } = new();
+
+    public UncertainKeys Uncertain => field ??= new(this);
 
     public LookupCounts Lookups { get; } = new();
 
@@ -90,26 +87,7 @@ internal sealed class KeyQueues(IClusterClient cluster)
         shareBytes = 0;
     }
 
-    public bool IsUncertain(ReadOnlyMemory<byte> key) => _uncertain.Count > 0 && _uncertain.Contains(key);
-
-    public void MarkUncertain(byte[] key)
-    {
-        // Keys that are never used again would stay forever.
-        if (_uncertain.Count == UncertainKeyLimit) _uncertain.Clear();
-        _uncertain.Add(key);
-    }
-
-    /// <summary>Starts to settle one uncertain write. Returns false if there is none.</summary>
-    public bool StartSettling()
-    {
-        if (_uncertain.Count == 0) return false;
-        var key = _uncertain.First().ToArray();
-        if (cluster.Ring?.Conflicts.IsStrong(key) == false) MarkSettled(key);
-        else if (!_queues.ContainsKey(key)) Add(key, new VersionOperation(ReadLevel.Value));
-        return true;
-    }
-
-    public void MarkSettled(byte[] key) => _uncertain.Remove(key);
+    public bool HasQueue(byte[] key) => _queues.ContainsKey(key);
 
     public void Remove(byte[] key) => _queues.Remove(key);
 }

@@ -1,19 +1,27 @@
+using System.Globalization;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>Identifies the state of a strong key.</summary>
-/// <param name="ETag">The value's ETag; null if the key has no value.</param>
-/// <param name="Revision">The revision of a key without a value; null if it has a value, or if the revision was not read.</param>
-internal readonly record struct KeyVersion(string? ETag, ulong? Revision)
+/// <param name="ETag">The value's ETag; null if the key has no value, or if the commit does not use <see cref="Condition"/>.</param>
+/// <param name="Tag">The <see cref="KeyRead.Tag"/>, which <c>WATCH</c> compares; null if the read did not reveal it.</param>
+internal readonly record struct KeyVersion(string? ETag, ulong? Tag)
 {
     /// <summary>The condition that holds while the key has this value, or still has none.</summary>
-    public WriteCondition Condition => ETag is null ? new(WriteConditionKind.DoesNotExist) : new(WriteConditionKind.ETagIs, ETag);
+    public WriteCondition Condition => this switch
+    {
+        { ETag: { } etag } => new(WriteConditionKind.ETagIs, etag),
+        { Tag: { } tag } => WriteCondition.StillMissing(tag),
+        _ => new(WriteConditionKind.DoesNotExist),
+    };
 
-    public static KeyVersion Of(ClientReply read) => new((read as Found)?.ETag, (read as NoValue)?.Revision);
-
-    public bool DiffersFrom(KeyVersion other) =>
-        ETag != other.ETag || (Revision is { } revision && other.Revision is { } otherRevision && revision != otherRevision);
+    public static KeyVersion Of(ClientReply read)
+    {
+        if (read is not Found found) return new(null, (read as NoValue)?.Tag);
+        var hasRevision = ulong.TryParse(found.Version, NumberStyles.None, CultureInfo.InvariantCulture, out var revision);
+        return new(found.ETag, hasRevision ? KeyRead.TagOf(revision, isUnwritten: false) : null);
+    }
 }
 
 /// <summary>A key's value between two operations. The default is a missing key.</summary>

@@ -119,14 +119,14 @@ internal sealed class MultiKeyTransaction(RedisServices services) : ICallBatch
         }
 
         _hasOrdinaryKey = view.Failure is BadRequest or NotReady;
-        _unsettled = [.. view.Keys.Where(services.Keys.IsUncertain).Select(key => key.ToArray())];
+        _unsettled = [.. view.Keys.Where(services.Keys.Uncertain.Contains).Select(key => key.ToArray())];
         if (_unsettled.Count > 0) view.DiscardWrites();
     }
 
     private async ValueTask<(KeyTransaction?, RespValue)> RunCallAsync(TransactionPlan plan, TransactionView view, ViewKeys keys)
     {
         // Counting reads all of the keys, so that they are loaded together.
-        var changed = plan.Watched?.Tags!.Count(watched => view.Read(watched.Key).Tag != watched.Value);
+        var changed = plan.Watched?.Tags.Count(watched => view.Read(watched.Key).Tag != watched.Value);
         if (changed > 0) return (null, RespValue.NullArray);
 
         var run = new KeyTransaction(plan) { View = keys, Pages = keys.Pages };

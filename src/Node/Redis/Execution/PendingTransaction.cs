@@ -6,11 +6,11 @@ internal readonly record struct QueuedCommand(RedisCommand Command, CommandArgum
 
 /// <summary>The state of the keys when a connection began to watch them.</summary>
 /// <param name="First">The first key.</param>
-/// <param name="Version">The version of the first key, which that key's queue can compare.</param>
-/// <param name="Tags">The <see cref="KeyRead.Tag"/> of every key; null if the cluster had no transactions.</param>
-internal sealed record WatchedKeys(TransactionKey First, KeyVersion Version, Dictionary<ReadOnlyMemory<byte>, ulong>? Tags)
+/// <param name="WasFirstMissing">True if the first key had no value.</param>
+internal sealed record WatchedKeys(TransactionKey First, bool WasFirstMissing)
 {
-    public bool Contains(byte[] key) => Tags?.ContainsKey(key) ?? key.AsSpan().SequenceEqual(First.Stored);
+    /// <summary>The <see cref="KeyRead.Tag"/> of every key.</summary>
+    public Dictionary<ReadOnlyMemory<byte>, ulong> Tags { get; } = new(KeyComparer.Instance);
 }
 
 /// <summary>A connection's watched keys, and the commands that it has queued since <c>MULTI</c>. Used only on its event loop.</summary>

@@ -36,7 +36,7 @@ internal sealed class TransactedBatch(KeyQueues queues, byte[] key, KeyOperation
     private async ValueTask RunAsync(TransactionView view)
     {
         var (cluster, read) = (queues.Cluster, view.Read(key));
-        var version = read.Value is null ? new KeyVersion(null, read.Revision) : new KeyVersion(Register.ETagOf(read.Revision), null);
+        var version = new KeyVersion(ETag: null, read.Tag);
         var (keys, pacer) = (new ViewKeys(view, queues), new LoopPacer(cluster));
         var (hasWritten, replies, startedAt) = (false, default(ReplyBudget), cluster.Time.GetTimestamp());
         // A repeated run takes no new operations, because they could keep requesting pages.

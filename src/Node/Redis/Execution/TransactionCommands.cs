@@ -69,8 +69,8 @@ internal static class TransactionCommands
             var key = new TransactionKey(session.Database, session.StoredKey(arguments[i].Span));
             reply = transaction.Watched switch
             {
-                { } watched when watched.Contains(key.Stored) => reply,
-                { Tags: null } => RedisFailures.CrossSlot,
+                { } watched when watched.Tags.ContainsKey(key.Stored) => reply,
+                not null when !session.Services.HasTransactions => RedisFailures.CrossSlot,
                 { Tags.Count: >= Transaction.MaximumKeys } =>
                     RespValue.Error($"ERR A connection can watch at most {Transaction.MaximumKeys} keys. Split the transaction."),
                 _ => await WatchKeyAsync(session, key).ConfigureAwait(false),
@@ -89,19 +89,28 @@ internal static class TransactionCommands
         if (error is not null) return error.Value;
         var read = new VersionOperation(ReadLevel.ETag);
         var reply = await session.RunInQueueAsync(key.Stored, read).ConfigureAwait(false);
-        // A missing key has no ETag, so only its revision reveals a value that is written and deleted again.
-        if (!reply.IsError && read.Version == default && session.Transaction.Watched is null)
-            reply = await session.RunInQueueAsync(key.Stored, read = new VersionOperation(ReadLevel.Revision)).ConfigureAwait(false);
         if (reply.IsError) return reply;
 
-        var watched = session.Transaction.Watched ??=
-            new WatchedKeys(key, read.Version, session.Services.HasTransactions ? new(KeyComparer.Instance) : null);
-        if (watched.Tags is null) return reply;
-        var tagged = await session.Services
-            .CallEngineAsync(engine => engine.Steps.ReadAsync(key.Stored, engine.Environment.DefaultDeadline)).ConfigureAwait(false);
-        if (tagged is null) return RedisFailures.ToError(new RequestTimeout(0, 0), isWrite: false);
-        watched.Tags[key.Stored] = tagged.Tag;
+        var tag = read.Version.Tag ?? await ReadTagAsync(session, key.Stored).ConfigureAwait(false);
+        if (tag is null) return RedisFailures.ToError(new RequestTimeout(0, 0), isWrite: false);
+        var watched = session.Transaction.Watched ??= new WatchedKeys(key, WasFirstMissing: read.Version.Tag is null);
+        watched.Tags[key.Stored] = tag.Value;
         return reply;
+    }
+
+    /// <summary>A plain read omits the tag of a missing key, which reveals that it was set and deleted. Returns null on failure.</summary>
+    private static async ValueTask<ulong?> ReadTagAsync(RedisSession session, byte[] key)
+    {
+        if (session.Services.HasTransactions)
+        {
+            var step = await session.Services
+                .CallEngineAsync(engine => engine.Steps.ReadAsync(key, engine.Environment.DefaultDeadline)).ConfigureAwait(false);
+            return step?.Tag;
+        }
+
+        var read = new VersionOperation(ReadLevel.Tag);
+        var reply = await session.RunInQueueAsync(key, read).ConfigureAwait(false);
+        return reply.IsError ? null : read.Version.Tag;
     }
 
     private static ValueTask<RespValue> ExecAsync(RedisSession session)

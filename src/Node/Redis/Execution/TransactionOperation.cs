@@ -12,7 +12,7 @@ internal sealed record TransactionPlan(RedisSession Session, int Database, bool 
 
     public bool HasScript { get; init; }
 
-    public bool CanUseSeveralKeys => Watched is null ? Session.Services.HasTransactions : Watched.Tags is not null;
+    public bool CanUseSeveralKeys => Session.Services.HasTransactions;
 }
 
 /// <summary>The key of a transaction, in its stored form.</summary>
@@ -31,8 +31,12 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     /// <summary>The run that produced the reply; null if the operation failed or the watched key has changed.</summary>
     private KeyTransaction? _run;
 
-    public override ReadLevel ReadLevel =>
-        plan.Watched is { } watched ? watched.Version.Revision is null ? ReadLevel.ETag : ReadLevel.Revision : base.ReadLevel;
+    public override ReadLevel ReadLevel => plan.Watched switch
+    {
+        null => base.ReadLevel,
+        { WasFirstMissing: true } => ReadLevel.Tag,
+        _ => ReadLevel.ETag,
+    };
 
     public override bool UsesVersion => plan.Watched is not null;
 
@@ -104,7 +108,7 @@ internal sealed class TransactionOperation(TransactionPlan plan, TransactionKey 
     protected override async ValueTask<(RespValue Reply, bool IsKept)> EvaluateAsync(KeyState state, KeyVersion version)
     {
         DiscardResult();
-        if (plan.Watched?.Version.DiffersFrom(version) == true) return (RespValue.NullArray, false);
+        if (plan.Watched is { } watched && watched.Tags[key.Stored] != version.Tag) return (RespValue.NullArray, false);
         var run = _run = new KeyTransaction(plan, key, state, writeError) { Pages = state.PageSource as PageFinder };
         var reply = await plan.Body(run).ConfigureAwait(false);
         if (!run.IsAborted && !Queues.TryHoldReply(reply, ref _replyBytes)) run.Abort(RedisFailures.TooManyReplies);

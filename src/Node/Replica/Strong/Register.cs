@@ -99,6 +99,9 @@ internal sealed record Register
     /// <summary>True if the key has never had a value as a strong key, or has been purged since.</summary>
     public bool IsUnwritten => IsDeleted && WrittenBy == default;
 
+    /// <inheritdoc cref="KeyRead.Tag"/>
+    public ulong Tag => KeyRead.TagOf(Revision, IsUnwritten);
+
     /// <summary>The last write of each remembered writer.</summary>
     public RememberedWrites Remembered { get; init; }
 
@@ -215,6 +218,7 @@ internal sealed record Register
     private bool Meets(WriteCondition condition) => condition.Kind switch
     {
         WriteConditionKind.None => true,
+        WriteConditionKind.DoesNotExist when condition.ComparesTag => IsDeleted && condition == WriteCondition.StillMissing(Tag),
         WriteConditionKind.DoesNotExist => IsDeleted,
         WriteConditionKind.Exists => !IsDeleted,
         WriteConditionKind.ETagIs => !IsDeleted && condition.Text == ETag,

@@ -24,11 +24,9 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
         };
     }
 
-    /// <summary>A key's queue can compare only its own key, so several watched keys start in the transaction engine.</summary>
-    public override ValueTask<RespValue> RunAsync() =>
-        watched?.Tags?.Count > 1 || (OnlyKey is null && NamesSeveralKeys() && ToPlan().CanUseSeveralKeys)
-            ? MultiKeyTransaction.RunAsync(this, session.Services)
-            : TransactionOperation.RunAsync(this, watched?.First);
+    public override ValueTask<RespValue> RunAsync() => StartsInEngine()
+        ? MultiKeyTransaction.RunAsync(this, session.Services)
+        : TransactionOperation.RunAsync(this, watched?.First);
 
     private static ReadOnlyMemory<byte>? OnlyKeyOf(List<QueuedCommand> commands)
     {
@@ -39,6 +37,16 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
         }
 
         return first;
+    }
+
+    /// <summary>
+    /// A key's queue can compare only its own key. To compare a missing one, it must bypass the key's coordinator and compete with it.
+    /// </summary>
+    private bool StartsInEngine()
+    {
+        if (watched is { Tags.Count: > 1 }) return true;
+        if (!session.Services.HasTransactions) return false;
+        return watched is { WasFirstMissing: true } || (OnlyKey is null && NamesSeveralKeys());
     }
 
     private IEnumerable<KeyUse> KeysOf(QueuedCommand item) => CommandKeys.Of(session, item.Command, item.Arguments);

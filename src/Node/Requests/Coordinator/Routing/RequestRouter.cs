@@ -337,7 +337,9 @@ internal sealed class RequestRouter<TClient>
     private ReplicaId? SelectCoordinator(RoutedRequest<TClient> routed)
     {
         // A listing reads from all nodes, so forwarding it would gain nothing. This node coordinates it even if its own stores are down.
-        if (routed.Request is ListKeys) return routed.Tried is { Count: > 0 } ? null : _environment.Self;
+        // A local reservation and a condition on a tag cannot be sent to another node.
+        if (routed.Request is ListKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
+            return routed.Tried is { Count: > 0 } ? null : _environment.Self;
         _routing = routed;
         var selected = Routing.SelectCoordinator(
             _ring!, routed.Token, routed.Request, _environment.Self, _isEligible, _environment.IsBehind,
