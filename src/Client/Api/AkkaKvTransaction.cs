@@ -5,87 +5,78 @@ namespace AkkaKv;
 /// <summary>One run of a transaction's callback. Reads see its own writes, which are buffered until it returns. Thread-safe.</summary>
 public sealed class AkkaKvTransaction
 {
-    private readonly AkkaKvSerializer _serializer;
-    private readonly Func<ReadOnlyMemory<byte>, Task<OperationResult>> _read;
-    private readonly Lock _gate = new();
-    private readonly Dictionary<ReadOnlyMemory<byte>, Task<OperationResult>> _reads = new(KeyComparer.Instance);
-    private readonly List<ClientRequest> _writes = [];
-    private readonly List<TransactionCondition> _required = [];
-    private bool _hasEnded;
+    private readonly AkkaKvOptions _options;
+    private readonly TransactionBuffer _buffer;
 
-    internal AkkaKvTransaction(AkkaKvSerializer serializer, Func<ReadOnlyMemory<byte>, Task<OperationResult>> read) =>
-        (_serializer, _read) = (serializer, read);
-
-    /// <summary>Returns a key's value, or the default if it has none. The transaction commits only if the key is unchanged.</summary>
-    public async Task<T?> GetAsync<T>(string key)
+    internal AkkaKvTransaction(AkkaKvOptions options, TransactionBuffer buffer)
     {
-        var bytes = KeyText.ToBytes(key);
-        List<ClientRequest> writes;
-        Task<OperationResult>? reading = null;
-        lock (_gate)
-        {
-            ThrowIfEnded();
-            writes = _writes.FindAll(write => write.Key.Span.SequenceEqual(bytes.Span));
-            if (writes is [] or [Protocol.Add, ..] && !_reads.TryGetValue(bytes, out reading)) _reads[bytes] = reading = _read(bytes);
-        }
-
-        var stored = reading is null ? null : await reading.ConfigureAwait(false);
-        var value = writes.Aggregate(stored is { Exists: true } ? new StoredValue(stored.Value, stored.ContentType) : null, Apply);
-        return value is null ? default : ValueCodec.Decode<T>(_serializer, bytes, value.Bytes.ToArray(), value.ContentType);
+        _options = options;
+        _buffer = buffer;
     }
 
-    /// <summary>Stores a value. Without a time to live, it does not expire.</summary>
+    /// <summary>Returns a key's value, or the default if it has none. The transaction commits only if the key is unchanged.</summary>
+    public async Task<T?> GetAsync<T>(string key) => Decode<T>(await _buffer.GetAsync(KeyText.ToBytes(key)).ConfigureAwait(false));
+
+    /// <summary>Returns when a key's value expires; null if it never does, or if there is none. This also reads the key.</summary>
+    /// <remarks>A time to live that is set in this transaction starts at the commit, so its result is an estimate.</remarks>
+    public async Task<DateTimeOffset?> GetExpiryAsync(string key)
+    {
+        var value = await _buffer.GetAsync(KeyText.ToBytes(key)).ConfigureAwait(false);
+        if (value?.ExpiresAtUnixMilliseconds is { } end) return DateTimeOffset.FromUnixTimeMilliseconds(end);
+        return _options.TimeProvider.GetUtcNow() + value?.TimeToLive;
+    }
+
+    /// <summary>Replaces a key's value, type and expiry. To keep the last two, use <see cref="UpdateAsync"/>.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="timeToLive">Null if the value does not expire.</param>
     public void Put<T>(string key, T value, TimeSpan? timeToLive = null)
     {
-        var (bytes, contentType) = ValueCodec.Encode(_serializer, value);
-        Append(_writes, new Put(KeyText.ToBytes(key), bytes.ToArray()) { ContentType = contentType, TimeToLive = timeToLive });
+        var (bytes, contentType) = ValueCodec.Encode(_options.Serializer, value);
+        _buffer.Write(new Put(KeyText.ToBytes(key), bytes.ToArray()) { ContentType = contentType, TimeToLive = timeToLive });
+    }
+
+    /// <summary>Reads a key and changes its value. The key keeps its expiry, and a Redis hash remains a hash.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="change">Computes the new value from the current one, or from the default if there is none.</param>
+    /// <param name="timeToLive">Replaces the expiry; null to keep it.</param>
+    /// <returns>The new value.</returns>
+    public async Task<T> UpdateAsync<T>(string key, Func<T?, T> change, TimeSpan? timeToLive = null)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        var keyBytes = KeyText.ToBytes(key);
+        T changed = default!;
+        await _buffer.UpdateAsync(keyBytes, current =>
+        {
+            changed = change(Decode<T>(current));
+            var put = WithValue(current ?? new Put(keyBytes, default), changed);
+            return timeToLive is null ? put : put with { TimeToLive = timeToLive, ExpiresAtUnixMilliseconds = null };
+        }).ConfigureAwait(false);
+        return changed;
     }
 
     /// <summary>Deletes a key, if it exists.</summary>
-    public void Delete(string key) => Append(_writes, new Delete(KeyText.ToBytes(key)));
+    public void Delete(string key) => _buffer.Write(new Delete(KeyText.ToBytes(key)));
 
     /// <summary>Adds to a counter without reading it, so other changes cause no conflict. A missing key counts as 0.</summary>
-    public void Add(string key, long by = 1) => Append(_writes, new Add(KeyText.ToBytes(key), by));
+    public void Add(string key, long by = 1) => _buffer.Write(new Add(KeyText.ToBytes(key), by));
 
     /// <summary>Commits only if the lock has been neither released nor acquired by another holder. A failure is not retried.</summary>
     public void Require(AkkaKvLease lease)
     {
         ArgumentNullException.ThrowIfNull(lease);
-        Append(_required, TransactionCondition.HoldsLock(lease.Key, lease.FencingToken));
+        _buffer.Require(TransactionCondition.HoldsLock(lease.Key, lease.FencingToken));
     }
 
-    /// <summary>Returns the request that commits this run, or only validates its reads. The reads are its first conditions.</summary>
-    internal (Transact Request, int ReadCount) End(bool commits)
-    {
-        lock (_gate)
-        {
-            _hasEnded = true;
-            var reads = _reads.Where(read => read.Value.IsCompletedSuccessfully).Select(read => read.Value.Result.Exists
-                ? new TransactionCondition(read.Key, TransactionConditionKind.VersionIs) { Version = read.Value.Result.Version }
-                : new TransactionCondition(read.Key, TransactionConditionKind.DoesNotExist)).ToList();
-            return (commits ? new Transact([.. reads, .. _required], [.. _writes]) : new Transact([.. reads], []), reads.Count);
-        }
-    }
+    private T? Decode<T>(Put? value) =>
+        value is null ? default : ValueCodec.Decode<T>(_options.Serializer, value.Key, value.Value.ToArray(), value.ContentType);
 
-    private static StoredValue? Apply(StoredValue? value, ClientRequest write)
+    /// <summary>Strings and bytes have no content type of their own, so they keep the key's.</summary>
+    private Put WithValue<T>(Put current, T value)
     {
-        if (write is not Add add) return write is Put put ? new StoredValue(put.Value, put.ContentType) : null;
-        var (sum, unfit) = NumberText.Add(value?.Bytes, add.By);
-        if (unfit is { } reason) throw RequestBuilder.ExceptionOf(new UnfitValue(reason), add);
-        return new StoredValue(NumberText.ToBytes(sum), value?.ContentType ?? "");
-    }
-
-    private void Append<T>(List<T> list, T entry)
-    {
-        lock (_gate)
-        {
-            ThrowIfEnded();
-            list.Add(entry);
-        }
-    }
-
-    private void ThrowIfEnded()
-    {
-        if (_hasEnded) throw new InvalidOperationException("The transaction has ended. Use it only until its callback returns.");
+        if (HashValue.IsHash(current.ContentType))
+            return current with { Value = ValueCodec.EncodeHash(_options.Serializer, value, current.Value).ToArray() };
+        var (bytes, contentType) = ValueCodec.Encode(_options.Serializer, value);
+        return current with { Value = bytes.ToArray(), ContentType = contentType.Length > 0 ? contentType : current.ContentType };
     }
 }

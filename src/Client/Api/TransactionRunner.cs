@@ -4,8 +4,8 @@ namespace AkkaKv;
 
 /// <summary>Runs one callback until its reads are still current when it commits.</summary>
 /// <remarks>
-/// After repeated conflicts, the previous run's keys are read in one transaction. If the callback writes, that transaction reserves them.
-/// Otherwise its values are a snapshot, which needs no validation.
+/// A callback that writes continues in the <see cref="TransactionScheduler"/> once its keys are contended. One that only reads gets a
+/// snapshot of its keys after repeated conflicts, which needs no validation.
 /// </remarks>
 internal sealed class TransactionRunner(IAkkaKvClient client, CancellationToken cancellationToken)
 {
@@ -14,10 +14,18 @@ internal sealed class TransactionRunner(IAkkaKvClient client, CancellationToken 
     /// <summary>Even a callback that outlasts the client's timeout gets this many runs.</summary>
     private const int MinimumRuns = OptimisticRuns + 2;
 
-    private static readonly TimeSpan ReservationMargin = TimeSpan.FromMilliseconds(100);
+    private readonly StoredKeyReader _reader = new(client, cancellationToken);
+    private readonly long _startedAt = client.Options.TimeProvider.GetTimestamp();
 
-    private Dictionary<ReadOnlyMemory<byte>, OperationResult> _prefetched = [];
-    private Guid _reservation;
+    /// <summary>The number of runs outside a queue.</summary>
+    private int _runs;
+
+    /// <summary>The key that caused the latest conflict, if any.</summary>
+    private ReadOnlyMemory<byte>[] _conflictingKeys = [];
+
+    private TimeProvider Time => client.Options.TimeProvider;
+
+    private TransactionScheduler Scheduler => TransactionScheduler.Of(client);
 
     public static AkkaKvException ExceptionOf(RequestFailure failure, Transact retry) => failure is RequestTimeout
         ? new AkkaKvTimeoutException(failure) { Transaction = retry.IsReadOnly ? null : retry }
@@ -25,59 +33,75 @@ internal sealed class TransactionRunner(IAkkaKvClient client, CancellationToken 
 
     public async Task<T> RunAsync<T>(Func<AkkaKvTransaction, Task<T>> body)
     {
-        var time = client.Options.TimeProvider;
-        var (started, needsReservation) = (time.GetTimestamp(), false);
-        for (var runs = 1; ; runs++)
+        var wasTooSlow = false;
+        while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var (transaction, runStarted) = (new AkkaKvTransaction(client.Options.Serializer, ReadAsync), time.GetTimestamp());
-            var result = InvokeAsync(transaction);
+            var buffer = new TransactionBuffer(_reader.ReadAsync);
+            var runStartedAt = Time.GetTimestamp();
+            var result = InvokeAsync(buffer);
             // An exception may be due to inconsistent reads, so it also waits for validation.
             await ((Task)result).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var duration = time.GetElapsedTime(runStarted);
-            var (request, readCount) = transaction.End(commits: result.IsCompletedSuccessfully);
-            var onlyReads = request.IsReadOnly && request.Conditions.Length == readCount;
-            var isSnapshot = onlyReads && _reservation == Guid.Empty && request.Keys.All(_prefetched.ContainsKey);
-            if (isSnapshot || await TryCommitAsync(request, readCount).ConfigureAwait(false)) return await result.ConfigureAwait(false);
-            if (runs >= MinimumRuns && time.GetElapsedTime(started) >= client.Options.Timeout)
-                throw new AkkaKvUnavailableException(new TransactionAborted($"the keys that it read changed in each of {runs} runs"));
-            needsReservation |= !onlyReads;
-            if (runs < OptimisticRuns) continue;
-            var reservesFor = TimeSpan.FromTicks(Math.Min((runs * (duration + ReservationMargin)).Ticks, Reserve.MaximumDuration.Ticks));
-            await PrefetchAsync(request, needsReservation ? reservesFor : TimeSpan.Zero).ConfigureAwait(false);
+            var run = buffer.End(commits: result.IsCompletedSuccessfully);
+            var isStillTooSlow = wasTooSlow && Time.GetElapsedTime(runStartedAt) >= TransactionBatch.TurnLimit;
+            _runs++;
+
+            var committing = wasTooSlow || run.OnlyReads ? TryCommitAsync(run) : TryCommitIfUncontendedAsync(run);
+            if (await committing.ConfigureAwait(false)) return await result.ConfigureAwait(false);
+            if (_runs >= MinimumRuns && Time.GetElapsedTime(_startedAt) >= client.Options.Timeout)
+                throw new AkkaKvUnavailableException(TransactionBatch.Conflict);
+
+            _reader.DiscardPrefetched();
+            if (run.OnlyReads && _runs >= OptimisticRuns) await _reader.PrefetchAsync(run.ReadKeys).ConfigureAwait(false);
+            if (run.OnlyReads || isStillTooSlow) continue;
+
+            var outcome = await RunInQueueAsync(run, turn => result = InvokeAsync(turn)).ConfigureAwait(false);
+            if (outcome == QueueOutcome.Committed) return await result.ConfigureAwait(false);
+            wasTooSlow = true;
         }
 
-        async Task<T> InvokeAsync(AkkaKvTransaction transaction) => await body(transaction).ConfigureAwait(false);
+        async Task<T> InvokeAsync(TransactionBuffer buffer) => await body(new(client.Options, buffer)).ConfigureAwait(false);
     }
 
-    private async Task<OperationResult> ReadAsync(ReadOnlyMemory<byte> key) => _prefetched.GetValueOrDefault(key)
-        ?? await RequestBuilder.SendAsync(client, new Get(key), cancellationToken).ConfigureAwait(false) switch
-        {
-            NotFound => new OperationResult(""),
-            Found { Versions: [var only] } found => new(found.Version) { Value = only.Value, ContentType = only.ContentType },
-            // The node explains why a transaction cannot read siblings.
-            _ => (await client.TransactAsync(new Transact([], [new Get(key)]), cancellationToken).ConfigureAwait(false)).Results[0],
-        };
+    /// <summary>Sends nothing if another call of this client is updating one of the keys, because one of the two would fail.</summary>
+    private async Task<bool> TryCommitIfUncontendedAsync(TransactionRun run)
+    {
+        ReadOnlyMemory<byte>[] keys = [.. run.UpdatedKeys];
+        if (Scheduler.TryBeginCommit(keys) is not { } queue) return false;
+        var committing = TryCommitAsync(run);
+        // A commit that has stalled lets the waiting calls compete with it.
+        await ((Task)committing).WaitAsync(TransactionBatch.TurnLimit, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Scheduler.EndCommit(queue, keys, FailureOf(committing));
+        return await committing.ConfigureAwait(false);
+    }
+
+    private static RequestFailure? FailureOf(Task<bool> commit) => commit switch
+    {
+        { IsCompletedSuccessfully: true, Result: true } => null,
+        { Exception.InnerException: AkkaKvException error } => error.Failure,
+        _ => TransactionBatch.Conflict,
+    };
 
     /// <summary>Returns false after a conflict, which has certainly changed nothing.</summary>
-    private async Task<bool> TryCommitAsync(Transact request, int readCount)
+    private async Task<bool> TryCommitAsync(TransactionRun run)
     {
-        var (reply, retry) = await TransactionSender.Of(client).SendAsync(request with { Reservation = _reservation }, cancellationToken)
-            .ConfigureAwait(false);
-        if (reply is ConditionFailed failed && failed.Index < readCount) return false;
-        return reply is RequestFailure failure ? throw ExceptionOf(failure, retry) : true;
+        if (run.OnlyReads && run.ReadKeys.All(_reader.HasPrefetched)) return true;
+        var (reply, retry) = await TransactionSender.Of(client).SendAsync(run.ToRequest(), cancellationToken).ConfigureAwait(false);
+        if (run.ConflictingKey(reply) is not { } key) return reply is RequestFailure failure ? throw ExceptionOf(failure, retry) : true;
+        _conflictingKeys = [key];
+        return false;
     }
 
-    /// <summary>If this fails, for example because the values are too large, the next run reads its keys one by one.</summary>
-    private async Task PrefetchAsync(Transact previous, TimeSpan reservesFor)
+    /// <summary>Returns only when the callback is no longer running, unless the call is canceled.</summary>
+    private async Task<QueueOutcome> RunInQueueAsync(TransactionRun previous, Func<TransactionBuffer, Task> invoke)
     {
-        var read = new Transact([], [.. previous.Keys.Distinct(KeyComparer.Instance).Select(key => new Get(key))])
-        {
-            Reservation = reservesFor > TimeSpan.Zero ? Guid.NewGuid() : Guid.Empty,
-            ReservesFor = reservesFor,
-        };
-        (_prefetched, _reservation) = (new(KeyComparer.Instance), read.Reservation);
-        if (await client.SendAsync(read, cancellationToken).ConfigureAwait(false) is not Transacted done) return;
-        foreach (var (get, result) in read.Operations.Zip(done.Results)) _prefetched[get.Key] = result;
+        var keys = previous.UpdatedKeys.Union(_conflictingKeys, KeyComparer.Instance);
+        var call = new QueuedTransaction(previous, [.. keys], _startedAt, invoke);
+        using var cancellation = cancellationToken.Register(() => call.Outcome.TrySetCanceled(cancellationToken));
+        Scheduler.Enqueue(call);
+        var outcome = await call.Outcome.Task.ConfigureAwait(false);
+        if (outcome == QueueOutcome.TooSlow)
+            await call.LastRun.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return outcome;
     }
 }

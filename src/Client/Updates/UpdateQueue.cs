@@ -44,22 +44,30 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
         WriteRequest? Apply(ClientReply read, WriteRequest? previous)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            // Each function gets its own decoded copy, so that it cannot modify another caller's result.
-            var (exists, value) = (previous, read) switch
-            {
-                (Put earlier, _) => (true, ValueCodec.Decode<T>(serializer, keyBytes, earlier.Value, earlier.ContentType)),
-                (null, Found found) => (true, SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge)),
-                _ => (false, default(T)),
-            };
+            var (exists, value) = Decode(read, previous);
             result = decide(value, new AkkaKvUpdate<T>(exists, value))
                 ?? throw new InvalidOperationException("The update function returned null. Return the result of Put, Delete or Abort.");
-            if (result.Action == AkkaKvUpdateAction.Abort) return null;
+            if (result.Action == AkkaKvUpdateAction.Abort)
+            {
+                // The function may have modified its copy.
+                result = new(AkkaKvUpdateAction.Abort, Decode(read, previous).Value);
+                return null;
+            }
+
             if (result.Action == AkkaKvUpdateAction.Delete)
                 return new Delete(keyBytes) { W = options.Consistency, IsStrict = options.IsStrict, Timeout = options.Timeout };
             if (HashOf(read, previous) is not { } hash) return RequestBuilder.Put(client, keyBytes, result.Value, options);
             var put = RequestBuilder.Put(client, keyBytes, ValueCodec.EncodeHash(serializer, result.Value, hash), options);
             return put with { ContentType = HashValue.ContentType };
         }
+
+        // Each function gets its own decoded copy, so that it cannot modify another caller's result.
+        (bool Exists, T? Value) Decode(ClientReply read, WriteRequest? previous) => (previous, read) switch
+        {
+            (Put earlier, _) => (true, ValueCodec.Decode<T>(serializer, keyBytes, earlier.Value, earlier.ContentType)),
+            (null, Found found) => (true, SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge)),
+            _ => (false, default(T)),
+        };
     }
 
     /// <summary>The value that an update starts from, if it is a Redis hash. Redis clients need it to remain one.</summary>

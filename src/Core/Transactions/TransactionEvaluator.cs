@@ -50,6 +50,10 @@ internal static class TransactionEvaluator
         return new Transacted(results.MoveToImmutable());
     }
 
+    /// <summary>Gives a transaction's put an exact expiry time. A valid put also needs a time to live, which is then not used.</summary>
+    public static Put ExpiringAt(Put put, long unixMilliseconds) =>
+        put with { ExpiresAtUnixMilliseconds = unixMilliseconds, TimeToLive = RequestLimits.MaximumTimeToLive };
+
     /// <summary>Names a key in an error message.</summary>
     public static string Describe(ReadOnlyMemory<byte> key) =>
         $"the key \"{string.Concat(Encoding.UTF8.GetString(key.Span).Select(c => char.IsControl(c) ? '\ufffd' : c))}\"";

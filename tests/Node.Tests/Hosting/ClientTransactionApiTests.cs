@@ -14,6 +14,8 @@ public sealed class ClientTransactionApiTests
         await using var kv = AkkaKvCluster.Connect(
             new AkkaKvOptions { Endpoints = [cluster.Http.Address.Authority], Timeout = Eventually.Limit, DisableDirectConnections = usesHttp });
         await CheckAsync(kv);
+        await CheckUpdatesAsync(kv);
+        await CheckBurstAsync(kv);
 
         using var stop = new CancellationTokenSource();
         var additions = 0L;
@@ -33,6 +35,8 @@ public sealed class ClientTransactionApiTests
     {
         await using var kv = InMemoryAkkaKv.WithStrongPrefixes(["s/"]);
         await CheckAsync(kv);
+        await CheckUpdatesAsync(kv);
+        await CheckBurstAsync(kv);
     }
 
     [Fact]
@@ -46,6 +50,47 @@ public sealed class ClientTransactionApiTests
         }));
         await kv.TransactAsync(timeout.Transaction!);
         Assert.Equal(1, await kv.GetAsync<long>("s/a"));
+    }
+
+    private static async Task CheckBurstAsync(IAkkaKvClient kv)
+    {
+        await kv.PutAsync("s/stock", 100);
+        var sales = await Task.WhenAll(Enumerable.Range(0, 500).Select(order => kv.TransactAsync(async tx =>
+        {
+            var stock = await tx.GetAsync<int>("s/stock");
+            await Task.Yield();
+            if (stock == 0) return false;
+            tx.Put("s/stock", stock - 1);
+            tx.Put($"s/order/{order}", "tea");
+            return true;
+        })));
+
+        Assert.Equal((100, 0), (sales.Count(isSold => isSold), await kv.GetAsync<int>("s/stock")));
+    }
+
+    private static async Task CheckUpdatesAsync(IAkkaKvClient kv)
+    {
+        var hour = TimeSpan.FromHours(1);
+        await kv.SendAsync(new Put("s/hash", """{"name":"Ann"}""") { ContentType = HashValue.ContentType, TimeToLive = hour });
+        await kv.SendAsync(new Put("s/text", "a") { ContentType = "text/plain", TimeToLive = hour });
+        var expiry = (await kv.GetEntryAsync<string>("s/hash")).ExpiresAt;
+        Assert.NotNull(expiry);
+
+        await kv.TransactAsync(async tx =>
+        {
+            await tx.UpdateAsync<Dictionary<string, string>>("s/hash", user => new(user!) { ["city"] = "Oslo" });
+            await Task.WhenAll(tx.UpdateAsync<string>("s/text", text => text + "b", 5 * hour), tx.UpdateAsync<int>("s/new", n => n + 1));
+            Assert.Equal("abc", await tx.UpdateAsync<string>("s/text", text => text + "c"));
+            Assert.Equal((expiry, null), (await tx.GetExpiryAsync("s/hash"), await tx.GetExpiryAsync("s/new")));
+            Assert.True(await tx.GetExpiryAsync("s/text") > expiry + hour);
+        });
+
+        var stored = (await kv.TransactAsync(new Transact([], [new Get("s/hash"), new Get("s/text"), new Get("s/new")]))).Results;
+        Assert.Equal((HashValue.ContentType, "text/plain"), (stored[0].ContentType, stored[1].ContentType));
+        Assert.Equal(expiry.Value.ToUnixTimeMilliseconds(), stored[0].ExpiresAtUnixMilliseconds);
+        Assert.True(stored[1].ExpiresAtUnixMilliseconds > (expiry.Value + hour).ToUnixTimeMilliseconds());
+        Assert.Null(stored[2].ExpiresAtUnixMilliseconds);
+        Assert.Equal(["Ann", "Oslo"], (await kv.GetAsync<Dictionary<string, string>>("s/hash"))!.Values.Order(StringComparer.Ordinal));
     }
 
     private static async Task CheckAsync(IAkkaKvClient kv)

@@ -36,14 +36,30 @@ public sealed class HttpTransactionTests
         var unfit = await PostAsync(0, """ "if":[]""", HttpStatusCode.Conflict);
         Assert.StartsWith("Cannot add to the key \"s/n\".", unfit.GetProperty("message").GetString(), StringComparison.Ordinal);
 
-        async Task<JsonElement> PostAsync(int node, string conditions, HttpStatusCode expected, params (string Name, string Value)[] headers)
+        foreach (var time in (string[])["2999-01-31T12:00:00.250Z", "2999-01-31T14:00:00.25+02:00"])
+        {
+            var read = (await PutAsync($""" "expiresAt":"{time}" """, HttpStatusCode.OK)).GetProperty("results")[1];
+            Assert.Equal("2999-01-31T12:00:00.250Z", read.GetProperty("expiresAt").GetString());
+        }
+
+        await PutAsync(""" "expiresAt":"2999-01-31T12:00:00Z" """, HttpStatusCode.OK);
+        await PutAsync(""" "expiresAt":"2999-01-31T12:00:00" """, HttpStatusCode.BadRequest);
+        await PutAsync(""" "expiresAt":"2999-01-31T12:00:00Z","ttl":5 """, HttpStatusCode.BadRequest);
+
+        Task<JsonElement> PutAsync(string expiry, HttpStatusCode expected) =>
+            SendAsync(0, $$""" "then":[{"op":"put","key":"s/e","value":"v",{{expiry}}},{"op":"get","key":"s/e"}]""", expected);
+
+        Task<JsonElement> PostAsync(int node, string conditions, HttpStatusCode expected, params (string Name, string Value)[] headers) =>
+            SendAsync(node, $"{conditions},{Then}", expected, headers);
+
+        async Task<JsonElement> SendAsync(int node, string members, HttpStatusCode expected, params (string Name, string Value)[] headers)
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(cluster[node].Http.Address, "/kv:txn?timeout=30000"));
-            request.Content = new StringContent($"{{{conditions},{Then}}}");
+            request.Content = new StringContent($"{{{members}}}");
             foreach (var (name, value) in headers) request.Headers.Add(name, value);
             using var response = await http.SendAsync(request);
             var text = await response.Content.ReadAsStringAsync();
-            Assert.True(response.StatusCode == expected, $"{conditions}: {text}");
+            Assert.True(response.StatusCode == expected, $"{members}: {text}");
             return JsonElement.Parse(text);
         }
     }

@@ -116,6 +116,21 @@ public sealed class UpdateQueueTests
     }
 
     [Fact]
+    public async Task Aborted_update_should_return_the_stored_value_even_if_it_has_modified_its_copy()
+    {
+        await using var kv = new InMemoryAkkaKv();
+        await kv.PutAsync<List<int>>(Key, [1]);
+
+        var result = await kv.UpdateAsync<List<int>>(Key, (list, update) =>
+        {
+            list!.Add(2);
+            return update.Abort();
+        });
+
+        Assert.Equal([1], result.Value);
+    }
+
+    [Fact]
     public async Task Delete_should_be_decided_again_after_a_conflict()
     {
         await using var kv = CreateClient();

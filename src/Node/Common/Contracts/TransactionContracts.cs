@@ -52,6 +52,9 @@ internal sealed record OperationEntry
     [Description("The TTL in seconds of a put, or of a counter that an add creates.")]
     public decimal? Ttl { get; set; }
 
+    [Description("When the value of a put expires, instead of ttl. Pass the expiresAt of an earlier read to keep the expiry.")]
+    public string? ExpiresAt { get; set; }
+
     [Description("The amount to add. The default is 1.")]
     public long? By { get; set; }
 }

@@ -10,8 +10,9 @@ internal static class TransactionReader
 {
     private static readonly string[] ConditionNames = ["key", "key64", "exists", "version", "token"];
     private static readonly string[] KeyNames = ["op", "key", "key64"];
-    private static readonly string[] PutNames = [.. KeyNames, "value", "value64", "contentType", "ttl"];
+    private static readonly string[] PutNames = [.. KeyNames, "value", "value64", "contentType", "ttl", "expiresAt"];
     private static readonly string[] AddNames = [.. KeyNames, "by", "ttl"];
+    private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
 
     public static Transact Read(JsonElement root)
     {
@@ -42,13 +43,23 @@ internal static class TransactionReader
             "get" => new Get(BytesOf(Checked(entry, KeyNames), "key")),
             "delete" => new Delete(BytesOf(Checked(entry, KeyNames), "key")),
             "add" => new Add(BytesOf(Checked(entry, AddNames), "key"), IntegerOf(entry, "by") ?? 1) { TimeToLive = TtlOf(entry) },
-            "put" => new Put(BytesOf(Checked(entry, PutNames), "key"), BytesOf(entry, "value"))
-            {
-                ContentType = TextOf(entry, "contentType") ?? "",
-                TimeToLive = TtlOf(entry),
-            },
+            "put" => PutOf(Checked(entry, PutNames)),
             _ => throw new BadHttpInput("it must be an object whose op is get, put, delete or add."),
         };
+
+    private static Put PutOf(JsonElement entry)
+    {
+        var put = new Put(BytesOf(entry, "key"), BytesOf(entry, "value"))
+        {
+            ContentType = TextOf(entry, "contentType") ?? "",
+            TimeToLive = TtlOf(entry),
+        };
+        if (TextOf(entry, "expiresAt") is not { } text) return put;
+        if (put.TimeToLive is not null) throw new BadHttpInput("ttl and expiresAt cannot be combined.");
+        if (!DateTimeOffset.TryParseExact(text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var end))
+            throw new BadHttpInput("expiresAt must be an RFC 3339 time with a time zone, such as 2030-01-31T12:00:00.000Z.");
+        return TransactionEvaluator.ExpiringAt(put, end.ToUnixTimeMilliseconds());
+    }
 
     private static TimeSpan? TtlOf(JsonElement entry) =>
         entry.TryGetProperty("ttl", out var ttl) ? TtlParameter.Parse(ttl.ToString()) : null;
