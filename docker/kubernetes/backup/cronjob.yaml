@@ -36,7 +36,7 @@ spec:
             - name: backup
               image: akkakv:latest
               imagePullPolicy: IfNotPresent
-              args: ["backup", "create", "$(BACKUP_TARGET)", "--keep", "28"]
+              args: ["backup", "create", "$(BACKUP_TARGET)", "--keep", "28", "--strict"]
               # AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION, and AWS_ENDPOINT_URL for a service other than Amazon S3.
               envFrom:
                 - secretRef:

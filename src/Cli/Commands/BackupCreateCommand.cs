@@ -15,7 +15,8 @@ internal static class BackupCreateCommand
             "--keep", "Delete older backups, except this many intact ones and those they build on", 1, 100_000, 0);
         keep.DefaultValueFactory = null;
         var full = new Option<bool>("--full") { Description = "Store all keys, without building on an earlier backup" };
-        var command = new Command("create", Description) { location, keep, full };
+        var strict = new Option<bool>("--strict") { Description = "Exit with 1 if the backup is partial, because a restore is unfinished" };
+        var command = new Command("create", Description) { location, keep, full, strict };
         var key = new BackupKeyOption(command);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each request, including retries");
 
@@ -53,7 +54,8 @@ internal static class BackupCreateCommand
             var isRecorded = await report.TryAsync(
                 "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
             report.Finished(manifest, isResumed, deleted, target.Location);
-            return (int)(isRecorded && isClean ? ExitCode.Success : ExitCode.Failed);
+            var isAcceptable = manifest.PartialReason is null || !parsed.GetValue(strict);
+            return (int)(isRecorded && isClean && isAcceptable ? ExitCode.Success : ExitCode.Failed);
         });
         return command;
     }

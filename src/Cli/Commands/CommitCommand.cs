@@ -8,7 +8,7 @@ namespace AkkaKv.Cli;
 
 /// <summary>
 /// <c>akkakv cluster commit</c>. Keys become strong or ordinary a few ring epochs after the commit, so the command waits. The commit
-/// has succeeded either way: a rule that is still pending produces a warning, not a failure.
+/// has succeeded either way: a rule that is still pending produces a warning, and a failure only with --strict.
 /// </summary>
 internal static class CommitCommand
 {
@@ -21,7 +21,8 @@ internal static class CommitCommand
     public static Command Create(Terminal terminal)
     {
         var noWait = new Option<bool>("--no-wait") { Description = "Do not wait for rules to take effect" };
-        var command = new Command("commit", Description) { noWait };
+        var strict = new Option<bool>("--strict") { Description = "Exit with 1 if a committed rule is not yet in effect" };
+        var command = new Command("commit", Description) { noWait, strict };
         var client = new ClientOptions(command, RequestTimeout, "How long to wait for the commit, and then for rules");
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -44,7 +45,7 @@ internal static class CommitCommand
 
             if (isJson) WriteJson(response, pending, terminal);
             else ReportRules(commit, pending, new CommandText(terminal.Program, parsed), terminal);
-            return (int)ExitCode.Success;
+            return (int)(pending.Count > 0 && parsed.GetValue(strict) ? ExitCode.Failed : ExitCode.Success);
         });
         return command;
     }

@@ -39,6 +39,14 @@ public sealed class CommitCommandTests
         Assert.Equal(("""{"ringEpoch":5,"moves":0,"pendingRules":[]}""", ""), (run.Text.TrimEnd(), run.Error));
     }
 
+    [Fact]
+    public async Task Strict_commit_should_fail_only_if_a_rule_is_still_pending()
+    {
+        Assert.Equal(ExitCode.Failed, (await CommitAsync([Pending, "not JSON"], "--strict")).Run.ExitCode);
+        Assert.Equal(ExitCode.Failed, (await CommitAsync([Pending], "--strict", "--no-wait", "--json")).Run.ExitCode);
+        Assert.Equal(ExitCode.Success, (await CommitAsync([Pending, Active], "--strict")).Run.ExitCode);
+    }
+
     private static async Task<(CliRun Run, int Requests)> CommitAsync(string[] responses, params string[] options)
     {
         await using var server = await FakeServer.OpenAsync();

@@ -191,6 +191,16 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
         Assert.False(Assert.Single(await _user.InspectAsync("list")).IsIntact);
     }
 
+    [Fact]
+    public async Task Strict_backup_should_fail_only_if_it_is_partial()
+    {
+        Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None, "--strict")).ExitCode);
+        await InterruptAsync("--id", _id);
+
+        Assert.Equal(ExitCode.Failed, (await _user.CreateAsync(Fault.None, "--strict")).ExitCode);
+        Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None)).ExitCode);
+    }
+
     private Task<CliRun> RestoreAsync(params string[] options) => _user.RestoreAsync(Fault.None, Fault.None, options);
 
     private async Task DeleteAllAsync() =>
