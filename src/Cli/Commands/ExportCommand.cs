@@ -52,8 +52,9 @@ internal static class ExportCommand
                     : ListingOrder.Token,
                 SkipsLeases = true,
             };
-            var rows = new CollectionExporter(connection, client.TimeoutOf(parsed), recordFormat.Kind is FormatKind.Json or FormatKind.Csv)
-                .ExpandAsync(exporter.ReadAllAsync(cancellationToken), cancellationToken);
+            var collections = new CollectionExporter(
+                connection, client.TimeoutOf(parsed), recordFormat.Kind is FormatKind.Json or FormatKind.Csv);
+            var rows = collections.ExpandAsync(exporter.ReadAllAsync(cancellationToken), cancellationToken);
 
             // CSV and TSV can reject a row, so buffer them to avoid partial output.
             await using var target = ExportTarget.Open(path, terminal.Output, isBuffered: recordFormat.Kind != FormatKind.Json);
@@ -67,7 +68,7 @@ internal static class ExportCommand
                 written = await WriteAllAsync(rows, output, recordFormat, takeFirst: parsed.GetValue(siblings) == "first");
             }
 
-            foreach (var warning in Warnings(exporter, written))
+            foreach (var warning in Warnings(exporter, collections, written))
                 await terminal.Error.WriteLineAsync(CliApplication.FaultPrefix + warning);
             await target.CompleteAsync();
             if (!ExportTarget.IsStandardOutput(path))
@@ -77,8 +78,10 @@ internal static class ExportCommand
         return command;
     }
 
-    private static IEnumerable<string> Warnings(Exporter exporter, RowWriter writer)
+    private static IEnumerable<string> Warnings(Exporter exporter, CollectionExporter collections, RowWriter writer)
     {
+        if (collections.Warning is { } unreadable)
+            yield return unreadable;
         if (exporter.SkippedLeases is > 0 and var leases)
             yield return $"Skipped {leases:N0} {(leases == 1 ? "lock" : "locks")}. Locks are not exported.";
         else if (writer.Rows == 0 && exporter.Query.Prefix.Length > 0)

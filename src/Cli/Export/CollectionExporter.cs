@@ -10,13 +10,28 @@ namespace AkkaKv.Cli;
 /// <param name="keepsContentTypes">False for a format in which a part would become a plain value.</param>
 internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool keepsContentTypes)
 {
+    private long _skipped;
+    private byte[]? _firstSkipped;
+
+    /// <summary>Describes the collections that could not be read; null if there were none.</summary>
+    public string? Warning => _firstSkipped is null ? null
+        : $"Skipped {_skipped:N0} unreadable Redis {(_skipped == 1 ? "collection" : "collections")} in ordinary keys, such as "
+            + $"{ReadableText.Of(Encoding.UTF8.GetString(_firstSkipped))}. Delete those keys, or overwrite them.";
+
     public async IAsyncEnumerable<KvRow> ExpandAsync(IAsyncEnumerable<KvRow> rows, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await foreach (var row in rows.WithCancellation(cancellation))
         {
-            // An import would reject the stored form, which a key shows once it is no longer strong.
-            if (row.Versions.Any(version => CollectionTypes.Of(version.ContentType, CollectionForm.Head) is not null))
-                throw Failure(row, "is a Redis collection, but is not strong.", "Make its prefix strong again, or delete the key.");
+            // An ordinary key shows the stored form if it has pages or siblings. An import would reject it.
+            if (row.Versions.Any(IsHead))
+            {
+                _skipped++;
+                _firstSkipped ??= row.Key;
+                var others = row.Versions.Where(version => !IsHead(version)).ToList();
+                if (others.Exists(version => version.Value is not null)) yield return row with { Versions = others };
+                continue;
+            }
+
             if (row.Versions is not [var summary] || CollectionTypes.Of(summary.ContentType, CollectionForm.Summary) is not { } type)
             {
                 yield return row;
@@ -42,6 +57,8 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
             while (cursor is not null);
         }
     }
+
+    private static bool IsHead(KvVersion version) => CollectionTypes.Of(version.ContentType, CollectionForm.Head) is not null;
 
     private static void Check(KvResponse response, KvRow row, string partType)
     {

@@ -60,6 +60,9 @@ internal static class ChangeEndpoints
             () => ApiOperation.Returning<MovesResponse>("resumeMoves", "Resume partition moves on this node")),
     ];
 
+    /// <summary>Half of the CLI's timeout. The search is repeated without a limit before the rules take effect.</summary>
+    private static TimeSpan CollectionSearchTime => TimeSpan.FromSeconds(15);
+
     private static ApiParameter MemberName => Required("node", "The member's name.");
 
     private static HttpRoute Stage(
@@ -101,9 +104,10 @@ internal static class ChangeEndpoints
     {
         var (changes, edits) = (node.RingChanges, node.RingChanges.Staged.All);
         if (edits.Count == 0) throw new RingChangeException("Nothing is staged.");
-        if (edits.Any(edit => edit is RuleEdit) && Apply(ring.Document).DeferredRules is { } next)
+        if (edits.Any(edit => edit is RuleEdit) && Apply(ring.Document) is { DeferredRules: not null } next)
         {
-            var search = node.Transactions.CallAsync(engine => PageSweeper.FindObstacleAsync(engine, new(next.Rules)), http.RequestAborted);
+            var search = node.Transactions.CallAsync(
+                engine => new CollectionSearch(engine, next).FindObstacleAsync(CollectionSearchTime), http.RequestAborted);
             if (await search.ConfigureAwait(false) is { } collection) throw new RingChangeException(collection);
         }
 

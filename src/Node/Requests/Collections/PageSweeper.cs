@@ -41,33 +41,10 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
         }
     }
 
-    /// <summary>Why keys cannot become ordinary; null if none of them has pages, which only transactions can reach.</summary>
-    /// <param name="engine">The node's transactions.</param>
-    /// <param name="rules">The rules after the change.</param>
-    public static async Task<string?> FindObstacleAsync(TransactionEngine engine, ConflictPolicies rules)
-    {
-        for (var from = ReadOnlyMemory<byte>.Empty; ;)
-        {
-            var reply = await engine.Environment.Cluster.SendAsync(ListAnchors(from)).ConfigureAwait(false);
-            if (reply is not KeyPage page) return $"The keys cannot be checked for Redis collections. {((RequestFailure)reply).Message}";
-            foreach (var anchor in page.Rows.Where(anchor => !rules.IsStrong(anchor.Row.Value.Span)))
-            {
-                if (await HasLostHeadAsync(engine, anchor).ConfigureAwait(false)) continue;
-                return $"A large Redis collection needs a strong key, and {TransactionEvaluator.Describe(anchor.Row.Value)} holds one. "
-                    + "Delete or rename it first.";
-            }
-
-            if ((from = page.Next).IsEmpty) return null;
-        }
-    }
-
-    private static ListKeys ListAnchors(ReadOnlyMemory<byte> from) => List(CollectionKeys.AnchorPrefix.ToArray()) with { From = from };
-
-    private static ListKeys List(byte[] prefix) =>
-        new() { Prefix = prefix, Limit = KeysPerStep, R = Consistency.Quorum, IsFromNode = true };
+    public static ListKeys ListAnchors(ReadOnlyMemory<byte> from) => List(CollectionKeys.AnchorPrefix.ToArray()) with { From = from };
 
     /// <summary>A rename changes the anchor. If that is unchanged after its key was seen without the ID, no key has the ID.</summary>
-    private static async Task<bool> HasLostHeadAsync(TransactionEngine engine, ScanRow anchor)
+    public static async Task<bool> HasLostHeadAsync(TransactionEngine engine, ScanRow anchor)
     {
         var (cluster, id) = (engine.Environment.WaitingCluster, CollectionKeys.Parse(anchor.Key.Span)?.Id);
         var head = await cluster.SendAsync(new Get(anchor.Row.Value) { ReturnsHead = true }).ConfigureAwait(false);
@@ -76,6 +53,9 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
         var again = await cluster.SendAsync(new Get(anchor.Key) { IsFromNode = true }).ConfigureAwait(false);
         return again is Found found && found.Version == anchor.Row.Version;
     }
+
+    private static ListKeys List(byte[] prefix) =>
+        new() { Prefix = prefix, Limit = KeysPerStep, R = Consistency.Quorum, IsFromNode = true };
 
     private async Task<bool> TrySweepAsync(ScanRow anchor)
     {

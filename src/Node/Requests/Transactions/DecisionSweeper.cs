@@ -27,9 +27,8 @@ internal sealed class DecisionSweeper(TransactionEngine engine, Func<RingUpdate,
         if (ring is { Document.DeferredRules.KnownInEpoch: > 0 and var epoch, IsMoving: false })
         {
             // A majority could miss a key whose only copy in it is hidden by a delete that is never chosen.
-            var rules = new ConflictPolicies(ring.Document.DeferredRules.Rules);
             if (await RetireAsync(Consistency.All, _ => true).ConfigureAwait(false)
-                && await PageSweeper.FindObstacleAsync(engine, rules).ConfigureAwait(false) is null)
+                && await new CollectionSearch(engine, ring.Document).FindObstacleAsync().ConfigureAwait(false) is null)
                 await proposeAsync(current => RuleChange.Drained(current, epoch)).ConfigureAwait(false);
         }
         else if (isLeader && engine.Environment.Now >= _dueAt)

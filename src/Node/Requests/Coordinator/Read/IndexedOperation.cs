@@ -53,6 +53,9 @@ internal abstract class IndexedOperation : Operation
     /// <summary>The fraction of the timeout that has passed.</summary>
     protected double Elapsed => (double)(Coordinator.Now - _beganAt) / (Deadline - _beganAt);
 
+    /// <inheritdoc cref="ListKeys.ReturnsHeads"/>
+    protected virtual bool ReturnsHeads => false;
+
     protected bool IsReadingIndex => _index is not null;
 
     private bool HasProgress => _hasProgress || _reads is { Resolved: > 0 };
@@ -108,8 +111,8 @@ internal abstract class IndexedOperation : Operation
     protected void Stop(RequestFailure? failure)
     {
         EndRound();
-        if (_hasProgress) ListedIntents.Respond(Coordinator, this, Page.ToRows(), Page.OmitsValues, rows => Response(rows, Cursor));
-        else GiveUp(failure);
+        if (!_hasProgress) GiveUp(failure);
+        else ListedIntents.Respond(Coordinator, this, Page.ToRows(), Page.OmitsValues, rows => Response(rows, Cursor), ReturnsHeads);
     }
 
     private void Advance()

@@ -7,6 +7,8 @@ namespace AkkaKv.Node;
 internal sealed class ListOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, ListKeys request)
     : IndexedOperation(coordinator, ticket, ring, deadline, request.R, new PageDraft(request.Limit, request.OmitsValues), request.From)
 {
+    protected override bool ReturnsHeads => request.ReturnsHeads;
+
     protected override KeyBounds Range => KeyBounds.Of(request with { From = request.IsFromNode ? Cursor : TransactionKeys.Skip(Cursor) });
 
     /// <summary>Another round is needed mostly because candidates had no value, so each asks for four times as many.</summary>

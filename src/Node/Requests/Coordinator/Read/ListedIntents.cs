@@ -8,7 +8,8 @@ namespace AkkaKv.Node;
 /// router, which waits for the outcome.
 /// </summary>
 internal sealed class ListedIntents(
-    Coordinator coordinator, Operation listing, ScanRow?[] rows, bool omitsValues, Func<ImmutableArray<ScanRow>, ClientReply> toPage)
+    Coordinator coordinator, Operation listing, ScanRow?[] rows, bool omitsValues, Func<ImmutableArray<ScanRow>, ClientReply> toPage,
+    bool returnsHeads)
     : Operation(coordinator, listing.Ticket, coordinator.Ring!, listing.Deadline)
 {
     private const string PendingETag = "pending";
@@ -28,10 +29,12 @@ internal sealed class ListedIntents(
     /// <summary>Ends a listing, and responds once its rows contain no <see cref="Placeholder"/>.</summary>
     public static void Respond(
         Coordinator coordinator, Operation listing, ImmutableArray<ScanRow> rows, bool omitsValues,
-        Func<ImmutableArray<ScanRow>, ClientReply> toPage)
+        Func<ImmutableArray<ScanRow>, ClientReply> toPage, bool returnsHeads = false)
     {
         coordinator.CancelRequests(listing);
-        if (rows.Any(IsPending)) coordinator.Continue(listing, new ListedIntents(coordinator, listing, [.. rows], omitsValues, toPage));
+        if (rows.Any(IsPending))
+            coordinator.Continue(listing, new ListedIntents(coordinator, listing, [.. rows], omitsValues, toPage, returnsHeads));
+        else if (returnsHeads) coordinator.RespondAndEnd(listing, toPage(rows));
         else ListedCollections.Respond(coordinator, listing, rows, omitsValues, toPage);
     }
 
@@ -65,7 +68,13 @@ internal sealed class ListedIntents(
         var row = rows[index]!;
         rows[index] = reply is Found found ? row with { Row = Listed(found, row.Row) } : null;
         if (reply is RequestFailure) RespondAndEnd(reply);
-        else if (--_reading == 0) ListedCollections.Respond(Coordinator, this, [.. rows.OfType<ScanRow>()], omitsValues, toPage);
+        else if (--_reading == 0) Finish([.. rows.OfType<ScanRow>()]);
+    }
+
+    private void Finish(ImmutableArray<ScanRow> resolved)
+    {
+        if (returnsHeads) RespondAndEnd(toPage(resolved));
+        else ListedCollections.Respond(Coordinator, this, resolved, omitsValues, toPage);
     }
 
     private Found Listed(Found read, Found placeholder)

@@ -37,9 +37,12 @@ internal static class RequestCheck
         return majority.TimedOut(majority.Weakest(_ => 0));
     }
 
-    /// <summary>Rejects a counter, lock, reservation or transaction request for an ordinary key.</summary>
+    /// <summary>Rejects a counter, lock, collection, reservation or transaction request for an ordinary key.</summary>
     public static RequestFailure? ValidateRule(IProtocolMessage request, Ring ring)
     {
+        // While keys are becoming ordinary, a new collection could escape the search for collections.
+        if (request is Put put && CollectionTypes.IsReserved(put.ContentType) && !ring.Conflicts.AllowsTransactions(put.Key.Span))
+            return new NotReady("the consistency of the keys with this prefix is changing");
         if (request is not (ClientRequest { Key: var key } and (Add or Acquire or Release or Reserve or ITransactionStep))) return null;
         if (request is StageIntent ? ring.Conflicts.AllowsTransactions(key.Span) : ring.Conflicts.IsStrong(key.Span)) return null;
         if (request is Reserve or ITransactionStep) return new NotReady("the consistency of the keys with this prefix is changing");
