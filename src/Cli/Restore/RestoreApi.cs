@@ -51,6 +51,9 @@ internal sealed class RestoreApi(
         SendAsync<RestoreChunkResponse>(
             Post($"compare?prefix64={Uri.EscapeDataString(Convert.ToBase64String(options.Prefix))}", entries, Binary), cancellation);
 
+    public Task<RestoreDigestResponse> DigestAsync(string key64, long position, CancellationToken cancellation) =>
+        SendAsync<RestoreDigestResponse>(Post($"digest?key64={Uri.EscapeDataString(key64)}&position={Text(position)}", null), cancellation);
+
     /// <summary>Returns the ID of a new restore.</summary>
     public async Task<long> BeginAsync(CancellationToken cancellation) =>
         (await WithoutResumingAsync(() => SendAsync<RestoreResponse>(Post("begin", Body()), cancellation))).Id!.Value;

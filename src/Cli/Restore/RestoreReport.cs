@@ -39,10 +39,11 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         if (Options.SkipExisting && Totals.Existing > 0)
             terminal.WriteLine($"Existing keys skipped: {Totals.Existing:N0}, of which {Totals.Conflicts:N0} differ from the backup");
         else if (Totals.Conflicts > 0) terminal.WriteLine($"Keys whose current value would be lost: {Totals.Conflicts:N0}");
+        if (Totals.Collections > 0) terminal.WriteLine($"Redis collections among the restored keys: {Totals.Collections:N0}");
         if (Totals.Expired > 0) terminal.WriteLine($"Expired keys skipped: {Totals.Expired:N0}");
         if (Totals.Locks > 0) terminal.WriteLine($"Held locks skipped: {Totals.Locks:N0}");
         if (Finished?.Users is { Count: > 0 } users) terminal.WriteLine($"Users: {string.Join(", ", users)}");
-        foreach (var warning in Warnings) terminal.Warn(warning);
+        foreach (var warning in AllWarnings()) terminal.Warn(warning);
     }
 
     public void WriteJson(Utf8JsonWriter json)
@@ -55,6 +56,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         json.WriteNumber("bytes", Totals.Bytes);
         json.WriteNumber("expired", Totals.Expired);
         json.WriteNumber("locks", Totals.Locks);
+        json.WriteNumber("collections", Totals.Collections);
         if (CountsExisting)
         {
             json.WriteNumber("existing", Totals.Existing);
@@ -65,7 +67,23 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         json.WriteNumber("verifySeconds", Math.Round(Verifying.TotalSeconds, 3));
         json.WriteNumber("seconds", Math.Round(Elapsed.TotalSeconds, 3));
         BackupCommand.WriteArray(json, "users", Finished?.Users ?? [], json.WriteStringValue);
-        BackupCommand.WriteArray(json, "warnings", Warnings, json.WriteStringValue);
+        BackupCommand.WriteArray(json, "warnings", [.. AllWarnings()], json.WriteStringValue);
         json.WriteEndObject();
+    }
+
+    private static string Collections(long count) => $"{count:N0} Redis {(count == 1 ? "collection" : "collections")}";
+
+    private IEnumerable<string> AllWarnings()
+    {
+        foreach (var warning in Warnings) yield return warning;
+        if (Options.SkipExisting && Totals.Collections > 0)
+        {
+            yield return $"The restore {(Options.IsDryRun ? "would bring" : "brought")} back {Collections(Totals.Collections)}. "
+                + "A collection that was emptied is a missing key, so a drained queue gets its jobs again. "
+                + "Use --prefix to restore only other keys.";
+        }
+
+        if (Totals.Damaged > 0)
+            yield return $"Skipped {Collections(Totals.Damaged)} that an earlier release had restored without pages.";
     }
 }

@@ -36,6 +36,8 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         var started = terminal.Time.GetTimestamp();
         await VerifyAsync(cancellation);
         if (MayHaveCollections && !check.RestoresCollections) await RejectCollectionsAsync(cancellation);
+        var weakened = new WeakenedKeys(chain.Manifest.DecodeRing().ConflictRules, check.Rules, options.Prefix);
+        if (MayHaveCollections && weakened.Prefixes.Count > 0) await RejectOrdinaryCollectionsAsync(weakened, cancellation);
         var report = new RestoreReport(chain.Manifest.Id, options)
         {
             IsRepeat = check.IsRepeat == true,
@@ -45,7 +47,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         if (options.IsDryRun || (report.IsRepeat && options.RejectsConflicts))
             report = await CompareAsync(report, canCompare: check.IsRepeat is not null, cancellation);
         if (!options.IsDryRun) report = await LoadAsync(report, cancellation);
-        return report with { Elapsed = terminal.Time.GetElapsedTime(started) };
+        return report with { Elapsed = terminal.Time.GetElapsedTime(started), Warnings = [.. report.Warnings, .. weakened.Warnings] };
     }
 
     private async Task VerifyAsync(CancellationToken cancellation)
@@ -69,7 +71,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
     {
         var upload = new RestoreUpload(chain, options, canCompare ? api.CompareAsync : CountAsync, (_, _) => Task.CompletedTask);
         await FollowAsync(upload, "compared", cancellation);
-        var totals = upload.Totals;
+        var totals = await new CollectionComparer(chain, api).DecideAsync(upload.Totals, cancellation);
         if (options.RejectsConflicts && totals.Conflicts > 0)
         {
             throw RestoreApi.NotEmpty(
@@ -78,7 +80,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         }
 
         return canCompare
-            ? report with { Totals = options.SkipExisting ? totals with { Keys = totals.Keys - totals.Existing } : totals }
+            ? report with { Totals = options.SkipExisting ? totals.WithoutExisting() : totals }
             : report with { Totals = totals, Warnings = ["The node runs an earlier release, so the keys were counted but not compared."] };
     }
 
@@ -92,14 +94,21 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
     private async Task<RestoreReport> LoadAsync(RestoreReport report, CancellationToken cancellation)
     {
         var id = await api.BeginAsync(cancellation);
+        // The node would take a collection that has the backup's elements in other pages for a conflict.
+        var equal = report.Totals.EqualCollections;
         var upload = new RestoreUpload(
-            chain, options, (entries, token) => api.WriteAsync(id, entries, token), (next, token) => api.CheckpointAsync(id, next, token));
+            chain, options, (entries, token) => api.WriteAsync(id, entries, token), (next, token) => api.CheckpointAsync(id, next, token))
+        {
+            Selects = entry => options.Selects(entry)
+                && (equal.IsEmpty || !entry.Rows.All(row => equal.Contains(Convert.ToBase64String(row.Key.Span)))),
+        };
         try
         {
             var pageBytes = MayHaveCollections ? await LoadPagesAsync(id, cancellation) : 0;
             await FollowAsync(upload, "restored", cancellation);
+            var totals = await new CollectionComparer(chain, api).DecideAsync(upload.Totals, cancellation);
+            totals = totals with { Keys = totals.Keys + equal.Count, Bytes = totals.Bytes + pageBytes };
             var finished = await api.FinishAsync(id, cancellation);
-            var totals = upload.Totals with { Bytes = upload.Totals.Bytes + pageBytes };
             return report with { Totals = totals, Finished = finished, Warnings = finished.Warnings };
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -144,6 +153,19 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         throw new CliException(
             ExitCode.Failed, "The backup has Redis collections, which not every node can store, so nothing was restored.",
             "Upgrade all nodes, with akkakv.transactions on.", "RestoreRefused");
+    }
+
+    /// <summary>Asks the cluster, because expired collections and those that the restore skips are no obstacle.</summary>
+    private async Task RejectOrdinaryCollectionsAsync(WeakenedKeys weakened, CancellationToken cancellation)
+    {
+        var upload = new RestoreUpload(chain, options, api.CompareAsync, (_, _) => Task.CompletedTask)
+        {
+            Selects = entry =>
+                options.Selects(entry) && entry.Rows.Any(row => weakened.Contains(row.Key.Span)) && CollectionSelector.HasHead(entry),
+        };
+        await FollowAsync(upload, "of collections checked", cancellation);
+        var totals = options.SkipExisting ? upload.Totals.WithoutExisting() : upload.Totals;
+        if (totals.Collections > 0) throw weakened.Refusal(totals.Collections);
     }
 
     private Task FollowAsync(RestoreUpload upload, string verb, CancellationToken cancellation) => BackupDisplay.FollowAsync(

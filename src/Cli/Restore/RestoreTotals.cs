@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Text;
 using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
@@ -20,6 +22,18 @@ internal sealed record RestoreTotals
 
     public string? ConflictingKey { get; init; }
 
+    /// <summary>The keys, in base64, that count as <see cref="Conflicts"/> until their elements have been compared.</summary>
+    public ImmutableList<string> Undecided { get; init; } = [];
+
+    /// <summary>The keys, in base64, that were undecided and have the same elements as in the backup.</summary>
+    public ImmutableHashSet<string> EqualCollections { get; init; } = [];
+
+    public long Collections { get; init; }
+
+    public long ExistingCollections { get; init; }
+
+    public long Damaged { get; init; }
+
     public RestoreTotals Add(RestoreChunkResponse chunk, int bytes) => new()
     {
         Keys = Keys + chunk.Keys,
@@ -28,6 +42,27 @@ internal sealed record RestoreTotals
         Locks = Locks + chunk.Locks,
         Existing = Existing + chunk.Existing,
         Conflicts = Conflicts + chunk.Conflicts,
-        ConflictingKey = ConflictingKey ?? chunk.ConflictingKey,
+        ConflictingKey = ConflictingKey ?? (chunk.Conflicts > (chunk.Undecided64?.Count ?? 0) ? chunk.ConflictingKey : null),
+        Undecided = Undecided.AddRange(chunk.Undecided64 ?? []),
+        Collections = Collections + chunk.Collections,
+        ExistingCollections = ExistingCollections + chunk.ExistingCollections,
+        Damaged = Damaged + chunk.Damaged,
     };
+
+    /// <summary>Turns the totals of a comparison into those of a restore that skips the existing keys.</summary>
+    public RestoreTotals WithoutExisting() =>
+        this with { Keys = Keys - Existing, Collections = Collections - ExistingCollections, ExistingCollections = 0 };
+
+    /// <summary>Settles the <see cref="Undecided"/> keys, of which the given ones are no conflicts.</summary>
+    public RestoreTotals Decided(ImmutableHashSet<string> equal)
+    {
+        var different = Undecided.Where(key => !equal.Contains(key)).Select(key => Encoding.UTF8.GetString(Convert.FromBase64String(key)));
+        return this with
+        {
+            Conflicts = Conflicts - equal.Count,
+            ConflictingKey = ConflictingKey ?? different.FirstOrDefault(),
+            Undecided = [],
+            EqualCollections = equal,
+        };
+    }
 }

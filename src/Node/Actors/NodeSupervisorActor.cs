@@ -139,7 +139,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicas, settler, _parts.RingChanges), "disks");
         var restores = new RestoreCoordinator(
             node, disk, peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
-            replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore, _parts.Transactions.InstallHeadAsync);
+            replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore, _parts.Transactions);
         var exportSource = new NodeExportSource(_parts, _path, streams, replicas, repair.Server);
         _parts.Backups.Attach(new RangeExport(exportSource) { Scheduler = _parts.Background }, restores);
         _ringSubscribers = [antiEntropy, changes, transfers];

@@ -18,6 +18,8 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
 
     private KvHttp Http => _cluster.Http;
 
+    private NodeParts Parts => _cluster[0].Running.Parts;
+
     [Fact]
     public async Task Restored_keys_should_be_superseded_with_or_without_a_context_and_then_purged()
     {
@@ -54,6 +56,64 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
 
         Assert.Equal(["a", "b", "42"], await ValuesAsync("again/same", "again/put", "again/strong/count"));
         Assert.Equal(etag, (await Http.GetAsync("/kv/again/same?r=all")).ETag);
+    }
+
+    [Fact]
+    public async Task Repeated_writes_should_undo_nothing_after_the_keys_have_forgotten_the_write_id()
+    {
+        const string Prefix = "again/strong/forgotten/";
+        await Http.PutAsync($"/kv/{Prefix}late", "old");
+        var id = await BeginAsync(Request(prefix: Prefix, overwrite: true));
+        await WriteAsync(id, Chunk(($"{Prefix}first", RecordOf("a"))));
+        var restore = (await Parts.Backups.Restores!.ReadAsync())! with { StartedAt = DateTimeOffset.UtcNow.AddMinutes(-10) };
+        var writer = new StrongKeyWriter(SendAsync, Parts.Transactions);
+        Put[] puts = [.. ((string[])["put", "deleted", "late", "late-missing"]).Select(name => new Put(Prefix + name, "backup"))];
+        await writer.WriteAsync(puts[..2], restore, Parts.Context.Ring!, CancellationToken.None);
+        await Http.PutAsync($"/kv/{Prefix}put", "client");
+        await Http.DeleteAsync($"/kv/{Prefix}deleted");
+        await Task.WhenAll(puts.Select(put => ForgetAsync(put.Key, restore.WriteId)));
+
+        await writer.WriteAsync(puts, restore, Parts.Context.Ring!, CancellationToken.None);
+
+        Assert.Equal(["client", "backup", "backup"], await ValuesAsync($"{Prefix}put", $"{Prefix}late", $"{Prefix}late-missing"));
+        Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync($"/kv/{Prefix}deleted")).Status);
+    }
+
+    [Fact]
+    public async Task Chunk_before_the_checkpoint_should_not_bring_back_a_purged_key()
+    {
+        var id = await BeginAsync(Request(prefix: "purged/", overwrite: true));
+        var chunk = Chunk(("purged/1", RecordOf("a")));
+        await WriteAsync(id, chunk);
+        await Http.PostAsync($"/cluster/restore:checkpoint?id={id}&position={Token.Of("purged/1"u8).Value + 1:x16}", "");
+        await Http.DeleteAsync("/kv/purged/1?w=all");
+        await Http.PostAsync("/cluster/compact", "");
+        await Eventually.HoldsAsync(
+            async () => !(await Http.GetAsync("/cluster/compact")).Json.GetProperty("isRunning").GetBoolean(), "the purge ends");
+
+        await WriteAsync(id, chunk, node: 1);
+
+        Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/purged/1?r=all")).Status);
+    }
+
+    [Fact]
+    public async Task Transaction_retry_should_succeed_only_if_no_restore_has_replaced_its_writes()
+    {
+        const string Prefix = "again/strong/retry/";
+        var replaced = await CommitAsync(new Put($"{Prefix}put", "new"));
+        var undeleted = await CommitAsync(new Delete($"{Prefix}deleted"));
+        var kept = await CommitAsync(new Put($"{Prefix}kept", "new"));
+        var request = Request(prefix: Prefix, overwrite: true);
+        var id = await BeginAsync(request);
+        await WriteAsync(id, Chunk(($"{Prefix}deleted", RecordOf("old"))));
+        var during = await CommitAsync(new Put($"{Prefix}during", "new"));
+        await WriteAsync(id, Chunk(($"{Prefix}put", RecordOf("old")), ($"{Prefix}during", RecordOf("old"))));
+        await Http.PostAsync($"/cluster/restore:finish?id={id}", BodyOf(request));
+
+        foreach (var retry in new[] { replaced, undeleted, during })
+            Assert.Equal(RequestTimeout.RestoredKeys, Assert.IsType<RequestTimeout>(await TransactAsync(retry)).Cause);
+        Assert.IsType<Transacted>(await TransactAsync(kept));
+        Assert.Equal(["old", "old", "old"], await ValuesAsync($"{Prefix}put", $"{Prefix}deleted", $"{Prefix}during"));
     }
 
     [Fact]
@@ -258,6 +318,35 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
         }
 
         Assert.Equal(1, (await WriteAsync(id, chunk)).Keys);
+    }
+
+    private Task<ClientReply> SendAsync(IProtocolMessage request) => Parts.Traffic.Router.AskAsync(request, TimeSpan.FromSeconds(30));
+
+    /// <summary>A key remembers few old writers, including those whose retried write it has rejected.</summary>
+    private async Task ForgetAsync(ReadOnlyMemory<byte> key, WriteId id)
+    {
+        for (var i = 1UL; i <= Register.RememberedLimit + 2; i++)
+        {
+            var retry = new WriteId(Guid.NewGuid(), id.Number + i, IsRetry: true);
+            await SendAsync(new Delete(key) { Condition = new WriteCondition(WriteConditionKind.ETagIs, "0"), WriteId = retry });
+        }
+
+        Assert.IsType<StaleWrite>(await SendAsync(new Put(key, "x"u8.ToArray()) { WriteId = id }));
+    }
+
+    private Task<ClientReply> TransactAsync(Transact request)
+    {
+        var reply = new TaskCompletionSource<ClientReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Parts.Transactions.Run(request, TimeSpan.FromSeconds(30), reply.SetResult);
+        return reply.Task;
+    }
+
+    /// <summary>Commits a transaction, and returns its retry.</summary>
+    private async Task<Transact> CommitAsync(ClientRequest write)
+    {
+        var request = new Transact([], [write]) { WriteId = new WriteIdSource().NextStamp().AsRetry() };
+        await Eventually.HoldsAsync(async () => await TransactAsync(request) is Transacted, "the transaction commits");
+        return request;
     }
 
     private async Task<long> BeginAsync(RestoreRequest request)

@@ -65,7 +65,10 @@ public sealed class RouteTableTests
 
     [Fact]
     public void Only_routes_that_a_backup_or_restore_repeats_should_be_audited_as_transfers() => Assert.Equal(
-        ["/cluster/backup:export", "/cluster/backup:changes", "/cluster/restore:compare", "/cluster/restore:chunk", "/cluster/restore:checkpoint"],
+        [
+            "/cluster/backup:export", "/cluster/backup:changes", "/cluster/restore:compare", "/cluster/restore:digest",
+            "/cluster/restore:chunk", "/cluster/restore:checkpoint",
+        ],
         RouteTable.All.Where(route => route.IsTransfer).Select(route => route.Pattern));
 
     [Theory]

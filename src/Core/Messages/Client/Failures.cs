@@ -58,8 +58,11 @@ public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFai
 /// <param name="Required">W or R for the data center with the most missing responses.</param>
 public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
 {
-    /// <summary>The one <see cref="Cause"/> for which every further retry fails in the same way.</summary>
+    /// <summary>A <see cref="Cause"/> for which every further retry fails in the same way.</summary>
     internal const string ExpiredWriteId = "The write ID is too old for the cluster to know the result.";
+
+    /// <summary>Like <see cref="ExpiredWriteId"/>, a <see cref="Cause"/> that further retries do not resolve.</summary>
+    internal const string RestoredKeys = "The transaction has committed, but a restore may have replaced its writes.";
 
     /// <summary>The requested consistency level.</summary>
     public Consistency Level { get; init; }
@@ -79,7 +82,9 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
             : Required == 0 ? "The outcome of the request is unknown."
             : Text($"{Acks} of {Required} required replicas{Level.In(DataCenter)} responded in time."))
         + " A write may have taken effect: "
-        + (Cause == ExpiredWriteId ? "read the keys instead of retrying." : "resend it with the same write ID, marked as a retry.");
+        + (Cause is ExpiredWriteId or RestoredKeys
+            ? "read the keys instead of retrying."
+            : "resend it with the same write ID, marked as a retry.");
 }
 
 /// <summary>The node is at its request limit. Nothing was written.</summary>

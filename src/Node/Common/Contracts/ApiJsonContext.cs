@@ -43,6 +43,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(RepairResponse))]
 [JsonSerializable(typeof(RestoreBody))]
 [JsonSerializable(typeof(RestoreChunkResponse))]
+[JsonSerializable(typeof(RestoreDigestResponse))]
 [JsonSerializable(typeof(RestoreResponse))]
 [JsonSerializable(typeof(PlanResponse))]
 [JsonSerializable(typeof(RingResponse))]

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace AkkaKv.Node;
 
 internal enum CollectionType
@@ -37,6 +39,10 @@ internal static class CollectionTypes
 
     /// <summary>Clients cannot store these content types. A forged head could read and change another collection's pages.</summary>
     public static bool IsReserved(string? contentType) => contentType.AsSpan().StartsWith(Prefix, StringComparison.Ordinal);
+
+    /// <summary>Like <see cref="IsReserved"/>, for a content type that has not been decoded.</summary>
+    public static bool IsReservedUtf8(ReadOnlySpan<byte> contentType) =>
+        contentType.Length >= Prefix.Length && Ascii.Equals(contentType[..Prefix.Length], Prefix);
 
     /// <summary>Null if the content type is not that of a collection in this form.</summary>
     public static CollectionType? Of(string? contentType, CollectionForm form) =>

@@ -71,6 +71,9 @@ internal sealed record RestoreResponse
     [Description("The lowest revision and fencing token that the cluster issues from now on.")]
     public long RevisionFloor { get; set; }
 
+    [Description("For check: the rules that the cluster has once the restore has begun. Earlier releases omit them.")]
+    public IReadOnlyList<RuleInfo>? Rules { get; set; }
+
     [Description("When a restore finishes: the backup's users that this request has added.")]
     public IReadOnlyList<string>? Users { get; set; }
 
@@ -98,4 +101,29 @@ internal sealed record RestoreChunkResponse
 
     [Description("One of those keys. Bytes that are not valid UTF-8 are replaced.")]
     public string? ConflictingKey { get; set; }
+
+    [Description("The conflicting keys, in base64, whose collections may have the same elements in different pages. Absent if none.")]
+    public IReadOnlyList<string>? Undecided64 { get; set; }
+
+    [Description("The number of Redis collections among the keys that were restored or compared.")]
+    public int Collections { get; set; }
+
+    [Description("The number of those collections whose keys already had a value.")]
+    public int ExistingCollections { get; set; }
+
+    [Description("The number of Redis collections that were skipped because the backup has no pages of their own.")]
+    public int Damaged { get; set; }
+}
+
+[Description("A step in computing the digest of a Redis collection's elements.")]
+internal sealed record RestoreDigestResponse
+{
+    [Description("The digest of consecutive entries, as 16 hexadecimal digits. The collection's is the sum of all steps, modulo 2^64.")]
+    public string Sum { get; set; } = "";
+
+    [Description("The position of the next step; 0 after the last.")]
+    public long Next { get; set; }
+
+    [Description("The key's version. If it differs between steps, the collection has changed.")]
+    public string Version { get; set; } = "";
 }

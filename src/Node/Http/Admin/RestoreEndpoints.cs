@@ -24,6 +24,9 @@ internal static class RestoreEndpoints
         Step("check", CheckAsync, "Check that a restore can begin, without changing anything", ApiContent.Json<RestoreBody>()),
         Step("compare", CompareAsync, "Compare backup entries with the cluster, without changing anything", ApiContent.Binary,
             () => [new("prefix64", "Compares only the keys with this prefix, in base64.")]) with { IsTransfer = true },
+        Step("digest", DigestAsync, "Compute part of the digest of a Redis collection, without changing anything", body: null,
+            () => [Required("key64", "The key, in base64."), Required("position", "0, or the last next.", ApiType.Integer)])
+            with { IsTransfer = true },
         Step("begin", BeginAsync, "Begin a restore, which replaces any unfinished one", ApiContent.Json<RestoreBody>()),
         Step("chunk", WriteAsync, "Store backup entries on their owners", ApiContent.Binary, () => [Id]) with { IsTransfer = true },
         Step("checkpoint", CheckpointAsync, "Save the progress of a restore", body: null,
@@ -54,7 +57,11 @@ internal static class RestoreEndpoints
     {
         var request = await ReadRequestAsync(http).ConfigureAwait(false);
         var repeated = await restores.CheckAsync(request, http.RequestAborted).ConfigureAwait(false);
-        return Describe(node, repeated) with { IsRepeat = repeated is not null };
+        return Describe(node, repeated) with
+        {
+            IsRepeat = repeated is not null,
+            Rules = [.. restores.RulesAfter(request).Select(Describe)],
+        };
     }
 
     private static Task<RestoreChunkResponse> CompareAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
@@ -63,6 +70,25 @@ internal static class RestoreEndpoints
         return Convert.TryFromBase64String(http.Request.Query["prefix64"].ToString(), prefix, out var length)
             ? HandleChunkAsync(http, read => restores.CompareAsync(prefix[..length], read, http.RequestAborted))
             : throw new BadHttpInput($"'prefix64' must be up to {KeyLimits.MaximumBytes} bytes in base64.");
+    }
+
+    private static async Task<RestoreDigestResponse> DigestAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var key = new byte[KeyLimits.MaximumBytes];
+        if (!Convert.TryFromBase64String(http.Request.Query["key64"].ToString(), key, out var length))
+            throw new BadHttpInput($"'key64' must be up to {KeyLimits.MaximumBytes} bytes in base64.");
+        if (!long.TryParse(http.Request.Query["position"], NumberStyles.None, CultureInfo.InvariantCulture, out var position))
+            throw new BadHttpInput("'position' must be 0, or the 'next' of the previous response.");
+        var reply = await node.Transactions
+            .CallAsync(engine => new CollectionRestore(engine).DigestAsync(key.AsMemory(0, length), position), http.RequestAborted)
+            .ConfigureAwait(false);
+        if (reply is not PartialDigest digest) throw RestoreException.Of("The collection cannot be read", (RequestFailure)reply);
+        return new RestoreDigestResponse
+        {
+            Sum = digest.Sum.ToString("x16", CultureInfo.InvariantCulture),
+            Next = digest.Next,
+            Version = Register.VersionOf(digest.Revision),
+        };
     }
 
     private static async Task<RestoreResponse> BeginAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
@@ -85,16 +111,7 @@ internal static class RestoreEndpoints
         byte[]? buffer = null;
         try
         {
-            var (chunk, existing) = await step(ReadAsync).ConfigureAwait(false);
-            return new RestoreChunkResponse
-            {
-                Keys = chunk.Rows.Count,
-                Expired = chunk.Expired,
-                Locks = chunk.Locks,
-                Existing = existing.Count,
-                Conflicts = existing.Count(key => key.IsConflict),
-                ConflictingKey = existing.FirstOrDefault(key => key.IsConflict) is { } one ? Encoding.UTF8.GetString(one.Key.Span) : null,
-            };
+            return Describe(await step(ReadAsync).ConfigureAwait(false));
         }
         catch (InvalidDataException e)
         {
@@ -191,6 +208,33 @@ internal static class RestoreEndpoints
         {
             throw new BadHttpInput($"The request does not describe a backup that this node can restore: {e.Message}");
         }
+    }
+
+    private static RuleInfo Describe(ConflictRule rule) => new()
+    {
+        Prefix = ApiJson.TextOf(rule.Prefix.AsSpan()),
+        Prefix64 = ApiJson.Base64Of(rule.Prefix.AsSpan()),
+        Policy = ConflictPolicies.NameOf(rule.Policy),
+    };
+
+    private static RestoreChunkResponse Describe(ChunkOutcome outcome)
+    {
+        var (chunk, existing) = outcome;
+        var conflicts = existing.Where(key => key.IsConflict).OrderBy(key => key.IsUndecided).ToList();
+        var undecided = conflicts.Where(key => key.IsUndecided).Select(key => Convert.ToBase64String(key.Key.Span)).ToList();
+        return new RestoreChunkResponse
+        {
+            Keys = chunk.Rows.Count,
+            Expired = chunk.Expired,
+            Locks = chunk.Locks,
+            Existing = existing.Count,
+            Conflicts = conflicts.Count,
+            ConflictingKey = conflicts is [var first, ..] ? Encoding.UTF8.GetString(first.Key.Span) : null,
+            Undecided64 = undecided.Count > 0 ? undecided : null,
+            Collections = chunk.Collections.Count,
+            ExistingCollections = chunk.Collections.Intersect(existing.Select(key => key.Row)).Count(),
+            Damaged = chunk.Damaged,
+        };
     }
 
     private static RestoreResponse Describe(NodeParts node, RestoreState? state)

@@ -47,6 +47,8 @@ internal sealed class CollectionAccess(TransactionEngine engine)
     public async Task<ClientReply> PresentAsync(ReadOnlyMemory<byte> key, Found head, TimeSpan timeout)
     {
         var stored = new StoredValue(head.Value, head.Versions[0].ContentType);
+        // Only transactions can load pages. A failure would fail every listing that includes the key.
+        if (IsOrdinary(key) && CollectionHead.IdOf(stored.Bytes, stored.ContentType) != Guid.Empty) return head;
         try
         {
             return With(head, CollectionElements.Present(new PageFinder(engine).Open(stored)!, Cluster.ValueBytesLimit));
@@ -59,14 +61,9 @@ internal sealed class CollectionAccess(TransactionEngine engine)
     }
 
     /// <summary>Returns <see cref="ExportedElements"/>, <see cref="NotFound"/> or a failure.</summary>
-    public Task<ClientReply> ExportAsync(ReadOnlyMemory<byte> key, ulong cursor, TimeSpan timeout) =>
-        RunAsync(key, isWrite: false, timeout, (view, pages) =>
-        {
-            if (view.Get(key) is not { } value) return new NotFound(default);
-            if (pages.Open(value) is not { } collection) return new UnfitValue(UnfitValueReason.Unknown);
-            var (elements, next) = CollectionElements.Read(collection, cursor, ExportBytes);
-            return new ExportedElements(collection.Type, elements, next, view.Read(key));
-        });
+    public Task<ClientReply> ExportAsync(ReadOnlyMemory<byte> key, ulong cursor, TimeSpan timeout) => IsOrdinary(key)
+        ? ExportOrdinaryAsync(key, cursor)
+        : RunAsync(key, isWrite: false, timeout, (view, pages) => Export(view.Read(key), pages, cursor));
 
     /// <summary>Stores a part. Returns <see cref="Written"/> or a failure.</summary>
     /// <remarks>A retry leaves a receipt. Otherwise, a delayed attempt of the first part could erase the parts that followed it.</remarks>
@@ -94,30 +91,41 @@ internal sealed class CollectionAccess(TransactionEngine engine)
         }
     }
 
-    /// <summary>Runs <see cref="RestoredHead.Install"/>. Returns null if it has succeeded.</summary>
-    public async Task<RequestFailure?> RestoreAsync(Put head, bool overwrite, TimeSpan timeout)
-    {
-        RequestFailure? refusal = null;
-        var transaction = new Transaction(view =>
-        {
-            refusal = RestoredHead.Install(view, head, overwrite);
-            return ValueTask.CompletedTask;
-        })
-        {
-            // All heads read the fence. Declaring it makes them share batches instead of competing for its lock after a conflict.
-            Writes = [TransactionKeys.RestoreFence, head.Key],
-        };
-        return await engine.RunAsync(transaction, timeout).ConfigureAwait(false) ?? refusal;
-    }
-
     /// <summary>Distinct for each write ID, and from the receipt of a client's transaction, which has another format.</summary>
     private static byte[] ReceiptKeyOf(WriteId id) =>
         TransactionKeys.Receipt(new Guid(XxHash128.Hash(id.StoredForm.Source.ToByteArray(), seed: unchecked((long)id.Number))));
+
+    private static ClientReply Export(KeyRead head, PageFinder pages, ulong cursor)
+    {
+        if (head.Value is null) return new NotFound(default);
+        if (pages.Open(head.Value) is not { } collection) return new UnfitValue(UnfitValueReason.Unknown);
+        var (elements, next) = CollectionElements.Read(collection, cursor, ExportBytes);
+        return new ExportedElements(collection.Type, elements, next, head);
+    }
 
     private static CollectionType? TypeOf(VersionedValue version) => CollectionTypes.Of(version.ContentType, CollectionForm.Head);
 
     private static Found With(Found row, StoredValue value) =>
         row with { Versions = [row.Versions[0] with { Value = value.Bytes, ContentType = value.ContentType }] };
+
+    private bool IsOrdinary(ReadOnlyMemory<byte> key) => Cluster.Ring?.Conflicts.IsStrong(key.Span) == false;
+
+    /// <summary>Earlier releases let the key of a small collection become ordinary. Its head holds all of its elements.</summary>
+    private async Task<ClientReply> ExportOrdinaryAsync(ReadOnlyMemory<byte> key, ulong cursor)
+    {
+        var reply = await Cluster.SendAsync(new Get(key) { ReturnsHead = true }).ConfigureAwait(false);
+        if (reply is not Found found) return reply;
+        if (!IsHead(found)) return new UnfitValue(UnfitValueReason.Unknown);
+        var head = new KeyRead(0) { Value = new StoredValue(found.Value, found.Versions[0].ContentType) };
+        try
+        {
+            return Export(head, new PageFinder(engine), cursor);
+        }
+        catch (CollectionException e)
+        {
+            return new BadRequest(e.Message);
+        }
+    }
 
     private ClientReply Present(ReadOnlyMemory<byte> key, Found earlier, TransactionView view, PageFinder pages)
     {

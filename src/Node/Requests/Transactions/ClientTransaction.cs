@@ -20,6 +20,9 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
     /// <summary>The response of the last run.</summary>
     public ClientReply? Reply { get; private set; }
 
+    /// <summary>Set if the last run found its receipt but not all of its writes, in a cluster that has had a restore.</summary>
+    public ReplacedWrites? Replaced { get; private set; }
+
     /// <summary>Rejects a write ID whose receipt may have expired, or has been replaced by that of a later stamp.</summary>
     public static RequestFailure? ValidateAge(WriteId id, long now, ulong lastStamp = 0) =>
         lastStamp <= id.Number && now - new HybridTimestamp(id.Number).UnixMilliseconds <= WindowMilliseconds ? null
@@ -42,6 +45,7 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
 
     public ValueTask RunAsync(TransactionView view)
     {
+        Replaced = null;
         Reply = !request.IsReadOnly && engine.Environment.Cluster.ClockFault is { } fault ? fault
             : _receiptKey is null ? Evaluate(view)
             : EvaluateOnce(view, _receiptKey, request.WriteId!.Value);
@@ -63,8 +67,9 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
     private ClientReply EvaluateOnce(TransactionView view, byte[] receiptKey, WriteId id)
     {
         // Unlike Get, Read repeats the run if the receipt was not loaded, so the age below is checked after the receipt was read.
-        var last = view.Read(receiptKey).Value is { } stored ? Wire.Receipt.Parser.ParseFrom(stored.Bytes.Span) : null;
-        if (last?.Stamp == id.Number) return last.RequestHash == Hash() ? ReplyOf(last) : Reused();
+        var read = view.Read(receiptKey);
+        var last = read.Value is { } stored ? Wire.Receipt.Parser.ParseFrom(stored.Bytes.Span) : null;
+        if (last?.Stamp == id.Number) return last.RequestHash == Hash() ? Replay(view, last, read) : Reused();
         if (ValidateAge(id, view.Now, last?.Stamp ?? 0) is { } stale) return stale;
 
         // A retry leaves a receipt even if it changes nothing, because an earlier attempt must not succeed later.
@@ -75,6 +80,18 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         else receipt.Failure = FailureCodec.ToWire((RequestFailure)reply);
         view.Set(receiptKey, new StoredValue(receipt.ToByteArray(), "", ReceiptExpiryOf(id, view.Now)));
         return reply is Transacted ? reply : ReplyOf(receipt);
+    }
+
+    private ClientReply Replay(TransactionView view, Wire.Receipt receipt, KeyRead read)
+    {
+        var reply = ReplyOf(receipt);
+        var ring = engine.Environment.Cluster.Ring!.Document;
+        if (reply is not Transacted result || !ring.Features.Contains(NodeFeature.Restore)) return reply;
+        var keys = ReplacedWrites.FindKeys(request, result, view);
+        if (keys.Count == 0) return reply;
+        var committedAt = DateTimeOffset.FromUnixTimeMilliseconds(read.Value!.ExpiresAt!.Value - (2 * WindowMilliseconds));
+        Replaced = new ReplacedWrites(keys, committedAt, IsBelowRevisionFloor: read.Revision <= (ulong)ring.RevisionFloor);
+        return reply;
     }
 
     private static ClientReply ReplyOf(Wire.Receipt receipt)

@@ -26,7 +26,12 @@ internal sealed class TransactHandler(TransactionEngine engine)
             var running = request is { ReservesFor.Ticks: > 0, IsReadOnly: true }
                 ? _reservations.ReserveAsync(request, body, timeout)
                 : _reservations.TryContinue(request.Reservation, body) ?? engine.RunAsync(body.ToTransaction(), timeout);
-            return await running.ConfigureAwait(false) ?? body.Reply!;
+            if (await running.ConfigureAwait(false) is { } failure) return failure;
+
+            // The restore may or may not have kept the transaction's effects, so neither success nor running it again would be safe.
+            if (body.Replaced is { } replaced && await engine.Environment.MayRestoreHaveUndoneAsync(replaced).ConfigureAwait(false))
+                return new RequestTimeout(0, 0) { Cause = RequestTimeout.RestoredKeys };
+            return body.Reply!;
         }
         finally
         {

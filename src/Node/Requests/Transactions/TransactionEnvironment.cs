@@ -15,6 +15,9 @@ internal sealed record TransactionEnvironment(
 
     public CollectionLimits Collections { get; init; } = new();
 
+    /// <summary>Tells whether a restore may have replaced a transaction's writes. Completes on the event loop.</summary>
+    public Func<ReplacedWrites, Task<bool>> MayRestoreHaveUndoneAsync { get; init; } = _ => Task.FromResult(false);
+
     /// <summary>Receives an unexpected exception of background work.</summary>
     public required Action<Exception> Report { get; init; }
 

@@ -3,12 +3,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Runs the node's transactions on the router's event loop. They outlive actor system restarts.</summary>
-internal sealed class TransactionsHandle
+internal sealed class TransactionsHandle : IRestoreTransactions
 {
     private const long ReadBytesInFlight = 32 * 1024 * 1024;
     private const int SweepMilliseconds = 1_000;
-
-    private static readonly TimeSpan RestoreTimeout = TimeSpan.FromSeconds(10);
 
     private readonly NodeParts _node;
     private readonly TransactHandler _handler;
@@ -23,12 +21,16 @@ internal sealed class TransactionsHandle
             Meters = node.Context.Meters,
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             Report = e => Report(e),
+            MayRestoreHaveUndoneAsync = MayRestoreHaveUndoneAsync,
         });
         _handler = new TransactHandler(Engine);
     }
 
     /// <summary>Must be used on <see cref="Loop"/>.</summary>
     public TransactionEngine Engine { get; }
+
+    /// <inheritdoc/>
+    public bool IsSupported => Engine.IsSupported;
 
     public EventLoop Loop => Engine.Environment.Cluster.Loop;
 
@@ -66,9 +68,13 @@ internal sealed class TransactionsHandle
     public Task<T> SnapshotAsync<T>(Func<BackupSnapshots, Task<T>> step, CancellationToken cancellation) =>
         CallAsync(engine => step(new(engine.Environment, engine.Steps)), cancellation);
 
-    /// <inheritdoc cref="InstallHead"/>
+    /// <inheritdoc/>
+    public Task<RequestFailure?> StorePagesAsync(IReadOnlyList<Put> pages, CancellationToken cancellation) =>
+        CallAsync(engine => new CollectionRestore(engine).StorePagesAsync(pages), cancellation);
+
+    /// <inheritdoc/>
     public Task<RequestFailure?> InstallHeadAsync(Put head, bool overwrite, CancellationToken cancellation) =>
-        CallAsync(engine => new CollectionAccess(engine).RestoreAsync(head, overwrite, RestoreTimeout), cancellation);
+        CallAsync(engine => new CollectionRestore(engine).InstallHeadAsync(head, overwrite), cancellation);
 
     /// <summary>Runs a function on <see cref="Loop"/>, and completes on the thread pool.</summary>
     public Task<T> CallAsync<T>(Func<TransactionEngine, Task<T>> function, CancellationToken cancellation)
@@ -99,6 +105,14 @@ internal sealed class TransactionsHandle
         {
             await Loop.Resume();
         }
+    }
+
+    private async Task<bool> MayRestoreHaveUndoneAsync(ReplacedWrites writes)
+    {
+        if (_node.Backups.Restores is not { } restores) return true;
+        var latest = await restores.ReadOrRecallAsync().ConfigureAwait(false);
+        await Loop.Resume();
+        return latest?.MayHaveUndone(writes) == true;
     }
 
     private bool IsFirstReachableMember() => _node.Context.Ring is { } ring && !ring.Members.Select(member => member.ReplicaId)

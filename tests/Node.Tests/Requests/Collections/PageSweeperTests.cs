@@ -8,7 +8,7 @@ public sealed class PageSweeperTests(SmallPageCluster cluster)
     private NodeParts Parts => cluster.Cluster[0].Running.Parts;
 
     [Fact]
-    public async Task Delayed_requests_of_a_restore_should_not_install_a_head_whose_pages_were_swept()
+    public async Task Delayed_requests_of_a_restore_should_store_nothing_after_their_collection_was_swept()
     {
         var (key, id) = ("redis/0/restored-late"u8.ToArray(), CollectionHead.DeriveId(Guid.NewGuid(), restore: 7));
         var anchor = new Put(CollectionKeys.Anchor(id), key) { IsFromNode = true, ContentType = RestoredHead.PendingAnchorType };
@@ -16,6 +16,11 @@ public sealed class PageSweeperTests(SmallPageCluster cluster)
         Assert.Null(await Parts.Transactions.CallAsync(_ => Parts.Transactions.EnableAsync(), CancellationToken.None));
         Assert.Contains("have not been restored", await InstallAsync(head), StringComparison.Ordinal);
         Assert.IsType<Written>(await SendAsync(anchor));
+        var page = new Put(CollectionKeys.Page(id, 1), TreePage.Of(height: 0).Bytes);
+        var orphan = new Put(CollectionKeys.Page(CollectionHead.DeriveId(Guid.NewGuid(), restore: 7), 1), page.Value);
+        Assert.Null(await Parts.Transactions.StorePagesAsync([page, orphan], CancellationToken.None));
+        Assert.IsType<Found>(await SendAsync(new Get(page.Key) { IsFromNode = true }));
+        Assert.IsType<NotFound>(await SendAsync(new Get(orphan.Key) { IsFromNode = true }));
 
         var sweeper = new PageSweeper(Parts.Transactions.Engine, hasRestoreEnded: _ => true) { IntervalMilliseconds = 0 };
         await Eventually.HoldsAsync(async () =>
@@ -27,6 +32,8 @@ public sealed class PageSweeperTests(SmallPageCluster cluster)
 
         Assert.Equal("The restore has already ended.", await InstallAsync(head));
         Assert.IsType<NotFound>(await SendAsync(new Get(key)));
+        Assert.Equal("The restore has already ended.", (await Parts.Transactions.StorePagesAsync([page], CancellationToken.None))?.Message);
+        Assert.IsType<NotFound>(await SendAsync(new Get(page.Key) { IsFromNode = true }));
     }
 
     private async Task<string?> InstallAsync(Put head) =>

@@ -11,27 +11,19 @@ internal interface IRestoreSender
     Task SendAsync(ReplicaId owner, RestoreLoad load, IReadOnlyList<ReplicaRows> frames, CancellationToken cancellation);
 }
 
-/// <summary>Runs <see cref="RestoredHead.Install"/> in a transaction. Returns null if it has succeeded.</summary>
-internal delegate Task<RequestFailure?> InstallHead(Put head, bool overwrite, CancellationToken cancellation);
-
 /// <summary>Writes a chunk of a restore to the cluster. Thread-safe.</summary>
 /// <remarks>
 /// Bulk loads leave no hints, so every owner must store its rows. A chunk is not atomic, but writing it again is harmless: owners skip the
-/// keys that they have restored already, strong keys recognize the restore's write ID, and a head that has pages is written once.
+/// keys that they have restored already, and so does the <see cref="StrongKeyWriter"/>.
 /// </remarks>
 /// <param name="sender">Reaches the owners.</param>
 /// <param name="purges">This node's purge numbers.</param>
-/// <param name="ask">Sends a client request to this node's router.</param>
-/// <param name="installHead">Writes the head of a collection that has pages.</param>
+/// <param name="strongWriter">Writes the strong keys.</param>
 /// <param name="shape">The Merkle tree leaves, by which nodes refer to a partition.</param>
-internal sealed class ChunkWriter(
-    IRestoreSender sender, PurgeTable purges, Func<IProtocolMessage, Task<ClientReply>> ask, InstallHead installHead, LeafShape shape)
+internal sealed class ChunkWriter(IRestoreSender sender, PurgeTable purges, StrongKeyWriter strongWriter, LeafShape shape)
 {
     /// <summary>A chunk spans many partitions only if each has few rows, whose load mostly waits for syncs.</summary>
     private const int ConcurrentPartitions = 4;
-
-    /// <summary>Enough writes to share their syncs, but well below the lowest limit of admission control.</summary>
-    private const int ConcurrentStrongWrites = 64;
 
     /// <summary>Ten times the clock offset that nodes tolerate.</summary>
     private const long ClockMarginMilliseconds = 10_000;
@@ -67,21 +59,30 @@ internal sealed class ChunkWriter(
         }
     }
 
+    /// <summary>The current purge number of each partition that the chunk loads.</summary>
+    public Dictionary<int, ulong> PurgeNumbersOf(RestoreChunk chunk, Ring ring) =>
+        chunk.Partitions.ToDictionary(part => part.Partition, part => purges.Of(ring.RangeOf(part.Partition)).Number);
+
     /// <summary>Completes once all keys of the chunk are durable.</summary>
+    /// <param name="chunk">The rows.</param>
+    /// <param name="restore">The restore.</param>
+    /// <param name="ring">The ring.</param>
+    /// <param name="purgeNumbers">The result of <see cref="PurgeNumbersOf"/>. Owners reject the rows after any later purge.</param>
+    /// <param name="cancellation">Cancels the writes.</param>
     /// <exception cref="RestoreException">Some keys may not be stored.</exception>
-    public async Task WriteAsync(RestoreChunk chunk, RestoreState restore, Ring ring, CancellationToken cancellation)
+    public async Task WriteAsync(
+        RestoreChunk chunk, RestoreState restore, Ring ring, Dictionary<int, ulong> purgeNumbers, CancellationToken cancellation)
     {
         await Parallel.ForEachAsync(
             chunk.Partitions,
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentPartitions, CancellationToken = cancellation },
-            (part, token) => new ValueTask(LoadAsync(part.Partition, part.Rows, restore, ring, token))).ConfigureAwait(false);
-        await Parallel.ForEachAsync(
-            chunk.StrongWrites,
-            new ParallelOptions { MaxDegreeOfParallelism = ConcurrentStrongWrites, CancellationToken = cancellation },
-            (put, token) => PutAsync(put, restore, token)).ConfigureAwait(false);
+            (part, token) => new ValueTask(LoadAsync(part.Partition, part.Rows, restore, ring, purgeNumbers[part.Partition], token)))
+            .ConfigureAwait(false);
+        await strongWriter.WriteAsync(chunk.StrongWrites, restore, ring, cancellation).ConfigureAwait(false);
     }
 
-    private Task LoadAsync(int partition, List<ReplicaRow> rows, RestoreState restore, Ring ring, CancellationToken cancellation)
+    private Task LoadAsync(
+        int partition, List<ReplicaRow> rows, RestoreState restore, Ring ring, ulong purgeNumber, CancellationToken cancellation)
     {
         var (tokens, leaves) = (ring.RangeOf(partition), shape.RangeOf(partition, ring.Document.Partitions.Length));
         var load = new RestoreLoad(restore.Id, new(shape.RepairRangeOf(leaves))
@@ -90,7 +91,7 @@ internal sealed class ChunkWriter(
             Until = RowKey.EndOf(RowKey.TokenOf(rows[^1].RowKey.Span)),
             FenceEpoch = ring.Epoch,
             // A delayed load must not bring back a key that was restored, deleted and purged in the meantime.
-            PurgeNumber = purges.Of(tokens).Number,
+            PurgeNumber = purgeNumber,
         })
         {
             KeepsValues = !restore.Overwrite,
@@ -110,25 +111,6 @@ internal sealed class ChunkWriter(
                 throw RestoreException.Unavailable($"{ring.NameOf(owner)} did not store partition {partition}: {e.Refusal.Detail}.");
             }
         }
-    }
-
-    private async ValueTask PutAsync(Put put, RestoreState restore, CancellationToken cancellation)
-    {
-        put = RestoredCollections.WithNewId(put, restore.Id);
-        if (CollectionHead.IdOf(put.Value, put.ContentType) != Guid.Empty)
-        {
-            if (await installHead(put, restore.Overwrite, cancellation).ConfigureAwait(false) is { } refusal)
-                throw RestoreException.Of("A Redis collection was not restored", refusal);
-            return;
-        }
-
-        // The condition fails if the key is already restored, or if a client has written it since it was compared with the backup.
-        if (!restore.Overwrite || CollectionKeys.Contains(put.Key.Span))
-            put = put with { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) };
-        var reply = await ask(put with { WriteId = restore.WriteId }).ConfigureAwait(false);
-        // The key has seen later write IDs, and no longer knows whether it has seen this one. The router then assigns a new ID.
-        if (reply is StaleWrite) reply = await ask(put).ConfigureAwait(false);
-        if (reply is RequestFailure failure and not PreconditionFailed) throw RestoreException.Of("A strong key was not restored", failure);
     }
 
     /// <summary>If the source cluster's clock was ahead, its timestamp would hide a client's concurrent write.</summary>

@@ -10,6 +10,9 @@ namespace AkkaKv.Node;
 internal sealed record ExistingKey(ReplicaRow Row, bool IsConflict)
 {
     public ReadOnlyMemory<byte> Key => RowKey.KeyOf(Row.RowKey);
+
+    /// <summary>True for a conflict between collections that may have the same elements in different pages.</summary>
+    public bool IsUndecided { get; init; }
 }
 
 /// <summary>Finds the keys of a chunk that the cluster already has. Thread-safe.</summary>
@@ -44,14 +47,28 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
             var read = new Get(RowKey.KeyOf(row.RowKey)) { R = Consistency.All, IsStrict = true, ReturnsHead = true };
             var reply = await ask(read).ConfigureAwait(false);
             if (reply is RequestFailure failure) throw RestoreException.Of("A key cannot be compared with the backup", failure);
-            if (reply is Found current) found.Add(new ExistingKey(row, IsConflict: !IsRestored(current.Versions, row, ring)));
+            if (reply is Found current) found.Add(Compare(current.Versions, row, ring));
         }
     }
 
-    /// <summary>True if a read has returned what it would return after the row has been restored.</summary>
-    private static bool IsRestored(ImmutableArray<VersionedValue> current, ReplicaRow row, Ring ring)
+    private static ExistingKey Compare(ImmutableArray<VersionedValue> current, ReplicaRow row, Ring ring)
     {
         var backup = RecordCodec.Decode(row.Record).Resolve(ring.Conflicts.Of(RowKey.KeyOf(row.RowKey).Span)).Versions;
+        if (IsRestored(current, backup)) return new ExistingKey(row, IsConflict: false);
+        var conflict = new ExistingKey(row, IsConflict: true);
+        if (current is not [var live] || backup is not [var original]) return conflict;
+        if (live.ExpiresAtUnixMilliseconds != original.ExpiresAtUnixMilliseconds) return conflict;
+
+        var left = CollectionDigest.Start(live.Value, live.ContentType);
+        var right = CollectionDigest.Start(original.Value, original.ContentType);
+        if (left is null || right is null || !left.HasShapeOf(right)) return conflict;
+        var hasPages = left.Id != Guid.Empty || right.Id != Guid.Empty;
+        return hasPages ? conflict with { IsUndecided = true } : conflict with { IsConflict = left.Sum != right.Sum };
+    }
+
+    /// <summary>True if a read has returned what it would return after the backup's versions have been restored.</summary>
+    private static bool IsRestored(ImmutableArray<VersionedValue> current, ImmutableArray<Sibling> backup)
+    {
         // A read hides siblings that have expired. Only the timestamp distinguishes the remaining version from a client's write that has
         // resolved the siblings to the same value.
         var hasAll = current.Length == backup.Length;

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>This node's copy of the cluster's <see cref="RestoreState"/>, for the findings and the metrics. Thread-safe.</summary>
 internal sealed class LastRestore
 {
-    /// <summary>Lets the pages in flight arrive before the sweep looks for them. A later page only wastes space.</summary>
+    /// <summary>Nodes of earlier releases store pages without checking the fence, so their pages get time to arrive.</summary>
     private const long DrainMilliseconds = 15_000;
 
     private readonly Lock _gate = new();
@@ -22,8 +22,11 @@ internal sealed class LastRestore
         _reader = new ReservedKeyReader(node, send, RestoreState.Key, TimeSpan.Zero, value => Note(RestoreState.Decode(value.Span)));
     }
 
+    /// <summary>The state as of the last read; null if there has been no restore.</summary>
+    public RestoreState? Latest => Volatile.Read(ref _latest);
+
     /// <summary>The oldest restore that is running or was interrupted, as of the last read; null if there is none.</summary>
-    public RestoreState? Unfinished => Volatile.Read(ref _latest) is { Unfinished: [var oldest, ..] } ? oldest : null;
+    public RestoreState? Unfinished => Latest is { Unfinished: [var oldest, ..] } ? oldest : null;
 
     /// <summary>True shortly after a restore is known to have finished, or to have been aborted or replaced.</summary>
     public bool HasEnded(uint id)

@@ -21,6 +21,16 @@ internal sealed class RestoreChunk
     /// <summary>The values of strong keys, which the owners must agree on like any other write.</summary>
     public List<Put> StrongWrites { get; } = [];
 
+    /// <summary>The <see cref="Rows"/> that hold a Redis collection.</summary>
+    public List<ReplicaRow> Collections { get; } = [];
+
+    /// <summary>An ordinary key whose row is the head of a collection with pages; null if there is none.</summary>
+    /// <remarks>The chunk must then not be written, because a bulk load would keep the ID under which the cluster may have pages.</remarks>
+    public ReadOnlyMemory<byte>? OrdinaryPagedKey { get; private set; }
+
+    /// <summary>The number of collections that are skipped because the backup has no pages of their own.</summary>
+    public int Damaged { get; private set; }
+
     /// <summary>The number of keys that are skipped because all of their values have expired.</summary>
     public int Expired { get; private set; }
 
@@ -57,7 +67,7 @@ internal sealed class RestoreChunk
     /// <summary>The chunk without some of its <see cref="Rows"/>.</summary>
     public RestoreChunk Without(IEnumerable<ReplicaRow> rows, Ring ring, long now)
     {
-        var rest = new RestoreChunk { Expired = Expired, Locks = Locks };
+        var rest = new RestoreChunk { Expired = Expired, Locks = Locks, Damaged = Damaged };
         rest.StrongWrites.AddRange(StrongWrites.Where(put => CollectionKeys.Contains(put.Key.Span)));
         foreach (var row in Rows.Except(rows)) rest.Add(row, ring, now);
         return rest;
@@ -76,7 +86,8 @@ internal sealed class RestoreChunk
     {
         var (key, record) = (RowKey.KeyOf(row.RowKey), row.Record);
         var buffer = default(PlainRecord.EntryBuffer);
-        if (!ring.Conflicts.IsStrong(key.Span) && PlainRecord.TryRead(record.Span, buffer, out var plain))
+        if (!ring.Conflicts.IsStrong(key.Span) && PlainRecord.TryRead(record.Span, buffer, out var plain)
+            && !CollectionTypes.IsReservedUtf8(plain.ContentType))
         {
             if (plain.IsTombstone || plain.ExpiresAtUnixMilliseconds <= now) Expired++;
             else AddRow(row, ring);
@@ -86,9 +97,30 @@ internal sealed class RestoreChunk
         var decoded = RecordCodec.Decode(record);
         if (RegisterCodec.IsRegister(record) && RegisterCodec.Decode(record).Register.Lease is not null) Locks++;
         else if (decoded.IsGone(expiredBy: now)) Expired++;
-        else if (ring.Conflicts.IsStrong(key.Span) && decoded.Versions is [var only]) AddStrong(row, PutOf(key, only, now));
+        else if (decoded.Versions.Any(RestoredCollections.HasForeignPages)) AddWithoutForeignHeads(row, decoded, ring, now);
+        else AddValue(row, decoded, ring, now);
+    }
+
+    private void AddWithoutForeignHeads(ReplicaRow row, Record record, Ring ring, long now)
+    {
+        Damaged++;
+        var others = record.Versions.Where(version => !RestoredCollections.HasForeignPages(version)).ToList();
+        if (others.Count > 0) Add(row with { Record = RecordCodec.Encode(new Record(record.Vector, others)) }, ring, now);
+    }
+
+    private void AddValue(ReplicaRow row, Record record, Ring ring, long now)
+    {
+        var key = RowKey.KeyOf(row.RowKey);
+        if (record.Versions.Any(version => CollectionTypes.IsReserved(version.ContentType))) Collections.Add(row);
+        if (ring.Conflicts.IsStrong(key.Span) && record.Versions is [var only])
+        {
+            AddStrong(row, PutOf(key, only, now));
+            return;
+        }
+
+        if (record.Versions.Any(RestoredCollections.HasPages)) OrdinaryPagedKey = key;
         // A strong key with siblings inherits them from an ordinary record, as it did when it became strong.
-        else AddRow(row, ring);
+        AddRow(row, ring);
     }
 
     private void AddRow(ReplicaRow row, Ring ring)

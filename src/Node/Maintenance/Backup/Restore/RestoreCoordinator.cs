@@ -41,10 +41,11 @@ internal sealed class RestoreCoordinator
 
     public RestoreCoordinator(
         NodeContext node, NodeDisk disk, PeerTable peers, SendToRouter router, RingChanges changes, IRestoreSender sender,
-        SendToReplica send, MemberReports reports, LastRestore last, InstallHead installHead)
+        SendToReplica send, MemberReports reports, LastRestore last, IRestoreTransactions transactions)
     {
         (_node, _peers, _router, _changes, _reports) = (node, peers, router, changes, reports);
-        _writer = new ChunkWriter(sender, disk.Directory.Purges, AskAsync, installHead, new LeafShape(node.Settings.Repair.LeafBits));
+        var strongWriter = new StrongKeyWriter(AskAsync, transactions);
+        _writer = new ChunkWriter(sender, disk.Directory.Purges, strongWriter, new LeafShape(node.Settings.Repair.LeafBits));
         _existing = new ExistingKeys(send, AskAsync);
         _last = last;
     }
@@ -56,6 +57,22 @@ internal sealed class RestoreCoordinator
 
     /// <summary>Returns the latest restore; null if there has been none.</summary>
     public async Task<RestoreState?> ReadAsync() => (await ReadStateAsync().ConfigureAwait(false)).State;
+
+    /// <summary>Like <see cref="ReadAsync"/>, but falls back on this node's copy. No restore can proceed in that case.</summary>
+    public async Task<RestoreState?> ReadOrRecallAsync()
+    {
+        try
+        {
+            return await ReadAsync().ConfigureAwait(false);
+        }
+        catch (RestoreException)
+        {
+            return _last.Latest;
+        }
+    }
+
+    /// <summary>The rules that the cluster would have if the restore began now.</summary>
+    public IEnumerable<ConflictRule> RulesAfter(RestoreRequest request) => RingFor(request)(_node.Ring!.Document)!.ConflictRules;
 
     /// <summary>Checks that a restore can begin, and returns the unfinished restore that it would repeat, if any.</summary>
     public async Task<RestoreState?> CheckAsync(RestoreRequest request, CancellationToken cancellation)
@@ -134,6 +151,14 @@ internal sealed class RestoreCoordinator
             var (ring, now) = (RingWithRules(id), Now);
             var chunk = RestoreChunk.Parse(entries, ring, state.Prefix, now);
             await PrepareForCollectionsAsync(chunk, state, ring, cancellation).ConfigureAwait(false);
+
+            // A key that was restored, deleted and purged no longer shows that it was restored, so rows before the checkpoint are dropped.
+            // Read the purge numbers before the checkpoint: a purge that follows a later checkpoint then makes the owners reject the rows.
+            var purgeNumbers = _writer.PurgeNumbersOf(chunk, ring);
+            state = await RequireRunningAsync(id).ConfigureAwait(false);
+            var stored = chunk.Rows.TakeWhile(row => RowKey.TokenOf(row.RowKey.Span).Value < state.Position).ToList();
+            if (stored.Count > 0) chunk = chunk.Without(stored, ring, now);
+
             var existing = state.Overwrite ? [] : await _existing.FindAsync(chunk, ring, state.Prefix, cancellation).ConfigureAwait(false);
             if (state.SkipExisting)
             {
@@ -145,8 +170,10 @@ internal sealed class RestoreCoordinator
                     $"The key '{Encoding.UTF8.GetString(conflict.Key.Span)}' has a value that is not from the backup.");
             }
 
+            if (chunk.OrdinaryPagedKey is { } ordinary) throw NeedsStrongKey(ordinary);
+
             // Keys that already have the backup's value are written again, because some of their owners may lack it.
-            await _writer.WriteAsync(chunk, state, ring, cancellation).ConfigureAwait(false);
+            await _writer.WriteAsync(chunk, state, ring, purgeNumbers, cancellation).ConfigureAwait(false);
             return new ChunkOutcome(chunk, existing);
         });
 
@@ -165,7 +192,7 @@ internal sealed class RestoreCoordinator
         if (state.HasEnded) return state;
         RingWithRules(id);
         await restoreUsers().ConfigureAwait(false);
-        state = NotAborted(await SaveAsync(state with { HasEnded = true }).ConfigureAwait(false));
+        state = NotAborted(await SaveAsync(state with { HasEnded = true, EndedAt = _node.Time.GetUtcNow() }).ConfigureAwait(false));
         _node.Events.Add("restore-ended", $"Restore of backup {state.BackupId} finished");
         return state;
     }
@@ -175,7 +202,7 @@ internal sealed class RestoreCoordinator
     {
         var state = await ReadAsync().ConfigureAwait(false);
         if (state is not { Unfinished.Count: > 0 }) return state;
-        state = await SaveAsync(state.Aborted()).ConfigureAwait(false);
+        state = await SaveAsync(state.Aborted(_node.Time.GetUtcNow())).ConfigureAwait(false);
         _node.Events.Add("restore-aborted", $"Restore of backup {state.BackupId} was aborted");
         return state;
     }
@@ -228,6 +255,10 @@ internal sealed class RestoreCoordinator
         }
     }
 
+    private static RestoreException NeedsStrongKey(ReadOnlyMemory<byte> key) => RestoreException.Refused(
+        $"The Redis collection {TransactionEvaluator.Describe(key)} needs a strong key, but its key is ordinary in this cluster. "
+        + "Make its prefix strong, and restore the backup again.");
+
     private static RestoreException ReplacedBy(RestoreState later) => RestoreException.Refused(
         $"A restore of backup {later.BackupId} has replaced this one. When it ends, 'akkakv status' shows whether keys are still missing.");
 
@@ -264,7 +295,7 @@ internal sealed class RestoreCoordinator
         var (stored, context) = await ReadStateAsync().ConfigureAwait(false);
         if (stored?.Id > state.Id) throw ReplacedBy(stored);
         if (stored?.Order.CompareTo(state.Order) >= 0) return stored;
-        if (stored?.Id < state.Id) state = state with { Interrupted = stored.UnfinishedOutside(state.Prefix) };
+        if (stored?.Id < state.Id) state = state.After(stored);
         var put = new Put(RestoreState.Key, state.Encode())
         {
             IsFromNode = true,

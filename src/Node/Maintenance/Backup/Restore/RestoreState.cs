@@ -10,6 +10,9 @@ internal sealed record RestoreState
     /// <summary>No restore begins if it would leave more than this many unfinished.</summary>
     public const int InterruptedLimit = 32;
 
+    /// <summary>The largest offset between two nodes' clocks at which both accept transactions.</summary>
+    private static readonly TimeSpan ClockOffset = TimeSpan.FromSeconds(2);
+
     public static ReadOnlyMemory<byte> Key { get; } = "\0akkakv/restore"u8.ToArray();
 
     /// <summary>The epoch of the ring with which the restore began. No two restores of a cluster share one.</summary>
@@ -44,6 +47,14 @@ internal sealed record RestoreState
 
     public bool IsAborted { get; init; }
 
+    /// <summary>Null if the restore has not ended, or if an earlier release has ended it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>When the last of the other restores stopped writing, whatever its prefix; null if none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? OthersEndedAt { get; init; }
+
     /// <summary>Earlier unfinished restores with keys outside this one's prefix, oldest first; null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RestoreState[]? Interrupted { get; init; }
@@ -71,7 +82,24 @@ internal sealed record RestoreState
         Unfinished.Where(restore => !restore.Prefix.AsSpan().StartsWith(prefix)).ToArray() is [_, ..] others ? others : null;
 
     /// <summary>Ends all unfinished restores. The result describes the oldest, because keys may have been missing since it began.</summary>
-    public RestoreState Aborted() => Unfinished[0] with { Id = Id, HasEnded = true, IsAborted = true };
+    public RestoreState Aborted(DateTimeOffset now) =>
+        Unfinished[0] with { Id = Id, HasEnded = true, IsAborted = true, EndedAt = now, OthersEndedAt = now };
+
+    /// <summary>This restore as the successor of another, which it stops if that one has not ended.</summary>
+    public RestoreState After(RestoreState previous) => this with
+    {
+        Interrupted = previous.UnfinishedOutside(Prefix),
+        OthersEndedAt = previous.HasEnded ? previous.EndedAt ?? previous.StartedAt : StartedAt,
+    };
+
+    /// <summary>True if this restore or an earlier one may have written the keys after the transaction.</summary>
+    public bool MayHaveUndone(ReplacedWrites writes)
+    {
+        var committedAt = writes.CommittedAt - ClockOffset;
+        if (committedAt <= OthersEndedAt) return true;
+        if (!writes.Keys.Any(key => key.Span.StartsWith(Prefix))) return false;
+        return !HasEnded || writes.IsBelowRevisionFloor || committedAt <= (EndedAt ?? StartedAt);
+    }
 
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, RestoreStateJson.Default.RestoreState);
 

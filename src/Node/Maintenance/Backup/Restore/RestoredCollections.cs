@@ -9,6 +9,11 @@ internal static class RestoredCollections
     public static bool HasId(Put put) =>
         CollectionKeys.Contains(put.Key.Span) || CollectionHead.IdOf(put.Value, put.ContentType) != Guid.Empty;
 
+    public static bool HasPages(Sibling version) => CollectionHead.IdOf(version.Value, version.ContentType) != Guid.Empty;
+
+    /// <summary>True for a head that an earlier release has bulk loaded with its old ID, whose pages belong to another key.</summary>
+    public static bool HasForeignPages(Sibling version) => version.Dot.Actor.Replica == VersionActor.Restore && HasPages(version);
+
     public static Put WithNewId(Put put, uint restore)
     {
         if (CollectionKeys.Parse(put.Key.Span) is var (old, number))

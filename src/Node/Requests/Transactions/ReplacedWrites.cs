@@ -1,0 +1,32 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The writes of a committed transaction that its keys no longer show. A client or a restore has replaced them.</summary>
+/// <param name="Keys">The keys that have another value now.</param>
+/// <param name="CommittedAt">When the transaction committed, or its client's time if that was later.</param>
+/// <param name="IsBelowRevisionFloor">True if it committed before the latest restore or recovery began, regardless of clocks.</param>
+internal sealed record ReplacedWrites(IReadOnlyList<ReadOnlyMemory<byte>> Keys, DateTimeOffset CommittedAt, bool IsBelowRevisionFloor)
+{
+    /// <summary>The keys whose values differ from those that the transaction left.</summary>
+    public static List<ReadOnlyMemory<byte>> FindKeys(Transact request, Transacted result, ITransactionKeys keys) =>
+    [
+        .. request.Operations.Zip(result.Results, (operation, outcome) => (Operation: operation, Outcome: outcome))
+            .Where(step => step.Operation is WriteRequest)
+            .GroupBy(step => step.Operation.Key, KeyComparer.Instance)
+            .Select(steps => steps.Last())
+            .Where(last => !IsVisible(last.Operation, last.Outcome, keys.Read(last.Operation.Key).Value))
+            .Select(last => last.Operation.Key),
+    ];
+
+    private static bool IsVisible(ClientRequest write, OperationResult outcome, StoredValue? current)
+    {
+        if (current is null) return !outcome.Exists;
+        return write switch
+        {
+            Put put => current.Bytes.Span.SequenceEqual(put.Value.Span),
+            Add => current.Bytes.Span.SequenceEqual(outcome.Value.Span),
+            _ => false,
+        };
+    }
+}
