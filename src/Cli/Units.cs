@@ -32,4 +32,8 @@ internal static class Units
     };
 
     public static string Moment(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    /// <summary>A time to the millisecond that is not before the given one, so that it can be passed back as an upper bound.</summary>
+    public static string MomentRoundedUp(DateTimeOffset time) =>
+        time.UtcDateTime.AddTicks(TimeSpan.TicksPerMillisecond - 1).ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 }

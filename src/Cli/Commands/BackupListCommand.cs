@@ -38,8 +38,8 @@ internal static class BackupListCommand
 
     private static Table TableOf(IReadOnlyList<BackupSummary> backups)
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumns("ID", "Type", "Cluster", "Duration", "Keys", "Size");
-        foreach (var column in table.Columns.Skip(3)) column.RightAligned();
+        var table = new Table().Border(TableBorder.Rounded).AddColumns("ID", "Type", "Cluster", "Completed", "Duration", "Keys", "Size");
+        foreach (var column in table.Columns.Skip(4)) column.RightAligned();
         foreach (var backup in backups)
         {
             var type = backup.Problem is not null ? "[red]damaged[/]"
@@ -47,8 +47,9 @@ internal static class BackupListCommand
                 : backup.ParentId is null ? "full"
                 : "incremental";
             var duration = Units.Seconds(Math.Max(0, (backup.CompletedAt - backup.StartedAt).TotalSeconds));
-            if (backup.ClusterId is not { } cluster) table.AddRow(backup.Id, type);
-            else table.AddRow(backup.Id, type, cluster.ToString()[..8], duration, $"{backup.Keys:N0}", Units.Bytes(backup.StoredBytes));
+            var completed = Units.MomentRoundedUp(backup.CompletedAt);
+            if (backup.ClusterId?.ToString()[..8] is not { } cluster) table.AddRow(backup.Id, type);
+            else table.AddRow(backup.Id, type, cluster, completed, duration, $"{backup.Keys:N0}", Units.Bytes(backup.StoredBytes));
         }
 
         return table;

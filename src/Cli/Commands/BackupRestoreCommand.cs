@@ -59,7 +59,7 @@ internal static class BackupRestoreCommand
                 parsed.GetValue(location) ?? throw CliException.Usage("TARGET is missing.", "Name the backup directory or bucket."));
             var repository = new BackupRepository(target, key.Read(parsed));
             var backups = parsed.GetValue(id) is null ? await BackupSummary.ListAsync(repository, checksFiles: false, cancellation) : [];
-            if (time is not null && backups.Count > 0) backups = BackupChoice.CompletedBy(backups, time.Value);
+            if (time is not null && backups.Count > 0) backups = BackupChoice.UpTo(backups, parsed.GetValue(at)!);
             var chain = await repository.OpenAsync(parsed.GetValue(id) ?? LatestOf(backups, repository), cancellation);
             var latest = await RestoreApi.ReadLatestAsync(connection, timeout, cancellation);
             if (backups.Count > 0) BackupChoice.RequireUnambiguous(backups, latest);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
@@ -6,21 +5,35 @@ namespace AkkaKv.Cli;
 /// <summary>Chooses the backup for a restore without <c>--id</c>. Pure.</summary>
 internal static class BackupChoice
 {
-    private static readonly string[] TimeFormats =
-    [
-        .. from separator in (string[])["'T'", " "]
-           from time in (string[])["HH:mm", "HH:mm:ss.FFFFFFF"]
-           from zone in (string[])["'Z'", "zzz"]
-           select $"yyyy-MM-dd{separator}{time}{zone}",
-    ];
-
     /// <summary>Requires a time zone, because a guess could select a backup from after the mistake.</summary>
     /// <exception cref="CliException">The text is not a date with a time and a zone.</exception>
-    public static DateTimeOffset ParseTime(string text) =>
-        DateTimeOffset.TryParseExact(text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? time
-            : throw CliException.Usage(
-                "--at needs a date, a time and a time zone.", "For example, use 2026-01-02T03:04:05Z or 2026-01-02T05:04+02:00.");
+    public static DateTimeOffset ParseTime(string text)
+    {
+        try
+        {
+            return TimeText.Parse(text) switch
+            {
+                { HasTimeOfDay: false } => throw InvalidTime("it has no time of day"),
+                { HasZone: false } => throw InvalidTime("it has no time zone; append UTC or an offset such as +02:00"),
+                var parsed => parsed.Time,
+            };
+        }
+        catch (FormatException exception)
+        {
+            throw InvalidTime(exception.Message);
+        }
+
+        CliException InvalidTime(string reason) => CliException.Usage(
+            $"Cannot use --at '{text}': {reason}.", "For example, use 2026-01-02T03:04:05Z or '2026-01-02 05:04 +02:00'.");
+    }
+
+    /// <summary>Returns the backups up to the one that <c>--at</c> selects.</summary>
+    /// <remarks>The time in an ID is the backup's start. As a time, an ID would therefore select the backup before its own.</remarks>
+    public static IReadOnlyList<BackupSummary> UpTo(IReadOnlyList<BackupSummary> backups, string at)
+    {
+        var named = backups.Select(backup => backup.Id).ToList().IndexOf(at.Trim());
+        return named >= 0 ? [.. backups.Take(named + 1)] : CompletedBy(backups, ParseTime(at));
+    }
 
     /// <summary>Returns the backups up to the last one that cannot contain a write from after the given time.</summary>
     /// <param name="backups">The target's backups, oldest first; at least one.</param>

@@ -1,17 +1,16 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Parses expiration times in the formats that users, programs and databases commonly write.</summary>
-internal static partial class ExpiryTime
+/// <summary>Reads the expiration time or the TTL of a record.</summary>
+internal static class ExpiryTime
 {
     public const string NoZone = "the expiration time has no time zone; assuming UTC";
 
     /// <summary>The maximum TTL that a node accepts. Values with a longer TTL are imported without one.</summary>
     public static readonly TimeSpan MaxTimeToLive = TimeSpan.FromDays(36_500);
 
-    /// <param name="field">An ISO 8601 time, or the seconds or milliseconds since 1970.</param>
+    /// <param name="field">A time that <see cref="TimeText"/> can parse.</param>
     /// <param name="now">The current time.</param>
     /// <param name="remark">Set if the time has no zone.</param>
     /// <returns>The time; null if the value never expires.</returns>
@@ -22,10 +21,7 @@ internal static partial class ExpiryTime
         // PostgreSQL's special timestamps.
         if (text is "infinity" or "-infinity")
             return text is "infinity" ? null : DateTimeOffset.UnixEpoch;
-        var hasZone = true;
-        var time = field.Type is FieldType.Text or FieldType.Number ? FromUnix(text) ?? FromIso(text, out hasZone) : null;
-        if (time is not { } end)
-            throw new FormatException($"\"{field.Name}\" is not a Unix time or a timestamp such as 2026-01-31T12:00:00Z");
+        var (end, hasZone, _) = Parse(field);
         if (end - now > MaxTimeToLive)
             return null;
         if (!hasZone)
@@ -40,8 +36,9 @@ internal static partial class ExpiryTime
     /// <exception cref="FormatException">The text is not a valid TTL.</exception>
     public static (DateTimeOffset? Time, bool IsRelative) After(Field field, DateTimeOffset now, ImportNotices? notices)
     {
-        if (FromUnix(field.Text.Trim()) is { } end)
+        if (IsUnixTime(field.Text.Trim()))
         {
+            var end = Parse(field).Time;
             notices?.Add($"\"{field.Name}\" values with 10 or 13 digits are read as Unix times, not as durations.");
             return (end - now > MaxTimeToLive ? null : end, false);
         }
@@ -55,32 +52,23 @@ internal static partial class ExpiryTime
             : (now + TimeSpan.FromSeconds((double)seconds), true);
     }
 
-    /// <summary>Ten digits are seconds and thirteen are milliseconds. Both cover the years 2001 to 2286.</summary>
-    private static DateTimeOffset? FromUnix(string text) =>
-        !decimal.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var number)
-            ? null
-            : number switch
-            {
-                >= 1e9m and < 1e10m => DateTimeOffset.FromUnixTimeMilliseconds((long)(number * 1000)),
-                >= 1e12m and < 1e13m => DateTimeOffset.FromUnixTimeMilliseconds((long)number),
-                _ => null,
-            };
-
-    private static DateTimeOffset? FromIso(string text, out bool hasZone)
+    private static ParsedTime Parse(Field field)
     {
-        hasZone = true;
-        if (Iso8601().Match(text) is not { Success: true } match)
-            return null;
-        var (clock, zone) = (match.Groups["clock"].Value, match.Groups["zone"].Value);
-        var offset = zone is "" or "Z" or "z" or "UTC" or "GMT" ? "+00:00"
-            : zone.Length == 3 ? zone + ":00"
-            : zone.Contains(':', StringComparison.Ordinal) ? zone
-            : zone.Insert(3, ":");
-        var whole = $"{match.Groups["day"].Value}T{(clock.Length == 0 ? "00:00" : clock)}{offset}".Replace(',', '.');
-        hasZone = zone.Length > 0;
-        return DateTimeOffset.TryParse(whole, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time) ? time : null;
+        try
+        {
+            return field.Type is FieldType.Text or FieldType.Number
+                ? TimeText.Parse(field.Text)
+                : throw new FormatException("it is neither text nor a number");
+        }
+        catch (FormatException exception)
+        {
+            throw new FormatException(
+                $"\"{field.Name}\" is not a Unix time or a timestamp such as 2026-01-31T12:00:00Z: {exception.Message}", exception);
+        }
     }
 
-    [GeneratedRegex(@"^(?<day>\d{4}-\d\d-\d\d)([Tt ](?<clock>\d\d:\d\d(:\d\d([.,]\d+)?)?) ?(?<zone>[Zz]|UTC|GMT|[+-]\d\d(:?\d\d)?)?)?$")]
-    private static partial Regex Iso8601();
+    /// <summary>True for a number with 10 or 13 digits, which is too large to be meant as a duration.</summary>
+    private static bool IsUnixTime(string text) =>
+        decimal.TryParse(text, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out var number)
+        && number is (>= 1e9m and < 1e10m) or (>= 1e12m and < 1e13m);
 }
