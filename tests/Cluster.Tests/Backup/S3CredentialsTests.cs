@@ -155,6 +155,19 @@ public sealed class S3CredentialsTests : IAsyncLifetime, IDisposable
         await AssertFailsAsync(ExitCode.Usage, expected);
     }
 
+    [Theory]
+    [InlineData($"role_arn = {Role}")]
+    [InlineData("aws_access_key_id = key")]
+    public async Task Incomplete_profile_should_not_fall_back_to_the_container_role(string setting)
+    {
+        Write(".aws/config", $"[default]\nregion = eu-west-1\n{setting}");
+        _environment["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = $"{_aws.Address}/container";
+
+        await AssertFailsAsync(ExitCode.Usage, "The AWS profile default has incomplete");
+
+        Assert.Equal(0, _aws.Requests);
+    }
+
     [Fact]
     public async Task Rejected_web_identity_should_name_the_role_and_the_cause()
     {

@@ -66,6 +66,14 @@ internal sealed class S3Credentials
             return new($"the profile {profile.Name}", Open) { Profile = profile };
         }
 
+        if (profile is not null && HasCredentialSetting(profile.Options))
+        {
+            throw CliException.Usage(
+                $"The AWS profile {profile.Name} has incomplete or conflicting credential settings.",
+                "A key needs aws_access_key_id and aws_secret_access_key. A role needs role_arn, and one of source_profile, "
+                + "credential_source and web_identity_token_file.");
+        }
+
         if ((variable("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") ?? variable("AWS_CONTAINER_CREDENTIALS_FULL_URI")) is not null)
             return new("the container's role", () => new GenericContainerCredentials()) { Profile = profile };
         if (string.Equals(variable("AWS_EC2_METADATA_DISABLED"), "true", StringComparison.OrdinalIgnoreCase))
@@ -109,6 +117,17 @@ internal sealed class S3Credentials
             var cause = e is InvalidDataException ? "a line is not a section, a setting or a comment" : S3Failure.CauseOf(e);
             throw CliException.Usage($"Cannot read the AWS profiles: {cause}.", $"Check {Files}.");
         }
+    }
+
+    private static bool HasCredentialSetting(CredentialProfileOptions options)
+    {
+        string?[] settings =
+        [
+            options.AccessKey, options.SecretKey, options.Token, options.RoleArn, options.SourceProfile, options.CredentialSource,
+            options.WebIdentityTokenFile, options.ExternalID, options.MfaSerial, options.CredentialProcess, options.LoginSession,
+            options.SsoSession, options.SsoStartUrl, options.SsoRegion, options.SsoAccountId, options.SsoRoleName, options.RoleSessionName,
+        ];
+        return Array.Exists(settings, setting => setting is not null);
     }
 
     private static TimeSpan ParseTimeout(string? seconds) => seconds switch
