@@ -3,7 +3,8 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Maps Ctrl-C and SIGTERM to a cancellation token. The first signal requests a graceful stop; the second terminates the process.
+/// Maps Ctrl-C, SIGTERM, SIGQUIT (Ctrl-Break on Windows) and SIGHUP to a cancellation token. The first signal requests a graceful stop; the
+/// second terminates the process.
 /// </summary>
 internal sealed class StopSignals : IDisposable
 {
@@ -13,8 +14,8 @@ internal sealed class StopSignals : IDisposable
     public CancellationToken Token => _requested.Token;
 
     /// <summary>
-    /// Set in a node that runs under <c>akkakv dev</c>. A terminal sends Ctrl-C to the whole process group, but only the parent decides
-    /// when its nodes stop.
+    /// Set in a node that runs under <c>akkakv dev</c>. A terminal sends its signals to the whole process group, but only the parent
+    /// decides when its nodes stop.
     /// </summary>
     public bool IgnoreInterrupt { get; set; }
 
@@ -24,8 +25,8 @@ internal sealed class StopSignals : IDisposable
     public static StopSignals Listen()
     {
         var signals = new StopSignals();
-        signals._registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, signals.OnSignal));
-        signals._registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, signals.OnSignal));
+        foreach (var signal in new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT, PosixSignal.SIGHUP })
+            signals._registrations.Add(PosixSignalRegistration.Create(signal, signals.OnSignal));
         return signals;
     }
 
@@ -39,13 +40,14 @@ internal sealed class StopSignals : IDisposable
 
     private void OnSignal(PosixSignalContext context)
     {
-        if (IsForwarding || (IgnoreInterrupt && context.Signal == PosixSignal.SIGINT))
+        if (IsForwarding || (IgnoreInterrupt && context.Signal != PosixSignal.SIGTERM))
         {
             context.Cancel = true;
             return;
         }
 
-        context.Cancel = !_requested.IsCancellationRequested;
+        // When a terminal closes, both the shell and the kernel send SIGHUP.
+        context.Cancel = !_requested.IsCancellationRequested || context.Signal == PosixSignal.SIGHUP;
         _requested.Cancel();
     }
 }

@@ -59,7 +59,8 @@ internal sealed record Terminal
     public static Terminal OfThisProcess(StopSignals stop)
     {
         if (OperatingSystem.IsWindows()) UseUtf8CodePage();
-        var (output, error) = (Console.OpenStandardOutput(), Console.OpenStandardError());
+        var output = Console.IsOutputRedirected ? Console.OpenStandardOutput() : new ScreenStream(Console.OpenStandardOutput(), stop.Token);
+        var error = Console.IsErrorRedirected ? Console.OpenStandardError() : new ScreenStream(Console.OpenStandardError(), stop.Token);
         var pipe = Console.IsOutputRedirected ? new PipedOutput(output) : null;
         return new Terminal
         {

@@ -92,8 +92,8 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>Sends SIGTERM, as a service manager or Kubernetes would.</summary>
     public void Terminate() => Signal("-TERM");
 
-    // Minimal systems have kill only as a shell builtin.
-    private void Signal(string signal) => Command.Succeeds("/bin/sh", "-c", FormattableString.Invariant($"kill {signal} {_process.Id}"));
+    /// <summary>Sends a signal such as <c>-HUP</c>. Minimal systems have kill only as a shell builtin.</summary>
+    public void Signal(string signal) => Command.Succeeds("/bin/sh", "-c", FormattableString.Invariant($"kill {signal} {_process.Id}"));
 
     public async ValueTask DisposeAsync()
     {

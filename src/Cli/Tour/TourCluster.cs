@@ -8,11 +8,17 @@ internal sealed class TourCluster : IAsyncDisposable
     /// <summary>The number of the node that is not a member.</summary>
     public const int Spare = 4;
 
+    private readonly TemporaryDevFolder _folder;
     private readonly DevPlan _plan;
     private readonly ChildNode?[] _nodes = new ChildNode?[Spare];
     private readonly TimeProvider _time;
 
-    private TourCluster(DevPlan plan, TimeProvider time) => (_plan, _time) = (plan, time);
+    private TourCluster(TemporaryDevFolder folder, DevPlan plan, TimeProvider time)
+    {
+        _folder = folder;
+        _plan = plan;
+        _time = time;
+    }
 
     /// <summary>The nodes' ports in the format of <c>AKKAKV_SERVERS</c>.</summary>
     public string Servers => string.Join(',', _plan.Nodes.Select(node => node.HttpPort));
@@ -27,8 +33,8 @@ internal sealed class TourCluster : IAsyncDisposable
     public static async Task<TourCluster> StartAsync(
         int httpPort, int remotePort, IReadOnlyList<string> dataCenters, TimeProvider time, CancellationToken stop)
     {
-        var folder = Directory.CreateTempSubdirectory("akkakv-tour-").FullName;
-        var plan = DevPlan.Create(folder, Members, httpPort, remotePort) with
+        var folder = new TemporaryDevFolder("akkakv-tour-");
+        var plan = DevPlan.Create(folder.Folder, Members, httpPort, remotePort) with
         {
             Settings =
             [
@@ -38,7 +44,7 @@ internal sealed class TourCluster : IAsyncDisposable
                 .. dataCenters.Count == 0 ? Array.Empty<string>() : ["akkakv.cluster { replicas = 1, write-quorum = 1, read-quorum = 1 }"],
             ],
         };
-        var cluster = new TourCluster(plan, time);
+        var cluster = new TourCluster(folder, plan, time);
         try
         {
             DevPreflight.Run(plan);
@@ -91,7 +97,7 @@ internal sealed class TourCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         for (var number = 1; number <= Spare; number++) await KillAsync(number);
-        Directory.Delete(_plan.Folder, recursive: true);
+        _folder.Dispose();
     }
 
     private async Task WaitUntilReadyAsync(int number, CancellationToken stop)

@@ -11,6 +11,8 @@ if (args.Length == 0)
 using var stopping = new CancellationTokenSource();
 using var onTerminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 using var onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+using var onQuit = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, Stop);
+using var onHangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Stop);
 
 while (true)
 {

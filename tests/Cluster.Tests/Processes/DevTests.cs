@@ -72,6 +72,29 @@ public class DevTests
         Assert.Empty(Directory.GetDirectories(folder.Path, "akkakv-dev-*"));
     }
 
+    [ProgramFact("env")]
+    [Trait("Category", "Soak")]
+    public async Task Temporary_directory_should_be_deleted_after_a_hangup_or_ctrl_break()
+    {
+        foreach (var signal in new[] { "-HUP", "-QUIT" })
+        {
+            using var folder = new TemporaryFolder();
+            var (http, akka) = DevPorts.Find(1);
+            // A test that runs in the background or under nohup inherits ignored signals.
+            await using var dev = new ChildProcess(
+            [
+                "env", "--default-signal", $"TMPDIR={folder.Path}", "dotnet", Path.Combine(AppContext.BaseDirectory, "akkakv.dll"),
+                "dev", "--temporary", "--nodes", "1", "--http-port", $"{http}", "--remote-port", $"{akka}", "--redis-port", "off",
+            ]);
+            await dev.WaitForLineAsync("Ctrl-C stops the cluster", Limit);
+
+            dev.Signal(signal);
+
+            Assert.Equal(0, await dev.WaitForExitAsync(Limit));
+            Assert.Empty(Directory.GetDirectories(folder.Path, "akkakv-dev-*"));
+        }
+    }
+
     private static async Task RunAsync(string[] arguments, Func<ChildProcess, Task> meanwhile)
     {
         await using var dev = AkkaKvProcess.Start(arguments);
