@@ -53,13 +53,13 @@ function versions(members) {
 
 const whyMissing = ({ state, figures }) => state !== 'up' ? state : figures ? 'Older release' : 'No report';
 
-function processCells({ version, uptimeSeconds, cpuCores, cpuCount, memoryBytes, memoryLimitBytes }) {
+function processCells({ version, uptimeSeconds, cpuCores, cpuCount, cpuAllowance = cpuCount, memoryBytes, memoryLimitBytes }) {
   const [release, build] = partsOf(version);
   const share = (used, total) => h('td', { class: 'number' }, used, h('span', { class: 'dim' }, ` of ${total}`));
   return [
     h('td', {}, release, build && h('span', { class: 'dim mono roomy' }, ` ${build}`)),
     h('td', { class: 'number' }, duration(uptimeSeconds)),
-    share(cpuCores === undefined ? MISSING : number(cpuCores, 2), number(cpuCount)),
+    share(cpuCores === undefined ? MISSING : number(cpuCores, 2), number(cpuAllowance, Number.isInteger(cpuAllowance) ? 0 : 2)),
     share(bytes(memoryBytes), bytes(memoryLimitBytes)),
   ];
 }

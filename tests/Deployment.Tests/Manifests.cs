@@ -53,6 +53,12 @@ internal sealed class Manifests(IReadOnlyList<object> all)
                 continue;
             }
 
+            if (variable.ValueFrom?.ResourceFieldRef is { } resource)
+            {
+                environment[variable.Name] = PodEnvironment.Resource(Container, resource);
+                continue;
+            }
+
             environment[variable.Name] = variable.ValueFrom?.FieldRef?.FieldPath switch
             {
                 null => Expanded(variable.Value, environment),

@@ -42,6 +42,7 @@ public sealed partial class OverlayTests : IDisposable
         var autoscale = await _folder.BuildAsync("overlays/autoscale");
         var scaling = Settings(autoscale).Autoscale;
         Assert.Equal((AutoscaleMode.On, autoscale.Set.Metadata.Name), (scaling.Mode, scaling.Kubernetes!.StatefulSet));
+        Assert.Equal("1000", autoscale.EnvironmentOf()["AKKAKV_CPU_REQUEST_MILLICORES"]);
         Assert.True(autoscale.Template.Spec.AutomountServiceAccountToken);
         var rule = Assert.Single(autoscale.All.OfType<V1Role>().Single().Rules, rule => rule.Resources.Contains("statefulsets/scale"));
         Assert.Equal([autoscale.Set.Metadata.Name], rule.ResourceNames);

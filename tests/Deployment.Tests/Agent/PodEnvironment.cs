@@ -24,7 +24,11 @@ internal static partial class PodEnvironment
 
         foreach (var variable in container.Env ?? [])
         {
-            if (variable.ValueFrom?.SecretKeyRef is not { } reference)
+            if (variable.ValueFrom?.ResourceFieldRef is { } resource)
+            {
+                environment[variable.Name] = Resource(container, resource);
+            }
+            else if (variable.ValueFrom?.SecretKeyRef is not { } reference)
             {
                 environment[variable.Name] = variable.ValueFrom is { } from ? Field(pod, from.FieldRef) : Expand(variable.Value ?? "", environment);
             }
@@ -51,6 +55,10 @@ internal static partial class PodEnvironment
         "metadata.namespace" => pod.Namespace(),
         var other => throw new NotSupportedException($"The agent does not support the field {other}."),
     };
+
+    public static string Resource(V1Container container, V1ResourceFieldSelector field) => field.Resource == "requests.cpu"
+        ? decimal.Ceiling(container.Resources.Requests["cpu"].ToDecimal() / field.Divisor.ToDecimal()).ToString(CultureInfo.InvariantCulture)
+        : throw new NotSupportedException($"The agent does not support the resource {field.Resource}.");
 
     /// <summary>The entries of a secret in the pod's namespace. An optional secret that does not exist has none.</summary>
     public static async Task<IDictionary<string, byte[]>> SecretAsync(IKubernetes api, V1Pod pod, string name, bool? isOptional)

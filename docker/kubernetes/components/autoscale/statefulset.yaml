@@ -18,3 +18,9 @@ spec:
               value: "3"
             - name: AKKAKV__AUTOSCALE__MOST
               value: "9"
+            # Without a CPU limit, utilization is relative to the request instead of the whole machine.
+            - name: AKKAKV_CPU_REQUEST_MILLICORES
+              valueFrom:
+                resourceFieldRef:
+                  resource: requests.cpu
+                  divisor: 1m

@@ -13,7 +13,7 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
     /// <summary>The busy fraction of the CPUs that the process may use; null if unknown.</summary>
     public double? CpuUtilization { get; init; }
 
-    public int CpuCount { get; init; } = 1;
+    public double CpuCount { get; init; } = 1;
 
     /// <summary>The busy fraction of the busiest event loop; null if unknown.</summary>
     public double? LoopUtilization { get; init; }
@@ -36,7 +36,8 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
             var statistics = ApiJson.Deserialize<MemberStatistics>(report.Json);
             if (statistics is not { Load: { Reads: { } reads, Writes: { } writes } load, Space: { } space }) return null;
             var p99 = TimeSpan.FromMilliseconds(Math.Max(reads.P99Milliseconds, writes.P99Milliseconds));
-            var cpus = Math.Max(1, statistics.Process?.CpuCount ?? 1);
+            var processors = Math.Max(1, statistics.Process?.CpuCount ?? 1);
+            var cpus = statistics.Process?.CpuAllowance is { } allowance and > 0 ? allowance : processors;
             return new NodeLoad(name, reads.PerSecond + writes.PerSecond, p99, space.TableBytes + space.MemtableBytes, space.FreeBytes)
             {
                 CpuUtilization = statistics.Process?.CpuCores / cpus,

@@ -17,6 +17,9 @@ internal sealed record ProcessInfo
     [Description("The number of CPUs that are available to the process.")]
     public int CpuCount { get; set; }
 
+    [Description("The CPUs that count as full utilization: the container's limit or request, or cpuCount. Older releases omit it.")]
+    public double? CpuAllowance { get; set; }
+
     [Description("The busy fraction of the busiest event loop in the last few seconds. Older releases omit it.")]
     public double? LoopUtilization { get; set; }
 

@@ -9,7 +9,7 @@ internal static class ScalingGauges
     {
         var status = parts.Autoscaler;
         meter.CreateObservableGauge(
-            "akkakv.cpu.utilization", () => IfKnown(parts.Cpu.Cores / Environment.ProcessorCount),
+            "akkakv.cpu.utilization", () => IfKnown(parts.Cpu.Cores / parts.CpuAllowance),
             "1", "Busy fraction of the CPUs that the process may use");
         meter.CreateObservableGauge(
             "akkakv.loop.utilization", () => IfKnown(parts.Loops.Utilization), "1", "Busy fraction of the busiest event loop");

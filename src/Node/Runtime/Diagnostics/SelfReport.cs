@@ -131,6 +131,7 @@ internal static class SelfReport
         UptimeSeconds = (long)node.Context.Uptime.TotalSeconds,
         CpuCores = node.Cpu.Cores is { } cores ? Math.Round(cores, 3) : null,
         CpuCount = Environment.ProcessorCount,
+        CpuAllowance = node.CpuAllowance,
         LoopUtilization = node.Loops.Utilization is { } busy ? Math.Round(busy, 3) : null,
         MemoryBytes = Environment.WorkingSet,
         MemoryLimitBytes = node.Disk.Memory.TotalBytes,

@@ -85,6 +85,9 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     /// <summary>The recent CPU use of the process.</summary>
     public CpuMeter Cpu { get; }
 
+    /// <summary>The number of CPUs that count as full utilization. It can be a fraction.</summary>
+    public double CpuAllowance { get; } = CpuLimits.OfThisProcess();
+
     /// <summary>The recent utilization of the event loops.</summary>
     public LoopMeter Loops { get; }
 

@@ -21,6 +21,10 @@ public sealed class NodeLoadTests
             Read(Released + ""","process":{"cpuCores":3,"cpuCount":4,"loopUtilization":0.5}"""));
     }
 
+    [Fact]
+    public void Utilization_should_be_relative_to_a_fractional_limit() =>
+        Assert.Equal(1, Read(Released + ""","process":{"cpuCores":0.5,"cpuCount":1,"cpuAllowance":0.5}""")!.CpuUtilization);
+
     [Theory]
     [InlineData("")]
     [InlineData("\"load\":3")]
