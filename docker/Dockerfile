@@ -23,7 +23,7 @@ RUN dotnet publish src/Cli -c Release --no-restore --use-current-runtime --no-se
 FROM ${RUNTIME_IMAGE}
 COPY --from=build /app /app
 COPY hocon/docker.conf /etc/akkakv/node.conf
-# The node's user owns the volume. Everything else can be read-only, including /tmp.
+# The node's user owns the volume. Everything else can be read-only. Only the CLI uses /tmp, for large exports and deletions.
 RUN mkdir /data && chown 1654:1654 /data \
     # Makes `docker exec CONTAINER akkakv status` query the node in the container.
     && ln -s /app/akkakv /usr/local/bin/akkakv

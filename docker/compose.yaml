@@ -4,10 +4,9 @@
 # The nodes communicate in plaintext on a private network. Their HTTP ports are published only on the loopback interface.
 x-node: &node
   image: ${AKKAKV_IMAGE:-akkakv}
-  build:
-    context: ..
-    dockerfile: docker/Dockerfile
   read_only: true
+  # For the CLI's large exports and deletions.
+  tmpfs: ["/tmp:size=256m,mode=1777"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   # Worst case: akkakv.http.drain-time (5 s), in-flight requests (6 s), leaving the Akka cluster (25 s), then closing the stores. A typical
@@ -27,18 +26,24 @@ x-environment: &environment
 services:
   n1:
     <<: *node
+    # Only n1 builds the image. Several services that build one tag at the same time can fail with "already exists".
+    build:
+      context: ..
+      dockerfile: docker/Dockerfile
     hostname: n1
     environment: { <<: *environment, AKKAKV__NODE__NAME: n1, AKKAKV__NODE__RACK: r1, AKKAKV__REMOTE__PUBLIC_HOST: n1 }
     ports: ["127.0.0.1:8081:8080"]
     volumes: ["n1:/data"]
   n2:
     <<: *node
+    pull_policy: never
     hostname: n2
     environment: { <<: *environment, AKKAKV__NODE__NAME: n2, AKKAKV__NODE__RACK: r2, AKKAKV__REMOTE__PUBLIC_HOST: n2 }
     ports: ["127.0.0.1:8082:8080"]
     volumes: ["n2:/data"]
   n3:
     <<: *node
+    pull_policy: never
     hostname: n3
     environment: { <<: *environment, AKKAKV__NODE__NAME: n3, AKKAKV__NODE__RACK: r3, AKKAKV__REMOTE__PUBLIC_HOST: n3 }
     ports: ["127.0.0.1:8083:8080"]

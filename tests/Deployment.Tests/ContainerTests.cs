@@ -68,10 +68,20 @@ public sealed class ContainerTests
         foreach (var service in Services.Values.Cast<Dictionary<object, object>>())
         {
             Assert.Equal("true", service["read_only"]);
+            Assert.StartsWith("/tmp:", Assert.Single(List(service, "tmpfs")), StringComparison.Ordinal);
             Assert.Equal(["ALL"], List(service, "cap_drop"));
             var grace = int.Parse(((string)service["stop_grace_period"]).TrimEnd('s'), CultureInfo.InvariantCulture);
             Assert.True(grace >= StopTime.Of(SettingsOf(service)).TotalSeconds + StopTime.StoresSeconds);
         }
+    }
+
+    [Fact]
+    public void Compose_should_build_the_image_once()
+    {
+        var builds = Services.Values.Cast<Dictionary<object, object>>().ToLookup(service => service.ContainsKey("build"));
+
+        Assert.Single(builds[true]);
+        Assert.All(builds[false], service => Assert.Equal("never", service["pull_policy"]));
     }
 
     [Fact]

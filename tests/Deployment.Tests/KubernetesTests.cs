@@ -159,9 +159,11 @@ public sealed class KubernetesTests
     }
 
     [Fact]
-    public void Only_the_data_volume_should_be_writable()
+    public void Only_the_data_volume_and_the_temporary_directory_should_be_writable()
     {
-        var mount = Container.VolumeMounts.Single();
+        var temporary = Container.VolumeMounts.Single(each => each.MountPath == "/tmp");
+        Assert.NotNull(Pod.Volumes.Single(volume => volume.Name == temporary.Name).EmptyDir);
+        var mount = Container.VolumeMounts.Single(each => each != temporary);
         Assert.Equal(Settings().DataDirectory, mount.MountPath);
         Assert.Equal(Set.Spec.VolumeClaimTemplates.Single().Metadata.Name, mount.Name);
         Assert.Equal(("Retain", "Retain"), (Set.Spec.PersistentVolumeClaimRetentionPolicy.WhenDeleted, Set.Spec.PersistentVolumeClaimRetentionPolicy.WhenScaled));

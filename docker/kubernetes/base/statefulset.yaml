@@ -147,6 +147,12 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
+            # For the CLI's large exports and deletions. It has no size limit, because exceeding one would evict the node.
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        - name: tmp
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -43,8 +43,7 @@ internal sealed class PrefixDeletion(KvClient client, Terminal terminal, string 
         }
 
         // The listing can be larger than memory.
-        await using var listing = new FileStream(
-            Path.GetTempFileName(), FileMode.Open, FileAccess.ReadWrite, FileShare.None, 64 * 1024, FileOptions.DeleteOnClose);
+        await using var listing = new SpillStream();
         var locks = await ListAsync(listing, cancellationToken);
         if (_listed > 0 && !IsConfirmed)
             await ConfirmAsync(cancellationToken);
@@ -65,7 +64,7 @@ internal sealed class PrefixDeletion(KvClient client, Terminal terminal, string 
 
     private static string Keys(long count) => $"{count:N0} {(count == 1 ? "key" : "keys")}";
 
-    /// <summary>Writes each key and its ETag to a file. Returns the number of held locks, which are left out.</summary>
+    /// <summary>Writes each key and its ETag to a stream. Returns the number of held locks, which are left out.</summary>
     private async Task<long> ListAsync(Stream listing, CancellationToken cancellationToken)
     {
         var keys = new Exporter(client, PageRows, timeout)

@@ -45,6 +45,8 @@ internal sealed class AtomicFile : ExportTarget
 
     public override Stream Stream => _stream;
 
+    public override string? SpillDirectory => Path.GetDirectoryName(_path);
+
     /// <summary>Syncs a directory, unless that is impossible there.</summary>
     public static void SyncDirectory(string path, IFileSync sync)
     {

@@ -6,6 +6,9 @@ internal abstract class ExportTarget : IAsyncDisposable
     /// <summary>The stream to write to. The data reaches its destination when <see cref="CompleteAsync"/> returns, or earlier.</summary>
     public abstract Stream Stream { get; }
 
+    /// <summary>The directory for the export's temporary files; null for the system's temporary directory.</summary>
+    public virtual string? SpillDirectory => null;
+
     public static bool IsStandardOutput(string? path) => path is null or "-" or "/dev/stdout" or "/dev/fd/1";
 
     /// <param name="path">A file, a link to one, a pipe or a device; null or - for standard output.</param>
@@ -29,15 +32,12 @@ internal abstract class ExportTarget : IAsyncDisposable
     {
         private readonly Stream _target;
         private readonly bool _isOwned;
-        private readonly FileStream? _buffer;
+        private readonly SpillStream? _buffer;
 
         public StreamTarget(Stream target, bool isBuffered, bool isOwned)
         {
             (_target, _isOwned) = (target, isOwned);
-            if (!isBuffered)
-                return;
-            var temporary = Path.GetTempFileName();
-            _buffer = new FileStream(temporary, FileMode.Open, FileAccess.ReadWrite, FileShare.None, 4096, FileOptions.DeleteOnClose);
+            _buffer = isBuffered ? new SpillStream() : null;
         }
 
         public override Stream Stream => _buffer ?? _target;
