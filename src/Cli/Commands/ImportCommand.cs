@@ -31,13 +31,15 @@ internal static class ImportCommand
         var dialect = Text("--from", "map|dynamodb|redis", "Read a JSON object of keys and values, DynamoDB items, or binary Redis data");
         dialect.AcceptOnlyFromAmong("map", "dynamodb", "redis");
         var escapes = new Option<bool>("--backslash-escapes") { Description = "Read CSV that escapes quotes with a backslash" };
+        var truncated = new Option<bool>("--allow-truncated") { Description = "Import an export even if its last record is missing" };
         var sql = Text(SqlAddress.Option, "CONNECTION", Connection);
         var query = Text("--query", "SQL", "Query that selects the rows to import");
         var table = Text("--table", "NAME", "Table to import");
         var parallel = IntegerOption.Create("--parallel", "Number of concurrent writes", 1, 1000, 32);
         var resume = new Option<bool>("--resume") { Description = "Resume an interrupted import" };
         var state = Text("--state", "FILE", $"Progress file [default: FILE{ImportState.Extension}; none for a database]");
-        Option[] all = [format, separator, encoding, dialect, escapes, key, asObject, ignore, sql, query, table, parallel, resume, state];
+        Option[] all =
+            [format, separator, encoding, dialect, escapes, truncated, key, asObject, ignore, sql, query, table, parallel, resume, state];
         foreach (var option in all)
             command.Add(option);
         command.Add(file);
@@ -62,6 +64,7 @@ internal static class ImportCommand
                 IgnoredFields = parsed.GetValue(ignore) ?? [],
                 Dialect = parsed.GetValue(dialect) is { } origin ? Enum.Parse<JsonDialect>(origin, ignoreCase: true) : null,
                 HasBackslashEscapes = parsed.GetValue(escapes),
+                AllowsTruncated = parsed.GetValue(truncated),
             };
             if (options is { Dialect: not null, Format.Kind: not FormatKind.Json })
                 throw CliException.Usage("--from applies only to JSON.");

@@ -12,7 +12,8 @@ internal sealed class PlainRowWriter : RowWriter
     /// <summary>The start of the output, which import uses to detect the format.</summary>
     private readonly ArrayBufferWriter<byte> _head = new();
 
-    private bool _hasMark;
+    private bool _hasByteOrderMark;
+    private bool _hasBinaryKey;
     private long _expiries;
     private long _contentTypes;
 
@@ -23,6 +24,9 @@ internal sealed class PlainRowWriter : RowWriter
         _format = format;
         _separator = format.SeparatorBytes;
     }
+
+    /// <summary>True to write the <see cref="ExportMarks"/>. They are blank lines, which a pipeline would take for records.</summary>
+    public bool WritesMarks { get; init; }
 
     public override IEnumerable<string> Warnings
     {
@@ -36,14 +40,14 @@ internal sealed class PlainRowWriter : RowWriter
 
             if (_contentTypes > 0)
                 yield return $"TSV omits the content type of {_contentTypes:N0} of {Rows:N0} values. Use --format json to keep it.";
-            if (_format.Separator is null or "\t" && !IsPlain(null))
+            if (_format.Separator is null or "\t" && (_hasBinaryKey || !IsPlain(null)))
                 yield return "The lines could be mistaken for another format; import them with --format tsv.";
             if (!IsPlain(_format))
                 yield return "All values end in a carriage return, which import treats as a line ending. Use --format json to keep it.";
         }
     }
 
-    protected override void WriteRow(KvRow row)
+    protected override void WriteRow(KvRow row, ExportMark mark)
     {
         var (value, _, contentType, expiresAt) = OnlyVersion(row);
         byte[] line = [.. row.Key, .. _separator, .. value!, (byte)'\n'];
@@ -53,14 +57,22 @@ internal sealed class PlainRowWriter : RowWriter
             throw Reject(row, "has a value with a line feed, which TSV does not support", "Use --format json or csv.");
         _expiries += expiresAt is null ? 0 : 1;
         _contentTypes += contentType is null ? 0 : 1;
+        _hasBinaryKey |= BinaryData.IsIn(row.Key);
 
         // Prevent import from mistaking the first key for a byte order mark or a compression header.
-        if (Rows == 0 && InputText.IsEncoded(line))
+        if (_head.WrittenCount == 0 && InputText.IsEncoded(line))
         {
             _stream.Write("\uFEFF"u8);
-            _hasMark = true;
+            _hasByteOrderMark = true;
         }
 
+        if (WritesMarks && mark == ExportMark.First) WriteLine([.. ExportMarks.SpacesOf(mark), (byte)'\n']);
+        WriteLine(line);
+        if (WritesMarks && mark == ExportMark.Last) WriteLine([.. ExportMarks.SpacesOf(mark), (byte)'\n']);
+    }
+
+    private void WriteLine(byte[] line)
+    {
         _stream.Write(line);
         if (_head.WrittenCount < HeadStream.LimitBytes)
             _head.Write(line);
@@ -74,7 +86,7 @@ internal sealed class PlainRowWriter : RowWriter
             var isWhole = _head.WrittenCount <= HeadStream.LimitBytes;
             var head = isWhole ? _head.WrittenSpan : _head.WrittenSpan[..HeadStream.LimitBytes];
             var layout = FileLayout.Of(head, isWhole, "", format, new RecordFields(TimeProvider.System) { MatchesNamesLoosely = true });
-            return (_hasMark || format is not null || !InputText.IsEncoded(head))
+            return (_hasByteOrderMark || format is not null || !InputText.IsEncoded(head))
                 && layout is { Kind: RecordLayout.PlainLines, EndsInReturns: false };
         }
         catch (CliException)

@@ -5,6 +5,10 @@ internal abstract class RowWriter
 {
     private readonly bool _takeFirst;
 
+    /// <summary>The latest row. Its mark depends on whether another follows.</summary>
+    private KvRow? _heldRow;
+    private bool _hasWritten;
+
     /// <param name="takeFirst">True to write only the first sibling that is not a tombstone; false to write all.</param>
     protected RowWriter(bool takeFirst) => _takeFirst = takeFirst;
 
@@ -13,26 +17,38 @@ internal abstract class RowWriter
     /// <summary>Warnings about data that the format omits.</summary>
     public virtual IEnumerable<string> Warnings => [];
 
-    public static RowWriter Create(Stream stream, RecordFormat format, bool takeFirst) => format.Kind switch
+    /// <param name="stream">The destination.</param>
+    /// <param name="format">The format.</param>
+    /// <param name="takeFirst">True to write only the first sibling that is not a tombstone.</param>
+    /// <param name="isFile">True if the destination is a file, not a pipeline.</param>
+    public static RowWriter Create(Stream stream, RecordFormat format, bool takeFirst, bool isFile = false) => format.Kind switch
     {
         FormatKind.Json => new JsonRowWriter(stream, takeFirst),
         FormatKind.Csv => new CsvRowWriter(stream, format, takeFirst),
-        _ => new PlainRowWriter(stream, format, takeFirst),
+        _ => new PlainRowWriter(stream, format, takeFirst) { WritesMarks = isFile && format.Separator is null or "\t" },
     };
 
-    /// <exception cref="CliException">The format cannot hold the row.</exception>
+    /// <exception cref="CliException">The format cannot hold the previous row.</exception>
     public void Write(KvRow row)
     {
-        WriteRow(_takeFirst ? TakeFirst(row) : row);
+        if (_heldRow is not null)
+        {
+            WriteRow(_heldRow, _hasWritten ? ExportMark.None : ExportMark.First);
+            _hasWritten = true;
+        }
+
+        _heldRow = _takeFirst ? TakeFirst(row) : row;
         if (!row.IsContinuation) Rows++;
     }
 
-    /// <summary>Flushes buffered rows.</summary>
+    /// <summary>Writes the last row. A single row needs no marks, because there is no place between records to cut it.</summary>
+    /// <exception cref="CliException">The format cannot hold the row.</exception>
     public virtual void Complete()
     {
+        if (_heldRow is not null) WriteRow(_heldRow, _hasWritten ? ExportMark.Last : ExportMark.None);
     }
 
-    protected abstract void WriteRow(KvRow row);
+    protected abstract void WriteRow(KvRow row, ExportMark mark);
 
     /// <summary>The only version of a row.</summary>
     /// <exception cref="CliException">The row has siblings.</exception>
@@ -52,9 +68,20 @@ internal abstract class RowWriter
 
     private sealed class JsonRowWriter(Stream stream, bool takeFirst) : RowWriter(takeFirst)
     {
-        protected override void WriteRow(KvRow row)
+        protected override void WriteRow(KvRow row, ExportMark mark)
         {
-            KvJson.Write(stream, row.WriteTo);
+            KvJson.Write(stream, json =>
+            {
+                json.WriteStartObject();
+                row.WriteFields(json);
+                if (mark != ExportMark.None)
+                {
+                    json.Flush();
+                    stream.Write(ExportMarks.SpacesOf(mark));
+                }
+
+                json.WriteEndObject();
+            });
             stream.WriteByte((byte)'\n');
         }
     }

@@ -26,6 +26,11 @@ internal readonly record struct SourceItem(long Line, ImportPosition End, Func<I
 {
     /// <summary>Called with the reason, on any thread, if the record is invalid or cannot be written. It stays valid.</summary>
     public Action<string>? OnFailure { get; init; }
+
+    /// <summary>True if the item's bytes in a file are not text.</summary>
+    public bool HasBinaryData { get; init; }
+
+    public ExportMark Mark { get; init; }
 }
 
 /// <param name="Row">The key and its values.</param>

@@ -26,6 +26,9 @@ internal sealed record ImportOptions
 
     public bool HasBackslashEscapes { get; init; }
 
+    /// <summary>True to import an export that lacks its last record.</summary>
+    public bool AllowsTruncated { get; init; }
+
     /// <summary>The name of the key field; null for <c>key</c> or <c>key64</c>.</summary>
     public string? KeyName { get; init; }
 

@@ -25,7 +25,7 @@ public class KillTests
         await using var import = AkkaKvProcess.Start(
             ["import", "-", "--format", "tsv", "--separator", ";", .. cluster.ServerOptions]);
         await FeedAsync(import, lines[..(lines.Length / 2)]);
-        // The import applies backpressure, so about half of the lines are acknowledged by now and some are in flight.
+        await UntilImportedAsync(cluster, lines[lines.Length / 4]);
         await cluster.KillAsync(1);
         await FeedAsync(import, lines[(lines.Length / 2)..(lines.Length * 3 / 4)]);
         await cluster.StartAsync(1);
@@ -66,6 +66,18 @@ public class KillTests
 
         Assert.True((await client.GetAsync("large"))!.Value.Span.SequenceEqual(large));
         Assert.Null(await client.GetAsync("never written"));
+    }
+
+    /// <summary>The import reads ahead before it writes, so feeding it does not prove that it has begun.</summary>
+    private static async Task UntilImportedAsync(ProcessCluster cluster, string line)
+    {
+        using var client = new HttpClient();
+        var address = cluster.HttpOf(0, "/kv/" + line.Split(';')[0]);
+        await Eventually.HoldsAsync(ImportLimit, async () =>
+        {
+            using var response = await client.GetAsync(address);
+            return response.IsSuccessStatusCode;
+        }, $"{line} is imported");
     }
 
     private static async Task FeedAsync(ChildProcess import, IEnumerable<string> lines)

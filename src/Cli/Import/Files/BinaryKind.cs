@@ -3,18 +3,16 @@ namespace AkkaKv.Cli;
 /// <summary>Recognizes binary formats by their signatures and explains how to convert them.</summary>
 internal static class BinaryKind
 {
-    private const string RedisAsJson =
-        "redis-cli --raw EVAL 'local o={} for _,k in ipairs(redis.call(\"keys\",\"*\")) do if redis.call(\"type\",k).ok==\"string\" then "
-        + "local t=redis.call(\"pttl\",k) o[#o+1]=cjson.encode({key=k,value=redis.call(\"get\",k),ttl=t>0 and t/1000 or nil}) "
-        + "end end return o' 0 > dump.json";
+    private const string ImportFromRedis =
+        "Start a Redis or Valkey server on this data, and import from it: akkakv import --redis redis://HOST:6379";
 
     /// <summary>Returns a description of the file and the next step for the user, or null if the file may be text.</summary>
     public static (string What, string NextStep)? Of(ReadOnlySpan<byte> head) => head switch
     {
-        _ when head.StartsWith("REDIS0"u8) && head.Length > 9 && head[9] >= 0xf0 =>
-            ("a Redis snapshot (RDB)", $"Export the strings as JSON and import them with --from redis: {RedisAsJson}"),
-        [(byte)'*', >= (byte)'1' and <= (byte)'9', (byte)'\r', (byte)'\n', (byte)'$', ..] =>
-            ("a Redis append-only file (AOF)", $"Export the strings as JSON and import them with --from redis: {RedisAsJson}"),
+        _ when IsRedisSnapshot(head) => ("a Redis snapshot (RDB)", ImportFromRedis),
+        _ when IsRedisLog(head) => ("a Redis append-only file (AOF)", ImportFromRedis),
+        _ when head.StartsWith("file "u8) && head.IndexOf(".aof seq "u8) > 0 && !head.Contains((byte)'\t') =>
+            ("the manifest of a Redis append-only file (AOF)", ImportFromRedis),
         _ when head.Length > 20 && head[16..].StartsWith((ReadOnlySpan<byte>)[0xed, 0xda, 0x0c, 0xed]) =>
             ("an etcd snapshot", "Export the keys as JSON instead: etcdctl get --prefix '' -w json > dump.json"),
         _ when IsArchive(head) && head.StartsWith("meta.json\0"u8) =>
@@ -33,6 +31,18 @@ internal static class BinaryKind
         [0x04, 0x22, 0x4d, 0x18, ..] => ("compressed with lz4", "Decompress it first: lz4 -dc FILE | akkakv import -"),
         _ => null,
     };
+
+    /// <summary>The signature has nine bytes, such as REDIS0011 or VALKEY080, and an opcode follows it.</summary>
+    private static bool IsRedisSnapshot(ReadOnlySpan<byte> head) =>
+        (head.StartsWith("REDIS"u8) || head.StartsWith("VALKEY"u8)) && head is [_, _, _, _, _, _, _, _, _, >= 0xf0, ..]
+        && !head[6..9].ContainsAnyExceptInRange((byte)'0', (byte)'9');
+
+    /// <summary>The file is a sequence of RESP arrays, which a timestamp may precede.</summary>
+    private static bool IsRedisLog(ReadOnlySpan<byte> head)
+    {
+        if (head.StartsWith("#TS:"u8)) head = head[(head.IndexOf((byte)'\n') + 1)..];
+        return head is [(byte)'*', >= (byte)'1' and <= (byte)'9', ..] && head[1..].TrimStart("0123456789"u8).StartsWith("\r\n$"u8);
+    }
 
     private static bool IsArchive(ReadOnlySpan<byte> head) => head.Length > 262 && head[257..].StartsWith("ustar"u8);
 }

@@ -37,6 +37,12 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
     /// <summary>True if the file is text and the user did not specify <c>tsv</c>. A trailing CR is then never part of a value.</summary>
     public bool IsText { get; private init; }
 
+    /// <summary>True if the user specified the format or the separator.</summary>
+    public bool IsSpecified { get; private init; }
+
+    /// <summary>True if the user or the file's name says that the file consists of key-value lines.</summary>
+    public bool AllowsBinaryKeys { get; private init; }
+
     /// <summary>A notice to print before the import, or null.</summary>
     public string? Notice { get; private init; }
 
@@ -86,6 +92,8 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
         return new FileLayout(RecordLayout.PlainLines, cut)
         {
             Feed = feed,
+            IsSpecified = format is not null,
+            AllowsBinaryKeys = format is not null || Path.GetFileName(name).Contains(".tsv", StringComparison.OrdinalIgnoreCase),
             EndsInReturns = feed == '\n' && lines.Count > 0 && lines.TrueForAll(line => line.Bytes is [.., (byte)'\r'] || !line.HasFeed),
             IsText = format is null && KvJson.IsPrintable(head[..lines.Sum(line => line.Bytes.Length + (line.HasFeed ? 1 : 0))]),
             Notice = ambiguity is null ? null : $"{name}{ambiguity.Evidence} {ambiguity.NextStep}",

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 namespace AkkaKv.Cli;
 
 /// <summary>The records of a file or of standard input, in any format that import reads.</summary>
+/// <remarks>The input is read twice, so that a binary or truncated file is rejected before any record is written.</remarks>
 internal sealed class FileSource : IRecordSource
 {
     private readonly Stream _file;
@@ -10,7 +11,7 @@ internal sealed class FileSource : IRecordSource
     private readonly ImportOptions _options;
     private readonly TimeProvider _time;
     private readonly ImportNotices _notices;
-    private InputText? _input;
+    private readonly PreviewableInput _bytes;
 
     /// <param name="file">The bytes of the file.</param>
     /// <param name="name">The display name of the file.</param>
@@ -24,44 +25,42 @@ internal sealed class FileSource : IRecordSource
         _options = options;
         _time = time;
         _notices = new ImportNotices(notify);
+        _bytes = new PreviewableInput(file);
     }
 
-    public double? Progress => _input?.Progress;
+    public double? Progress => _bytes.Progress;
 
     public string PlaceOf(long line) => $"{_name}:{line}";
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var isExact = _options.Format?.Kind == FormatKind.Tsv;
-        _input = await InputText.OpenAsync(_file, _name, _options.Encoding, isExact, isLive: !_file.CanSeek, cancellationToken);
-        var (rules, columns) = (CreateRules(isTable: false), CreateRules(isTable: true));
-        var layout = FileLayout.Of(_input.Text.Head, _input.Text.IsWhole, _name, _options.Format, columns);
-        if (layout.Kind is RecordLayout.JsonLines or RecordLayout.JsonText)
-            _notices.Add($"Reading {_name} as JSON ({_input.EncodingName}).");
-        if (layout.Kind == RecordLayout.PlainLines)
-            _notices.Add($"Reading {_name} as lines of key, {KvJson.Display(layout.Separator)}, value ({_input.EncodingName}, no header).");
-        if (layout.Notice is { } notice)
-            _notices.Add(notice);
-        var items = layout.Kind switch
-        {
-            RecordLayout.JsonLines => LineRecords.ReadJsonAsync(_input, rules, cancellationToken),
-            RecordLayout.JsonText => ReadJsonTextAsync(_input, rules, cancellationToken),
-            RecordLayout.Table => new TableRecords(_input, _name, layout, columns, _notices).ReadAsync(cancellationToken),
-            _ => LineRecords.ReadPlainAsync(_input, layout, cancellationToken),
-        };
-        await foreach (var item in items)
+        await _bytes.FillAsync(_time, cancellationToken);
+        await CheckAsync(cancellationToken);
+        _bytes.Rewind();
+        await using var text = await OpenAsync(cancellationToken);
+        await foreach (var item in new FileRecords(text, _name, _options, _time, _notices).ReadAsync(cancellationToken))
             yield return item;
     }
 
-    public ValueTask DisposeAsync() => _input?.DisposeAsync() ?? _file.DisposeAsync();
-
-    private RecordFields CreateRules(bool isTable) =>
-        new(_time) { Options = _options, Notices = _notices, TakesObjects = _options.BuildsObjects, MatchesNamesLoosely = isTable };
-
-    private async IAsyncEnumerable<SourceItem> ReadJsonTextAsync(
-        InputText input, RecordFields rules, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async ValueTask DisposeAsync()
     {
-        await foreach (var (line, json, end) in new JsonTextReader(input.Text, _name, _options, _notices).ReadAsync(cancellationToken))
-            yield return new SourceItem(line, end, () => JsonRecord.Parse(json, rules));
+        await _bytes.DisposeAsync();
+        await _file.DisposeAsync();
     }
+
+    private async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var text = await OpenAsync(cancellationToken);
+            await new FileRecords(text, _name, _options, _time, new ImportNotices(_ => { })).CheckAsync(cancellationToken);
+        }
+        catch (PreviewEndedException)
+        {
+            // The rest of the pipe is checked while it is imported.
+        }
+    }
+
+    private Task<InputText> OpenAsync(CancellationToken cancellationToken) => InputText.OpenAsync(
+        _bytes, _name, _options.Encoding, isExact: _options.Format?.Kind == FormatKind.Tsv, _bytes.IsLive, cancellationToken);
 }

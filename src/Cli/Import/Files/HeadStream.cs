@@ -57,7 +57,7 @@ internal sealed class HeadStream : ForwardOnlyStream
         {
             return _inner.Read(buffer, offset, count);
         }
-        catch (Exception exception) when (Explain(exception) is { } explained)
+        catch (Exception exception) when (exception is not PreviewEndedException && Explain(exception) is { } explained)
         {
             throw explained;
         }
@@ -83,7 +83,7 @@ internal sealed class HeadStream : ForwardOnlyStream
         {
             return await _inner.ReadAsync(buffer, cancellationToken);
         }
-        catch (Exception exception) when (Explain(exception) is { } explained)
+        catch (Exception exception) when (exception is not PreviewEndedException && Explain(exception) is { } explained)
         {
             throw explained;
         }

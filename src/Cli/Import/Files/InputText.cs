@@ -7,9 +7,7 @@ namespace AkkaKv.Cli;
 /// <summary>A file's text as UTF-8. All decompression and transcoding happens here.</summary>
 internal sealed class InputText : IAsyncDisposable
 {
-    private readonly Stream _file;
-
-    private InputText(Stream file, HeadStream text) => (_file, Text) = (file, text);
+    private InputText(HeadStream text) => Text = text;
 
     /// <summary>The text, after any byte order mark.</summary>
     public HeadStream Text { get; }
@@ -18,8 +16,6 @@ internal sealed class InputText : IAsyncDisposable
     public int MarkBytes { get; private init; }
 
     public string EncodingName { get; private init; } = "utf-8";
-
-    public double? Progress => _file.CanSeek && _file.Length > 0 ? (double)_file.Position / _file.Length : null;
 
     /// <param name="file">The bytes of the file.</param>
     /// <param name="name">The display name of the file.</param>
@@ -47,13 +43,13 @@ internal sealed class InputText : IAsyncDisposable
         if (markBytes == 0 && (encoding is not null || isExact))
             found = encoding ?? Encoding.UTF8;
         if (found is UTF8Encoding)
-            return new InputText(file, bytes) { MarkBytes = markBytes };
+            return new InputText(bytes) { MarkBytes = markBytes };
 
         var strict = Encoding.GetEncoding(found.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
         var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
         var text = new HeadStream(Encoding.CreateTranscodingStream(bytes, strict, utf8), name);
         await text.FillAsync(isLive, cancellationToken);
-        return new InputText(file, text) { EncodingName = found.WebName };
+        return new InputText(text) { EncodingName = found.WebName };
     }
 
     /// <summary>True if import would not treat a file that starts with these bytes as plain UTF-8.</summary>

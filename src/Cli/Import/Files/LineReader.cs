@@ -5,7 +5,14 @@ namespace AkkaKv.Cli;
 /// <param name="Bytes">The unchanged bytes, including a carriage return; empty if <paramref name="IsTooLong"/>.</param>
 /// <param name="EndOffset">The offset in the file after the line and its line feed.</param>
 /// <param name="IsTooLong">True if the line is longer than <see cref="LineReader.LimitBytes"/>.</param>
-internal readonly record struct Line(long Number, ReadOnlyMemory<byte> Bytes, long EndOffset, bool IsTooLong = false);
+internal readonly record struct Line(long Number, ReadOnlyMemory<byte> Bytes, long EndOffset, bool IsTooLong = false)
+{
+    /// <summary>True if the line is not text. This is also known for a line that is too long.</summary>
+    public bool HasBinaryData { get; init; }
+
+    /// <summary>False for a last line that ends without a line feed.</summary>
+    public bool HasFeed { get; init; }
+}
 
 /// <summary>
 /// Reads lines from a stream of any length in bounded memory. Bytes are not decoded, so invalid UTF-8 is preserved. The last line does not
@@ -23,6 +30,7 @@ internal sealed class LineReader
     private int _end;
     private long _offset;
     private long _number;
+    private bool _hasSkippedBinaryData;
 
     /// <param name="stream">The text.</param>
     /// <param name="feed">The byte that ends a line.</param>
@@ -48,6 +56,7 @@ internal sealed class LineReader
             {
                 // Skip the rest of the line without storing it.
                 isTooLong = true;
+                _hasSkippedBinaryData |= BinaryData.IsIn(_buffer.AsSpan(_start, searched));
                 _offset += searched;
                 _start = _end = searched = 0;
             }
@@ -65,9 +74,11 @@ internal sealed class LineReader
         // A line that is just over the limit may have arrived together with its line feed.
         isTooLong |= length > LimitBytes;
         var bytes = isTooLong ? default : _buffer.AsMemory(_start, length);
+        var hasBinaryData = _hasSkippedBinaryData || BinaryData.IsIn(_buffer.AsSpan(_start, length));
+        _hasSkippedBinaryData = false;
         _start += length + feedBytes;
         _offset += length + feedBytes;
-        return new Line(++_number, bytes, _offset, isTooLong);
+        return new Line(++_number, bytes, _offset, isTooLong) { HasBinaryData = hasBinaryData, HasFeed = feedBytes > 0 };
     }
 
     private void EnsureCapacity()

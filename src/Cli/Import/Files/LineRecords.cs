@@ -12,7 +12,10 @@ internal static class LineRecords
     {
         var lines = new LineReader(input.Text, layout.Feed, input.MarkBytes);
         while (await lines.ReadAsync(cancellationToken) is { } line)
-            yield return Item(line, IsBlank(line.Bytes.Span, layout.Separator!), () => ParsePlain(line.Bytes, layout));
+        {
+            var item = Item(line, IsBlank(line.Bytes.Span, layout.Separator!), () => ParsePlain(line, layout));
+            yield return item with { Mark = ExportMarks.OfPlainLine(line.Bytes.Span) };
+        }
     }
 
     public static async IAsyncEnumerable<SourceItem> ReadJsonAsync(
@@ -23,7 +26,8 @@ internal static class LineRecords
         {
             var isComment = line.Bytes.Span.TrimStart((byte)' ').StartsWith("//"u8);
             var isBlank = isComment || FileLayout.IsBlank(line.Bytes.Span);
-            yield return Item(line, isBlank, () => JsonRecord.Parse(WithoutComma(line.Bytes), rules));
+            var item = Item(line, isBlank, () => JsonRecord.Parse(WithoutComma(line.Bytes), rules));
+            yield return item with { Mark = ExportMarks.OfJsonLine(line.Bytes.Span) };
         }
     }
 
@@ -32,7 +36,7 @@ internal static class LineRecords
         var end = new ImportPosition(line.Number, line.EndOffset);
         if (line.IsTooLong)
             parse = () => throw new FormatException($"the line is longer than {LineReader.LimitBytes:N0} bytes");
-        return new SourceItem(line.Number, end, isBlank && !line.IsTooLong ? null : parse);
+        return new SourceItem(line.Number, end, isBlank && !line.IsTooLong ? null : parse) { HasBinaryData = line.HasBinaryData };
     }
 
     /// <summary>Lines copied from a JSON array still end in commas.</summary>
@@ -44,6 +48,15 @@ internal static class LineRecords
 
     /// <summary>Also true for an empty spreadsheet row, which contains only separators.</summary>
     private static bool IsBlank(ReadOnlySpan<byte> line, byte[] separator) => FileLayout.IsBlank(line) && line.IndexOf(separator) <= 0;
+
+    private static ImportRecord ParsePlain(Line line, FileLayout layout)
+    {
+        var record = ParsePlain(line.Bytes, layout);
+        // Any binary file has some lines with a tab. An export also ends each line, and its keys are seldom binary.
+        var isPlausible = !line.HasBinaryData
+            || ((line.HasFeed || layout.IsSpecified) && (layout.AllowsBinaryKeys || !BinaryData.IsIn(record.Row.Key)));
+        return isPlausible ? record : throw new FormatException("the line is binary data");
+    }
 
     private static ImportRecord ParsePlain(ReadOnlyMemory<byte> line, FileLayout layout)
     {

@@ -40,21 +40,30 @@ internal sealed class TableRecords
         var hasPadding = await InspectHeadAsync(cancellationToken);
         await using var table = Open(_input.Text, hasPadding);
         List<string>? columns = null;
+        var isMarked = false;
         while (await MoveAsync(table, cancellationToken))
         {
             if (columns is null && !IsBlank(table))
             {
+                isMarked = ExportMarks.OfCsvHeader(table.RawRecord) == ExportMark.First;
                 (columns, var isHeader) = ReadHeader(table);
                 _notices.Add($"Reading {_name} as CSV ({_input.EncodingName}, separator {Display(table.Separator)}"
                     + (hasPadding ? ", spaces around fields trimmed" : "")
                     + (isHeader ? ", header row)." : $", no header). {FirstRowIsData}"));
+                if (isMarked)
+                    yield return new SourceItem(table.LineNumber, default, Parse: null) { Mark = ExportMark.First };
                 if (isHeader)
                     continue;
             }
 
             // The position refers to the whole row, even if a quoted field spans several lines.
             var end = new ImportPosition(table.LineNumber, _input.MarkBytes + table.ByteOffset + table.RawRecord.Length);
-            yield return new SourceItem(table.LineNumber, end, columns is null || IsBlank(table) ? null : () => Parse(table, columns));
+            var isRecord = columns is not null && !IsBlank(table);
+            yield return new SourceItem(table.LineNumber, end, isRecord ? () => Parse(table, columns!) : null)
+            {
+                HasBinaryData = BinaryData.IsIn(table.RawRecord),
+                Mark = isMarked && isRecord ? ExportMarks.OfCsvRow(table.RawRecord, table.GetSpan(0), table.Separator) : ExportMark.None,
+            };
         }
     }
 

@@ -46,11 +46,15 @@ internal static class TextEncoding
         if (head.Count((byte)0) < (Utf8.IsValid(lines) ? head.Length / 4 : 1))
             return false;
         var hasSeparator = false;
+        var needsLowSurrogate = false;
         for (; head.Length >= 2; head = head[2..])
         {
             var unit = isBigEndian ? BinaryPrimitives.ReadUInt16BigEndian(head) : BinaryPrimitives.ReadUInt16LittleEndian(head);
             if (unit is < 0x20 and not ('\t' or '\r' or '\n') or 0xfffe or 0xffff)
                 return false;
+            if (char.IsLowSurrogate((char)unit) != needsLowSurrogate)
+                return false;
+            needsLowSurrogate = char.IsHighSurrogate((char)unit);
             hasSeparator |= unit is '\t' or ',' or ';' or '{' or '=';
         }
 

@@ -65,7 +65,7 @@ public sealed class ExportCommandTests : IDisposable
 
         var run = await RunAsync([server], "--sort");
 
-        Assert.Equal($"{A}\n{B}\n{Ff}\n", run.Text);
+        Assert.Equal($"{A[..^1]}       }}\n{B}\n{Ff[..^1]}         }}\n", run.Text);
     }
 
     [Fact]

@@ -58,8 +58,10 @@ public sealed class InputTextTests
     }
 
     [Theory]
-    [InlineData("REDIS0010\u00fa\tredis-ver", "a Redis snapshot (RDB)", "redis-cli")]
-    [InlineData("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "a Redis append-only file (AOF)", "redis-cli")]
+    [InlineData("REDIS0010\u00fa\tredis-ver", "a Redis snapshot (RDB)", "import --redis")]
+    [InlineData("VALKEY080\u00fa\nvalkey-ver", "a Redis snapshot (RDB)", "import --redis")]
+    [InlineData("#TS:1798584596\r\n*12\r\n$4\r\nHSET\r\n", "a Redis append-only file (AOF)", "import --redis")]
+    [InlineData("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n", "a Redis append-only file (AOF)", "import --redis")]
     [InlineData("SQLite format 3\0\u0010", "an SQLite database", "--sql")]
     [InlineData("PK\u0003\u0004", "an Excel workbook or a ZIP archive", "CSV")]
     [InlineData("BZh91AY&SY", "compressed with bzip2", "bzcat")]
