@@ -164,11 +164,12 @@ public sealed class Record : IEquatable<Record>
 
     /// <summary>
     /// Removes the superseded retries, except those that have another copy among the siblings. This is safe once the record is identical on
-    /// all owners, because no further copy can arrive. Returns the same instance if there is nothing to remove.
+    /// all owners, because no further copy can arrive. Clock leads are kept. Returns the same instance if there is nothing to remove.
     /// </summary>
     public Record WithoutForgettableCopies()
     {
-        var needed = SupersededCopies.Where(copy => Siblings.Any(sibling => sibling.WriteId.AsFirst() == copy.WriteId)).ToList();
+        var needed = SupersededCopies
+            .Where(copy => copy.IsClockLead || Siblings.Any(sibling => sibling.WriteId.AsFirst() == copy.WriteId)).ToList();
         return needed.Count == SupersededCopies.Length ? this : new Record(Vector, Siblings, needed);
     }
 

@@ -44,8 +44,8 @@ internal sealed class RuleRun
         var faults = StrongShape.DrawFaults(shape) with { HasSimilarProposers = shape.Of(0.5) };
         Simulation = Simulation.With(
             faults, seed, nodes: shape.Between(replicas, 6), replicas, isTraced: isTraced, spares: spares, isModelled: false);
-        // Recognizing a retry across a rule change requires a client clock that is not ahead of the nodes.
-        var clock = new NodeClock(Simulation.Events) { Lead = TimeSpan.FromMilliseconds(-faults.ClockLagMilliseconds) };
+        var lead = shape.OneOf([-faults.ClockLagMilliseconds, -faults.ClockLagMilliseconds, 500, 4_000, 3_600_000]);
+        var clock = new NodeClock(Simulation.Events) { Lead = TimeSpan.FromMilliseconds(lead) };
         _writers = new WriterPool(new WriteIdSource(Chance.Guid()) { Time = clock });
         Simulation.Network.Drops = (_, _, message) =>
         {

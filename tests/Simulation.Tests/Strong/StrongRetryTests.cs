@@ -83,6 +83,67 @@ public sealed class StrongRetryTests
         Assert.Equal("b", _cluster.Read());
     }
 
+    /// <summary>The retry arrives after the nodes' clocks have passed its stamp, unless the lead is very long.</summary>
+    [Theory]
+    [InlineData(800, true)]
+    [InlineData(5_000, true)]
+    [InlineData(5_000, false)]
+    [InlineData(TimeSpan.MillisecondsPerHour, false)]
+    [InlineData(TimeSpan.MillisecondsPerDay + 5_000, false)]
+    public void Retry_from_a_fast_clock_should_not_replace_a_later_write_after_the_key_became_strong(long lead, bool writesStrongValue)
+    {
+        _cluster.SetRule(ConflictPolicy.Siblings);
+        var replaced = PutFromFastClock("a", lead);
+        _cluster.Send<Written>(replaced);
+        _cluster.Send<Written>(new Put(Key, "b"));
+        _cluster.SetRule(ConflictPolicy.Strong);
+        _cluster.Simulation.Wait(10_000);
+        if (writesStrongValue) _cluster.Send<Written>(new Put(Key, "b"));
+
+        _cluster.Retry<RequestTimeout>(replaced);
+
+        Assert.Equal("b", _cluster.Read());
+        _cluster.Send<Written>(new Put(Key, "c"));
+    }
+
+    [Fact]
+    public void Retry_from_a_fast_clock_should_not_be_applied_again_after_two_rule_changes()
+    {
+        var replaced = PutFromFastClock("a", lead: 60_000);
+        _cluster.Send<Written>(replaced);
+        _cluster.Send<Written>(new Put(Key, "b"));
+        _cluster.SetRule(ConflictPolicy.Siblings);
+        _cluster.Send<Written>(new Put(Key, "c"));
+        _cluster.SetRule(ConflictPolicy.Strong);
+
+        _cluster.Retry<RequestTimeout>(replaced);
+
+        Assert.Equal("c", _cluster.Read());
+    }
+
+    [Fact]
+    public void Retry_whose_first_attempt_was_lost_should_be_applied_after_the_key_became_strong()
+    {
+        _cluster.SetRule(ConflictPolicy.Siblings);
+        _cluster.Send<Written>(_cluster.StampedPut("a"));
+        _cluster.SetRule(ConflictPolicy.Strong);
+        _cluster.Simulation.Wait(3_000);
+
+        _cluster.Retry<Written>(_cluster.StampedPut("b"));
+    }
+
+    [Fact]
+    public void Writes_from_a_fast_clock_should_leave_one_mark_that_survives_pruning()
+    {
+        _cluster.SetRule(ConflictPolicy.Siblings);
+        for (var i = 0; i < 20; i++) _cluster.Send<Written>(PutFromFastClock("a", lead: 5_000 + i));
+
+        var record = _cluster.Owners[0].Disk.RowOf(Key)!.Record;
+
+        Assert.Equal("6c656164000000000000000000000000-8192", Assert.Single(record.SupersededCopies).WriteId.ToString());
+        Assert.False(Pruning.IsToPrune(record));
+    }
+
     [Fact]
     public void Retry_after_the_key_became_ordinary_should_be_applied_only_if_it_is_new()
     {
@@ -95,5 +156,11 @@ public sealed class StrongRetryTests
         Assert.Equal("b", _cluster.Read());
         _cluster.Retry<Written>(lost);
         Assert.Equal("c", _cluster.Read());
+    }
+
+    private Put PutFromFastClock(string value, long lead)
+    {
+        var clock = new NodeClock(_cluster.Simulation.Events) { Lead = TimeSpan.FromMilliseconds(lead) };
+        return new Put(Key, value) { WriteId = new WriteIdSource(_cluster.Simulation.Chance.Guid()) { Time = clock }.NextStamp() };
     }
 }

@@ -72,7 +72,10 @@ internal sealed class RecordMerge
     }
 
     /// <summary>Assigns a dot to a write and adds it to the record. See <see cref="RetryMarks"/> for repeated attempts.</summary>
-    public WriteOutcome AssignDot(Record? stored, AssignDotRequest request)
+    /// <param name="stored">The stored record, if any.</param>
+    /// <param name="request">The write.</param>
+    /// <param name="registerStamp">The highest stamp in the register that the write drops, if the key used to be strong.</param>
+    public WriteOutcome AssignDot(Record? stored, AssignDotRequest request, ulong registerStamp = 0)
     {
         var (before, seen, previousDot) = (stored, request.Observed.Record, request.Observed.PreviousDot);
         var token = Token.Of(request.Key.Span);
@@ -106,7 +109,7 @@ internal sealed class RecordMerge
         var past = supersedesAllStored && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
         // A fallback node may have handed off the record with the previous dot.
         if (isRepeat || previousDot != default) written = written with { WriteId = written.WriteId.AsRetry() };
-        var record = Record.Supersede(stored, past, request.OwnDot, written);
+        var record = Supersede(stored, past, request.OwnDot, written, registerStamp);
         if (record.Vector.Entries.Length > MaximumEntries && record.Vector.Entries.Length > (stored?.Vector.Entries.Length ?? 0))
         {
             return new WriteOutcome(null, false, new ReplicaRefusal(
@@ -133,6 +136,7 @@ internal sealed class RecordMerge
     {
         var isBlind = request is { SupersedesLocalVersions: true, IsConditional: false, Supersedes.IsEmpty: true, Observed.IsEmpty: true };
         if (!isBlind || (request.Write is Put put && put.Value.Length > Limits.MaximumBytes)) return null;
+        if (ClockLeads.LeadOf(request.Write.WriteId!.Value.Number, request.Now) > 0) return null;
 
         var buffer = default(PlainRecord.EntryBuffer);
         Span<VectorEntry> vector = buffer;
@@ -272,6 +276,18 @@ internal sealed class RecordMerge
         }
 
         return true;
+    }
+
+    /// <summary>Adds a version to a record, and a <see cref="ClockLeads">mark</see> if the record's timestamps miss a stamp.</summary>
+    private static Record Supersede(Record? stored, VersionVector past, Dot ownDot, Sibling written, ulong registerStamp)
+    {
+        var writtenAt = written.Timestamp.UnixMilliseconds;
+        var lead = Math.Max(ClockLeads.LeadOf(written.WriteId.Number, writtenAt), ClockLeads.LeadOf(registerStamp, writtenAt));
+        if (lead <= ClockLeads.HighestIn(stored)) return Record.Supersede(stored, past, ownDot, written);
+
+        var markDot = written.Dot;
+        var version = written with { Dot = markDot with { Counter = markDot.Counter + 1 } };
+        return ClockLeads.Mark(Record.Supersede(stored, past, ownDot, version), markDot, lead);
     }
 
     private bool HasProtectedVersion(Record stored, Sibling written, AssignDotRequest request)

@@ -223,7 +223,8 @@ internal sealed class RoundWriter(
 
         if (ParkIfDataLost(write, row, dotRequest.Supersedes)) return;
         if (dotRequest.Observed.Record is { } seen && ParkIfDataLost(write, row, seen.Vector)) return;
-        var outcome = merge.AssignDot(row.Record, dotRequest);
+        var registerStamp = row.IsRegister ? RegisterCodec.Decode(row.Encoded!.Value).Floor.Stamp : 0;
+        var outcome = merge.AssignDot(row.Record, dotRequest, registerStamp);
         if (outcome.Refusal is { Reason: RefusalReason.Changed } conflict)
         {
             // Respond after the commit: the conflicting write may be in this round, and the coordinator must see it when it rereads.

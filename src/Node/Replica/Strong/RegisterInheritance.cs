@@ -20,7 +20,8 @@ internal static class RegisterInheritance
     public static RegisterFloor FloorOf(Record record)
     {
         var round = RegisterCodec.RoundOf(record);
-        return new RegisterFloor(round, record.Siblings.Max(RegisterWriters.LatestStampBefore), round * RevisionsPerRound);
+        var stamp = Math.Max(record.Siblings.Max(RegisterWriters.LatestStampBefore), ClockLeads.HighestStampIn(record));
+        return new RegisterFloor(round, stamp, round * RevisionsPerRound);
     }
 
     /// <summary>The register that the next round starts from, given the records of some replicas.</summary>

@@ -274,7 +274,9 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
                 continue;
             }
 
-            (next, var reply) = coordinator.Leases.Apply(RowKey, call, next, wallTime, now);
+            (next, var reply) = ClockLeads.MayRepeatOrdinaryWrite(next, call.Request, wallTime)
+                ? (next, new RequestTimeout(0, 0))
+                : coordinator.Leases.Apply(RowKey, call, next, wallTime, now);
             _batch.Add(call);
             _replies.Add(reply);
             if (_blocked?.Release(next.Intent, _waiting, taken) == true) isInOrder = false;

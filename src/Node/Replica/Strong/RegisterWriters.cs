@@ -36,8 +36,8 @@ internal sealed class RegisterWriters(TimeProvider time)
     public static bool HasTimestamp(WriteId? id) => id?.Number >= First;
 
     /// <summary>
-    /// The highest stamp that a version, or an ordinary write that it replaced, can have had. The replaced writes are not stored, so this
-    /// assumes that their clients' clocks were not ahead.
+    /// The highest stamp that a version, or an ordinary write that it replaced, can have had, unless that write's client had a clock
+    /// that was ahead. <see cref="ClockLeads"/> covers those writes.
     /// </summary>
     public static ulong LatestStampBefore(Sibling version)
     {
