@@ -131,6 +131,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         Add add => Add(add),
         Acquire acquire => _waiters.Record(acquire, Acquire(acquire)),
         Release release => _waiters.Record(release, Release(release)),
+        Put put when HeldLeaseOf(put.Key) is { } held => held,
         WriteRequest write => Write(write),
         ListKeys list => Page(list),
         Scan scan => Page(scan),
@@ -143,7 +144,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         if (!request.Keys.All(cluster.IsStrong))
             return new BadRequest("Transactions need strong keys, but one key is ordinary. Pass its prefix to WithStrongPrefixes.");
         if (!hasMajority) return new NotEnoughReplicas(2, 1);
-        return _results.Once(request, new MemoryTransaction(cluster.Time, ReadCommitted, Write).Run);
+        return _results.Once(request, new MemoryTransaction(cluster.Time, ReadCommitted, key => HeldLeaseOf(key) is not null, Write).Run);
     }
 
     private KeyRead ReadCommitted(ReadOnlyMemory<byte> key)
@@ -177,8 +178,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             return Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
         if (lease is null && row?.Record!.IsDeletedAt(cluster.Time.GetUtcNow()) == false) return new UnfitValue(UnfitValueReason.NoLease);
         var ahead = isOwn ? 0 : _waiters.Ahead(acquire);
-        if (lease is not null && !isOwn && lease.Duration - cluster.Time.GetElapsedTime(lease.Since) is var left && left > TimeSpan.Zero)
-            return new LeaseHeld(Encoding.UTF8.GetString(Found(row!).Value.Span), left) { WaitersAhead = ahead };
+        if (!isOwn && HeldLeaseOf(acquire.Key) is { } held) return held with { WaitersAhead = ahead };
         if (ahead > 0) return new LeaseHeld("", TimeSpan.FromMilliseconds(LeaseQueues.SilenceMilliseconds)) { WaitersAhead = ahead };
         var reply = Write(new Put(acquire.Key, UnicodeText.ToUtf8(acquire.Name)) { WriteId = acquire.WriteId });
         if (reply is not Written done) return reply;
@@ -195,6 +195,15 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         return LeaseOf(row)?.Holder == release.Holder
             ? Write(new Delete(release.Key) { WriteId = release.WriteId })
             : Violated(new WriteCondition(WriteConditionKind.ETagIs), row)!;
+    }
+
+    /// <summary>The rejection of a request that needs the key's lease to be free; null if it is.</summary>
+    private LeaseHeld? HeldLeaseOf(ReadOnlyMemory<byte> key)
+    {
+        _rows.TryGetValue(new MemoryRow(key), out var row);
+        if (LeaseOf(row) is not { } lease) return null;
+        var left = lease.Duration - cluster.Time.GetElapsedTime(lease.Since);
+        return left > TimeSpan.Zero ? new LeaseHeld(Encoding.UTF8.GetString(Found(row!).Value.Span), left) : null;
     }
 
     /// <summary>The key's lease, which may have expired; null if it has none.</summary>

@@ -3,8 +3,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Testing;
 
 /// <summary>Buffers one transaction's writes, and applies them if it succeeds. The caller holds the replica's lock.</summary>
-internal sealed class MemoryTransaction(TimeProvider time, Func<ReadOnlyMemory<byte>, KeyRead> read, Func<WriteRequest, ClientReply> write)
-    : ITransactionKeys
+internal sealed class MemoryTransaction(
+    TimeProvider time,
+    Func<ReadOnlyMemory<byte>, KeyRead> read,
+    Func<ReadOnlyMemory<byte>, bool> isHeldLease,
+    Func<WriteRequest, ClientReply> write) : ITransactionKeys
 {
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyRead> _reads = new(KeyComparer.Instance);
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyRead> _writes = new(KeyComparer.Instance);
@@ -20,6 +23,11 @@ internal sealed class MemoryTransaction(TimeProvider time, Func<ReadOnlyMemory<b
     {
         var reply = TransactionEvaluator.Run(request, this);
         if (reply is RequestFailure) return reply;
+        foreach (var (key, state) in _writes)
+        {
+            if (state.Value is not null && isHeldLease(key)) return LeaseHeld.InTransaction(key);
+        }
+
         foreach (var (key, state) in _writes)
         {
             write(state.Value is not { } value ? new Delete(key) : new Put(key, value.Bytes)

@@ -81,7 +81,9 @@ public sealed record Release : WriteRequest
 public sealed record Acquired(long FencingToken, ReadOnlyMemory<byte> Context, string ETag, string Version)
     : WriteDone(Context, ETag, Version);
 
-/// <summary>Another caller holds the lease, or is ahead in the queue. Nothing was written.</summary>
+/// <summary>
+/// Another caller holds the lease, or is ahead in the queue. Nothing was written. A put of a held lease's key also gets this response.
+/// </summary>
 /// <param name="Name">The holder's name.</param>
 /// <param name="RunsOutIn">The maximum time until the lease expires, unless its holder renews it.</param>
 public sealed record LeaseHeld(string Name, TimeSpan RunsOutIn) : RequestFailure
@@ -99,4 +101,11 @@ public sealed record LeaseHeld(string Name, TimeSpan RunsOutIn) : RequestFailure
         + (IsAgeUnknown ? "It may be abandoned: after a restart or failover, its duration counts from the first request for it. " : "")
         + (WaitersAhead > 0 ? Text($"Waiters ahead in the queue: {WaitersAhead}. ") : "")
         + "Try again later.";
+
+    /// <summary>
+    /// The failure of a transaction that stores a value in a held lease's key. A <see cref="LeaseHeld"/> would claim that no other attempt
+    /// of the transaction can take effect.
+    /// </summary>
+    internal static BadRequest InTransaction(ReadOnlyMemory<byte> key) => new(
+        $"Nothing was changed, because {TransactionEvaluator.Describe(key)} is a held lock. Use another key, or release the lock first.");
 }

@@ -71,7 +71,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
         Receive<RouterRequest>(OnRouterRequest);
-        Receive<ClientRequest>(request => _router.Accept(request, new Client(Sender, null), request.Timeout));
+        Receive<ClientRequest>(request => Accept(request, new Client(Sender, null), request.Timeout));
         Receive<ListKeys>(list => _router.Accept(list, new Client(Sender, null), list.Timeout));
         Receive<Scan>(scan => _router.Accept(scan, new Client(Sender, null), scan.Timeout));
         Receive<WorkResponse>(OnResponse);
@@ -167,7 +167,16 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         var client = request.ReplyTo is { } replyTo ? new Client(replyTo, null) : new Client(Sender, request.Number);
         if (request.Request is MultiRequest) Split(request, client);
         else if (request.Request is Transact transaction) Run(transaction, client, request.Remaining);
-        else _router.Accept(request.Request, client, request.Remaining);
+        else Accept(request.Request, client, request.Remaining);
+    }
+
+    private void Accept(IProtocolMessage request, Client client, TimeSpan? remaining)
+    {
+        var expired = request is Acquire acquire
+            ? _peers.Liveness.Pauses.Validate(acquire, remaining ?? _node.Settings.RequestTimeout, Monotonic.Milliseconds(_node.Time))
+            : null;
+        if (expired is null) _router.Accept(request, client, remaining);
+        else Reply(client, expired);
     }
 
     private void Run(Transact request, Client client, TimeSpan? remaining)

@@ -58,10 +58,14 @@ internal sealed class Liveness
         _settings = settings;
         _own = new Incarnation(starts, 0);
         _schedule = new HeartbeatSchedule(self, settings);
+        Pauses = new PauseMonitor(settings.Interval);
     }
 
     // The results that all threads read without a lock. Always replaced as a whole.
     private sealed record Verdicts(ImmutableArray<PeerHealth> AllHealth, FrozenSet<ReplicaId> Avoided);
+
+    /// <summary>The pauses of this process, as the gaps between ticks show them.</summary>
+    public PauseMonitor Pauses { get; }
 
     /// <summary>The state of the other members at the latest <see cref="Tick"/>.</summary>
     public ImmutableArray<PeerHealth> AllHealth => _verdicts.AllHealth;
@@ -269,6 +273,7 @@ internal sealed class Liveness
     /// <returns>The members with a new verdict.</returns>
     public IReadOnlyList<PeerHealth> Tick(long now, DateTimeOffset utcNow = default)
     {
+        Pauses.Tick(now);
         lock (_gate)
         {
             // This process receives nothing while it is paused or still opening its stores, so that silence does not count.

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Delays the rejection of competing one-off attempts to acquire a lease, and runs them again if it is released meanwhile.</summary>
+/// <summary>Delays the rejection of competing one-off attempts on a lease, and runs them again if it is released meanwhile.</summary>
 /// <remarks>
 /// Callers that poll with a new holder ID each time cannot keep a place in the queue. One that releases the lease and acquires it again at
 /// once would win every time, because the lease is hardly ever free. A deferred attempt runs before that caller has even learned of its

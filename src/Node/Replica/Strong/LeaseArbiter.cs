@@ -10,6 +10,7 @@ namespace AkkaKv.Node;
 internal readonly record struct LeaseTerms(long RemainingMilliseconds, bool IsAgeUnknown, int WaitersAhead, ulong MinimumToken);
 
 /// <summary>Decides when a lease may go to a new holder (<see cref="LeaseTimers"/>), and to which (<see cref="LeaseQueues"/>).</summary>
+/// <remarks>It also keeps other writes from replacing a lease that may still be held. Only a delete can break one.</remarks>
 /// <param name="minimumToken">The lowest fencing token for a new holder.</param>
 internal sealed class LeaseArbiter(ulong minimumToken)
 {
@@ -29,6 +30,7 @@ internal sealed class LeaseArbiter(ulong minimumToken)
             ? new LeaseTerms(remaining, _watch.IsAgeUnknown(rowKey), _queues.WaitersAhead(rowKey, acquire, now), minimumToken)
             : new LeaseTerms(remaining, remaining > 0 && _watch.IsAgeUnknown(rowKey), WaitersAhead: 0, minimumToken);
         var (next, reply) = call.Apply(held, wallTime, terms);
+        if (remaining > 0 && StoresValue(call.Request, held, next)) return Reject(call, held, wallTime, terms);
         _watch.Proposed(rowKey, next, now);
         return (next, reply);
     }
@@ -41,4 +43,21 @@ internal sealed class LeaseArbiter(ulong minimumToken)
 
     /// <summary>Forgets a rejected attempt, so that running it again does not count as a second poll of the same holder.</summary>
     public void Withdraw(byte[] rowKey, Acquire rejected) => _queues.Withdraw(rowKey, rejected.Holder);
+
+    /// <summary>True if a request has replaced a lease with a value, or staged one. That would keep all later holders out.</summary>
+    private static bool StoresValue(ClientRequest request, Register lease, Register next) => request switch
+    {
+        Put => next.Lease is null,
+        StageIntent => next.Intent is { Value: not null } intent && intent.StagedBy != lease.Intent?.StagedBy,
+        _ => false,
+    };
+
+    /// <summary>Rejects a write of a held lease's key. The register remembers that if another attempt may still arrive.</summary>
+    private static (Register Next, ClientReply Reply) Reject(RegisterCall call, Register held, long wallTime, LeaseTerms terms)
+    {
+        if (call.Request is not Put { WriteId: { } id }) return (held, LeaseHeld.InTransaction(call.Request.Key));
+        var rejected = held.Remembering(id, new RegisterResponse(IsMade: false, held.Revision) { IsHeld = true }, wallTime);
+        var reply = call.Apply(rejected, wallTime, terms).Answer;
+        return (call.IsRepeated ? rejected : held, reply);
+    }
 }
