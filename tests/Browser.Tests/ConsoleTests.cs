@@ -262,6 +262,20 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
+    public async Task Cluster_page_should_show_what_waits_until_the_upgrade_is_finalized()
+    {
+        await using var cluster = await OneNode.StartAsync("akkakv.cluster.start-finalized = off");
+        await using var page = await browser.OpenAsync(cluster[0], "cluster");
+        var findings = page.Tab.GetByLabel("Findings");
+        await ConsolePage.SeesAsync(findings, "Revocation of client certificates");
+        await ConsolePage.SeesAsync(findings, "akkakv cluster finalize");
+
+        await cluster.Http.PostAsync("/cluster/finalize", "");
+
+        await page.Text("is not finalized").WaitForAsync(new LocatorWaitForOptions { State = WaitForSelectorState.Detached });
+    }
+
+    [BrowserFact]
     public async Task Mixed_version_cluster_should_show_what_each_member_reports()
     {
         await using var page = await browser.OpenAsync(Cluster[0], "nodes", width: 390, prepare: ScriptedCluster.AnswerAsync);

@@ -86,6 +86,8 @@ public sealed class SecureInstallTests(ITestOutputHelper output) : IDisposable
         await installation.PrepareAsync(_manifests);
         await cluster.KubectlAsync("create", "secret", "generic", "akkakv-root", $"--from-literal=password={_password}");
         await installation.InstallAsync(overlay);
+        // Whether or not the job has run yet.
+        Assert.Equal(HttpStatusCode.Unauthorized, await PutAsync(installation, "name", login: null));
         await UntilSucceededAsync(cluster, "akkakv-users");
         return overlay;
     }

@@ -32,6 +32,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("cbccf86")]
     [InlineData("f95b1b7")]
     [InlineData("e87bdfb")]
+    [InlineData("e99ae6e8")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -83,6 +84,13 @@ public sealed class GoldenDirectoryTests
                 foreach (var password in new[] { "secret of root", "golden-root" })
                     Assert.Equal(HttpStatusCode.OK, (await node.Http.GetAsync("/whoami", TestPolicy.Basic("root", password))).Status);
                 await CheckAllEventsAsync(port);
+                break;
+            case "e99ae6e8":
+                await CheckCollectionsAsync(node, "small", 1);
+                await CheckCollectionsAsync(node, "paged", 800);
+                Assert.IsType<Transacted>(await kv.SendAsync(new Transact([], [new Add("strong/from", -1), new Add("strong/to", 1)])));
+                Assert.Equal((-43, 43), (await kv.GetAsync<int>("strong/from"), await kv.GetAsync<int>("strong/to")));
+                Assert.Null(UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document));
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
