@@ -88,7 +88,7 @@ internal static class TransactionJson
         "by" => operation == "add",
         // A TTL of 0 may mean "never" or "now", so it is left for the node to reject.
         "ttl" => operation is "put" or "add" && member.Text.Length > 0,
-        "contentType" => member.Text.Length > 0,
+        "contentType" or "expiresAt" => member.Text.Length > 0,
         _ => member.Type != typeof(bool),
     };
 
@@ -137,6 +137,8 @@ internal static class TransactionJson
             json.WriteStringValue(member.Text.ToLowerInvariant());
         else if (member.Name == "ttl" && SecondsOf(member.Text) is { } seconds)
             json.WriteNumberValue(seconds);
+        else if (member.Name == "expiresAt")
+            json.WriteStringValue(TimeOf(member.Text));
         else if (member.Name is "by" or "token" && NumberOf(member.Text) is { } number && decimal.IsInteger(number))
             json.WriteNumberValue(decimal.Truncate(number));
         else if (member.Type == typeof(bool) && bool.TryParse(member.Text, out var flag))
@@ -154,6 +156,19 @@ internal static class TransactionJson
         if (text.Count(character => character == ':') == 2 && TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var span))
             seconds = (decimal)span.Ticks / TimeSpan.TicksPerSecond;
         return seconds is { } exact ? decimal.Round(exact, 3) : null;
+    }
+
+    private static DateTime TimeOf(string text)
+    {
+        try
+        {
+            var parsed = TimeText.Parse(text);
+            return parsed.HasZone ? parsed.Time.UtcDateTime : throw new FormatException("it has no time zone");
+        }
+        catch (FormatException exception)
+        {
+            throw CliException.Usage($"Cannot use expiresAt '{text}': {exception.Message}.", "For example, use 2030-01-31T12:00:00Z.");
+        }
     }
 
     private static decimal? NumberOf(string text) =>

@@ -52,6 +52,7 @@ public sealed class TransactionFileTests
     [InlineData("""{"op":"put","key":"a","value":"","value64":""}""", """{"op":"put","key":"a","value":""}""")]
     [InlineData("""{"op":"put","key":"a","value":1.50}""", """{"op":"put","key":"a","value":"1.50"}""")]
     [InlineData("""{"op":"put","key":"a","value":[1]}""", """{"op":"put","key":"a","value":"[1]","contentType":"application/json"}""")]
+    [InlineData("""{"op":"put","ExpiresAt":"Thu, 31 Jan 2030 13:00:00 +0100"}""", """{"op":"put","expiresAt":"2030-01-31T12:00:00Z"}""")]
     public async Task Txn_should_convert_the_values_of_an_operation(string written, string sent) =>
         Assert.Equal($$"""{"then":[{{sent}}]}""", await ReadAsync($$"""{"if":null,"then":[{{written}}]}"""));
 
