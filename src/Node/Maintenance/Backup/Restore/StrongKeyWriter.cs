@@ -5,13 +5,13 @@ namespace AkkaKv.Node;
 /// <summary>Runs the transactions of a restore. Thread-safe.</summary>
 internal interface IRestoreTransactions
 {
-    /// <inheritdoc cref="TransactionEngine.IsSupported"/>
+    /// <summary>False during a rolling upgrade from a release without transactions.</summary>
     bool IsSupported { get; }
 
-    /// <inheritdoc cref="CollectionRestore.StorePagesAsync"/>
+    /// <summary>Runs <see cref="RestoredHead.StorePages"/>. Returns null if it has succeeded.</summary>
     Task<RequestFailure?> StorePagesAsync(IReadOnlyList<Put> pages, CancellationToken cancellation);
 
-    /// <inheritdoc cref="CollectionRestore.InstallHeadAsync"/>
+    /// <summary>Runs <see cref="RestoredHead.Install"/>. Returns null if it has succeeded.</summary>
     Task<RequestFailure?> InstallHeadAsync(Put head, bool overwrite, CancellationToken cancellation);
 }
 
