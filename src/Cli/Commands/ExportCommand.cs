@@ -52,12 +52,15 @@ internal static class ExportCommand
                     : ListingOrder.Token,
                 SkipsLeases = true,
             };
-            var collections = new CollectionExporter(
-                connection, client.TimeoutOf(parsed), recordFormat.Kind is FormatKind.Json or FormatKind.Csv);
-            var rows = collections.ExpandAsync(exporter.ReadAllAsync(cancellationToken), cancellationToken);
 
             // CSV and TSV can reject a row, so buffer them to avoid partial output.
             await using var target = ExportTarget.Open(path, terminal.Output, isBuffered: recordFormat.Kind != FormatKind.Json);
+            var keepsContentTypes = recordFormat.Kind is FormatKind.Json or FormatKind.Csv;
+            var collections = new CollectionExporter(connection, client.TimeoutOf(parsed), keepsContentTypes)
+            {
+                SpillDirectory = target.SpillDirectory,
+            };
+            var rows = collections.ExpandAsync(exporter.ReadAllAsync(cancellationToken), cancellationToken);
             RowWriter written;
             await using (var compressed = NamedFormat.Compress(target.Stream, path))
             {
@@ -65,7 +68,8 @@ internal static class ExportCommand
                 // Excel needs a byte order mark to detect UTF-8. Programs in a pipeline usually do not expect one.
                 if (recordFormat.Kind == FormatKind.Csv && target is AtomicFile)
                     output.Write("\uFEFF"u8);
-                written = await WriteAllAsync(rows, output, recordFormat, takeFirst: parsed.GetValue(siblings) == "first");
+                var takeFirst = parsed.GetValue(siblings) == "first";
+                written = await WriteAllAsync(rows, output, recordFormat, takeFirst, isFile: target is AtomicFile);
             }
 
             foreach (var warning in Warnings(exporter, collections, written))
@@ -90,10 +94,11 @@ internal static class ExportCommand
             yield return warning;
     }
 
-    private static async Task<RowWriter> WriteAllAsync(IAsyncEnumerable<KvRow> rows, Stream stream, RecordFormat format, bool takeFirst)
+    private static async Task<RowWriter> WriteAllAsync(
+        IAsyncEnumerable<KvRow> rows, Stream stream, RecordFormat format, bool takeFirst, bool isFile)
     {
         var buffered = new BufferedStream(stream, 64 * 1024);
-        var writer = RowWriter.Create(buffered, format, takeFirst);
+        var writer = RowWriter.Create(buffered, format, takeFirst, isFile);
         await foreach (var row in rows)
             writer.Write(row);
         writer.Complete();

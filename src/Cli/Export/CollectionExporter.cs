@@ -18,6 +18,9 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
         : $"Skipped {_skipped:N0} unreadable Redis {(_skipped == 1 ? "collection" : "collections")} in ordinary keys, such as "
             + $"{ReadableText.Of(Encoding.UTF8.GetString(_firstSkipped))}. Delete those keys, or overwrite them.";
 
+    /// <summary>Holds temporary files; null for the system's temporary directory.</summary>
+    public string? SpillDirectory { get; init; }
+
     public async IAsyncEnumerable<KvRow> ExpandAsync(IAsyncEnumerable<KvRow> rows, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await foreach (var row in rows.WithCancellation(cancellation))
@@ -39,35 +42,20 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
             }
 
             if (!keepsContentTypes) throw Failure(row, "is a Redis collection, which this format cannot hold.", "Export to JSON Lines.");
-            var (partType, cursor, parts) = (type.ContentType(CollectionForm.Part), (string?)null, 0L);
-            do
+            var isContinuation = false;
+            await foreach (var part in new CollectionDownload(SendAsync, row.Key, type, SpillDirectory).ReadAsync(cancellation))
             {
-                var response = await client.SendAsync(KvRequest.ReadElements(row.Key, cursor), timeout, cancellation);
-                // The key was deleted after it was listed.
-                if (!response.IsSuccess && response.Error is ("NotFound", _) && cursor is null) break;
-                Check(response, row, partType);
-                foreach (var part in Exporter.SplitLines(response.Body))
-                {
-                    var version = new KvVersion(part.ToArray(), null, partType, summary.ExpiresAt);
-                    yield return new KvRow(row.Key, [version]) { IsContinuation = parts++ > 0 };
-                }
-
-                cursor = response.Cursor;
+                var version = new KvVersion(part, null, type.ContentType(CollectionForm.Part), summary.ExpiresAt);
+                yield return new KvRow(row.Key, [version]) { IsContinuation = isContinuation };
+                isContinuation = true;
             }
-            while (cursor is not null);
         }
     }
 
     private static bool IsHead(KvVersion version) => CollectionTypes.Of(version.ContentType, CollectionForm.Head) is not null;
 
-    private static void Check(KvResponse response, KvRow row, string partType)
-    {
-        if (response.IsSuccess && response.ContentType == partType) return;
-        throw response.IsSuccess || response.Error is ("NotFound" or "PreconditionFailed" or "UnfitValue", _)
-            ? Failure(row, "is a Redis collection that changed while it was read.", "Pause its writers, or use `akkakv backup`.")
-            : response.ToException();
-    }
+    private static CliException Failure(KvRow row, string what, string nextStep) => CollectionDownload.Failure(row.Key, what, nextStep);
 
-    private static CliException Failure(KvRow row, string what, string nextStep) =>
-        new(ExitCode.Failed, $"The key {ReadableText.Of(Encoding.UTF8.GetString(row.Key))} {what}", nextStep);
+    private Task<KvResponse> SendAsync(KvRequest request, CancellationToken cancellation) =>
+        client.SendAsync(request, timeout, cancellation);
 }

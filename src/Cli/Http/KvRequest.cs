@@ -80,8 +80,24 @@ internal sealed record KvRequest
         TakesTimeout = true,
     };
 
-    public static KvRequest ReadElements(ReadOnlySpan<byte> key, string? cursor) =>
-        new() { Method = HttpMethod.Get, Target = TargetOf("/kv:elements", key, ("cursor", cursor)), TakesTimeout = true };
+    /// <summary>Reads parts of a Redis collection. The fields of a hash come with their sequence numbers, if the node can.</summary>
+    public static KvRequest ReadElements(ReadOnlySpan<byte> key, string? cursor) => new()
+    {
+        Method = HttpMethod.Get,
+        Target = TargetOf("/kv:elements", key, ("cursor", cursor)),
+        TakesTimeout = true,
+        Headers = [(HeaderNames.FieldOrder, "true")],
+    };
+
+    /// <summary>Reads the leaves of a list or stream whose checksums are not among the given ones.</summary>
+    public static KvRequest ReadLeaves(ReadOnlySpan<byte> key, byte[] checksums) => new()
+    {
+        Method = HttpMethod.Post,
+        Target = TargetOf("/kv:elements", key),
+        Body = checksums,
+        ContentType = "application/octet-stream",
+        TakesTimeout = true,
+    };
 
     /// <summary>Stores a part of a Redis collection.</summary>
     public static KvRequest WriteElements(ReadOnlySpan<byte> key, KvVersion part, TimeSpan? timeToLive) => new()

@@ -75,7 +75,7 @@ internal sealed class CollectionPartTarget : FuzzTarget
             do
             {
                 (var elements, cursor) = CollectionElements.Read(Open(), cursor, 2 * PageBytes);
-                parts.AddRange(CollectionPart.Split(offset, elements, hasMore: cursor != 0));
+                parts.AddRange(CollectionPart.Split(offset, CollectionElements.WithoutFieldOrder(type, elements), hasMore: cursor != 0));
                 offset += elements.Count;
             }
             while (cursor != 0);

@@ -40,23 +40,51 @@ internal static class CollectionElements
     public static bool HasPositions(CollectionType type) => type is CollectionType.List or CollectionType.Stream;
 
     /// <summary>Reads about this many bytes from a cursor on. The first cursor and the one after the end are 0.</summary>
+    /// <remarks>A hash field has its sequence number as a third string, which <see cref="WithoutFieldOrder"/> removes.</remarks>
     public static (List<ReadOnlyMemory<byte>[]> Elements, ulong Next) Read(StoredCollection collection, ulong cursor, int bytes)
     {
         var (type, tree) = (collection.Type, collection.Tree);
         if (!HasPositions(type))
         {
             var (members, next) = new MemberIndex(collection).Scan(cursor, long.MaxValue, bytes);
-            return (members.ConvertAll(member => ElementOf(type, member)), next);
+            return (members.ConvertAll(member => type == CollectionType.Hash ? NumberedFieldOf(member) : ElementOf(type, member)), next);
         }
 
         var start = (long)Math.Min(cursor, (ulong)tree.Count);
         var end = tree.EndWithin(start, bytes);
-        var elements = tree.Range(start, end - start)
-            .Select(entry => type == CollectionType.List ? ElementOf(type, entry) : StreamElements.Of(entry))
-            .OfType<ReadOnlyMemory<byte>[]>().ToList();
+        var elements = ElementsOf(type, tree.Range(start, end - start));
         if (end < tree.Count) return (elements, (ulong)end);
-        if (type == CollectionType.Stream) elements.Add(StreamElements.Of(new StreamTree(collection).State));
+        elements.AddRange(TrailerOf(collection));
         return (elements, 0);
+    }
+
+    public static List<ReadOnlyMemory<byte>[]> WithoutFieldOrder(CollectionType type, List<ReadOnlyMemory<byte>[]> elements) =>
+        type == CollectionType.Hash ? elements.ConvertAll(field => field[..2]) : elements;
+
+    /// <summary>Reads about this many bytes from the leaves of a list or stream whose checksums are not among the known ones.</summary>
+    public static CollectionDelta ReadDelta(StoredCollection collection, IReadOnlySet<ulong> known, int bytes)
+    {
+        Invariant.Assert(HasPositions(collection.Type));
+        var all = collection.Leaves.List();
+        var sent = new List<PageLink>();
+        var sentBytes = 0L;
+        var missingBytes = 0L;
+        foreach (var link in all.Where(link => !known.Contains(link.Checksum)).DistinctBy(link => link.Checksum))
+        {
+            if (sentBytes >= bytes)
+            {
+                missingBytes += link.Bytes;
+                continue;
+            }
+
+            sent.Add(link);
+            sentBytes += link.Bytes;
+        }
+
+        var leaves = sent.Zip(collection.Leaves.Read(sent), (link, page) =>
+            new CollectionLeaf(link.Checksum, ElementsOf(collection.Type, Enumerable.Range(0, page.Count).Select(index => page[index]))));
+        var order = missingBytes == 0 ? all.ConvertAll(link => link.Checksum) : null;
+        return new CollectionDelta([.. leaves], missingBytes, order, TrailerOf(collection));
     }
 
     /// <summary>Adds the elements of a part. Adding them again changes nothing.</summary>
@@ -103,6 +131,21 @@ internal static class CollectionElements
             list.Tree.Insert(part.Offset, [.. values.Select(value => new TreeEntry(default, value))]);
         else if (!list.Tree.Range(part.Offset, values.Count).Select(entry => entry.Value).SequenceEqual(values, KeyComparer.Instance))
             throw new CollectionException(MissingPart);
+    }
+
+    /// <summary>Converts the entries of a list or stream.</summary>
+    private static List<ReadOnlyMemory<byte>[]> ElementsOf(CollectionType type, IEnumerable<TreeEntry> entries) =>
+        type == CollectionType.List
+            ? [.. entries.Select(entry => ElementOf(type, entry))]
+            : [.. entries.Select(StreamElements.Of).OfType<ReadOnlyMemory<byte>[]>()];
+
+    private static List<ReadOnlyMemory<byte>[]> TrailerOf(StoredCollection collection) =>
+        collection.Type == CollectionType.Stream ? [StreamElements.Of(new StreamTree(collection).State)] : [];
+
+    private static ReadOnlyMemory<byte>[] NumberedFieldOf(TreeEntry member)
+    {
+        var sequence = PagedHash.SequenceOf(member).ToString(CultureInfo.InvariantCulture);
+        return [.. ElementOf(CollectionType.Hash, member), Encoding.UTF8.GetBytes(sequence)];
     }
 
     private static ReadOnlyMemory<byte>[] ElementOf(CollectionType type, TreeEntry entry) => type switch

@@ -15,8 +15,10 @@ internal sealed class PagedHash(StoredCollection collection) : IHash
 
     public IEnumerable<HashField> Fields => InOrder(Members.ReadAll());
 
-    public static IEnumerable<HashField> InOrder(List<TreeEntry> members) =>
-        members.OrderBy(member => new WireReader(member.Value).Varint()).Select(Decode);
+    public static IEnumerable<HashField> InOrder(List<TreeEntry> members) => members.OrderBy(SequenceOf).Select(Decode);
+
+    /// <summary>The place of a member from the <see cref="MemberIndex"/> in the order of insertion.</summary>
+    public static ulong SequenceOf(TreeEntry member) => new WireReader(member.Value).Varint() >> 1;
 
     /// <summary>Converts a member and its data from the <see cref="MemberIndex"/>.</summary>
     public static HashField Decode(TreeEntry member)

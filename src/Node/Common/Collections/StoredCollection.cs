@@ -22,6 +22,8 @@ internal sealed class StoredCollection
 
     public PagedTree Tree { get; }
 
+    public TreeLeaves Leaves => new(Tree.Root, _pages);
+
     public ReadOnlyMemory<byte> Metadata { get; set; }
 
     public int ElementBytesLimit { get; init; } = RequestLimits.DefaultValueBytes;

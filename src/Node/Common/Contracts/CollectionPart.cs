@@ -65,10 +65,7 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
             var (count, hasMore) = (elements.GetArrayLength(), json.TryGetProperty("more", out var more) && more.GetBoolean());
             if (offset < 0 || count > MaximumElements || (count == 0 && (offset == 0 || hasMore)))
                 throw new FormatException($"a part must have 1 to {MaximumElements} elements, and an offset that is not negative");
-            return new(offset, [.. elements.EnumerateArray().Select(element => element.EnumerateArray().Select(ReadString).ToArray())])
-            {
-                HasMore = hasMore,
-            };
+            return new(offset, DecodeElements(elements)) { HasMore = hasMore };
         }
         catch (Exception e) when (e is InvalidOperationException or KeyNotFoundException)
         {
@@ -76,6 +73,10 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
                 "a part must have an \"offset\", \"elements\" that are lists of strings, and optionally a Boolean \"more\"", e);
         }
     }
+
+    /// <summary>Decodes a list of elements. It throws the exceptions of <see cref="JsonElement"/>.</summary>
+    public static List<ReadOnlyMemory<byte>[]> DecodeElements(JsonElement elements) =>
+        [.. elements.EnumerateArray().Select(element => element.EnumerateArray().Select(ReadString).ToArray())];
 
     /// <summary>Encodes an object whose last property is a list of elements.</summary>
     public static byte[] Encode(Action<Utf8JsonWriter> writeProperties, string name, IEnumerable<ReadOnlyMemory<byte>[]> elements)

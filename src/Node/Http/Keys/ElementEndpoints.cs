@@ -12,6 +12,12 @@ internal static class ElementEndpoints
 
     private const string CursorHeader = "X-AkkaKv-Cursor";
 
+    /// <summary>Asks for the sequence numbers of hash fields. It is a header because earlier releases reject unknown parameters.</summary>
+    private const string FieldOrderHeader = "X-AkkaKv-Field-Order";
+
+    /// <summary>A million checksums, which cover 2 to 4 GiB of small elements.</summary>
+    private const int ChecksumsLimitBytes = 8 * 1024 * 1024;
+
     public static HttpRoute[] Routes =>
     [
         new($"GET {Path}", RouteRule.Keys, ReadAsync, () => new(
@@ -21,6 +27,16 @@ internal static class ElementEndpoints
                 Invalid, ApiResult.Error(404, "The key has no value."), ApiResult.Error(409, "The value is not a collection."),
                 ApiResult.Error(412, "The collection has changed since the previous response."), Unavailable,
             ])),
+        new($"POST {Path}", RouteRule.Keys, ReadDeltaAsync, () => new(
+            "readLeaves", "Read the leaves of a Redis list or stream, except those whose checksums are in the body", [Key, Deadline],
+            [
+                new(200, "Missing leaves, and the order of all leaves once no others are missing.", new ApiContent("*/*")),
+                Invalid, ApiResult.Error(404, "The key has no value."), ApiResult.Error(409, "The value is not a list or stream."),
+                TooLarge, Unavailable,
+            ])
+        {
+            Body = new ApiContent("*/*"),
+        }),
         new($"PUT {Path}", RouteRule.Keys, WriteAsync, () => new(
             "writeElements", "Store one part of a Redis collection", [Key, Ttl, Deadline, WriteIdHeader],
             [new(204, "The part is stored."), Invalid, TooLarge, Unavailable])
@@ -33,12 +49,12 @@ internal static class ElementEndpoints
     {
         var (get, cursor) = new KvRequest(http.Request, Path).ReadElementQuery();
         var (position, offset, version) = ParseCursor(cursor);
-        var reply = await RunAsync(http, node, get, (access, timeout) => access.ExportAsync(get.Key, position, timeout))
+        var reply = await RunAsync(
+                http, node, get, (engine, timeout) => new CollectionAccess(engine).ExportAsync(get.Key, position, timeout))
             .ConfigureAwait(false);
         if (reply is not ExportedElements exported)
         {
-            await HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", "The key has no value."))
-                .ConfigureAwait(false);
+            await NotFoundAsync(http).ConfigureAwait(false);
             return;
         }
 
@@ -48,12 +64,36 @@ internal static class ElementEndpoints
         if ((version ?? current) != current) throw new BadHttpInput(new PreconditionFailed("", ""));
         if (exported.Next != 0) http.Response.Headers[CursorHeader] = $"{exported.Next}.{offset + exported.Elements.Count}.{current}";
         var body = new ArrayBufferWriter<byte>();
-        foreach (var part in CollectionPart.Split(offset, exported.Elements, hasMore: exported.Next != 0))
+        var hasFieldOrder = http.Request.Headers[FieldOrderHeader] == "true";
+        var elements = hasFieldOrder ? exported.Elements : CollectionElements.WithoutFieldOrder(exported.Type, exported.Elements);
+        foreach (var part in CollectionPart.Split(offset, elements, hasMore: exported.Next != 0))
             body.Write<byte>([.. part.Encode(), (byte)'\n']);
+        await SendAsync(http, exported.Type, body.WrittenMemory).ConfigureAwait(false);
+    }
+
+    private static async Task ReadDeltaAsync(HttpContext http, NodeParts node)
+    {
+        var (get, _) = new KvRequest(http.Request, Path).ReadElementQuery();
+        var body = await RequestBody.ReadAsync(http.Request, ChecksumsLimitBytes, (bytes, limit) => new RequestTooLarge(bytes, limit))
+            .ConfigureAwait(false);
+        if (body.Length % sizeof(ulong) != 0) throw new BadHttpInput("The body must consist of checksums of eight bytes each.");
+        var known = CollectionDelta.DecodeChecksums(body).ToHashSet();
+        var reply = await RunAsync(http, node, get, (engine, timeout) => new DeltaReader(engine).ReadAsync(get.Key, known, timeout))
+            .ConfigureAwait(false);
+        if (reply is ExportedDelta exported) await SendAsync(http, exported.Type, exported.Delta.Encode()).ConfigureAwait(false);
+        else await NotFoundAsync(http).ConfigureAwait(false);
+    }
+
+    private static async Task NotFoundAsync(HttpContext http) =>
+        await HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", "The key has no value."))
+            .ConfigureAwait(false);
+
+    private static async Task SendAsync(HttpContext http, CollectionType type, ReadOnlyMemory<byte> body)
+    {
         CacheHeaders.Add(http);
         PageGate.SandboxValue(http.Response);
-        http.Response.ContentType = exported.Type.ContentType(CollectionForm.Part);
-        await ResponseBody.SendAsync(http, body.WrittenMemory).ConfigureAwait(false);
+        http.Response.ContentType = type.ContentType(CollectionForm.Part);
+        await ResponseBody.SendAsync(http, body).ConfigureAwait(false);
     }
 
     private static async Task WriteAsync(HttpContext http, NodeParts node)
@@ -65,7 +105,8 @@ internal static class ElementEndpoints
         try
         {
             var part = CollectionPart.Decode(body.RootElement);
-            await RunAsync(http, node, put, (access, timeout) => access.ImportAsync(put, type, part, timeout)).ConfigureAwait(false);
+            await RunAsync(http, node, put, (engine, timeout) => new CollectionAccess(engine).ImportAsync(put, type, part, timeout))
+                .ConfigureAwait(false);
             http.Response.StatusCode = StatusCodes.Status204NoContent;
         }
         catch (FormatException e)
@@ -76,14 +117,14 @@ internal static class ElementEndpoints
 
     /// <summary>Applies the checks and the rights of an ordinary request for the key.</summary>
     private static async Task<ClientReply> RunAsync(
-        HttpContext http, NodeParts node, ClientRequest request, Func<CollectionAccess, TimeSpan, Task<ClientReply>> run)
+        HttpContext http, NodeParts node, ClientRequest request, Func<TransactionEngine, TimeSpan, Task<ClientReply>> run)
     {
         node.RequireActiveRing();
         var (settings, access) = (node.Context.Settings, node.Context.Access);
         var timeout = request.Timeout ?? settings.RequestTimeout;
         var reply = (access.IsOff ? null : access.Check(HttpLogin.CallerOf(http), request, ReverseProxy.ClientOf(http)))
             ?? RequestCheck.Validate(request, settings.ValueBytesLimit)
-            ?? await node.Transactions.CallAsync(engine => run(new(engine), timeout), http.RequestAborted).ConfigureAwait(false);
+            ?? await node.Transactions.CallAsync(engine => run(engine, timeout), http.RequestAborted).ConfigureAwait(false);
         return reply is RequestFailure failure ? throw new BadHttpInput(failure) : reply;
     }
 

@@ -188,6 +188,25 @@ public sealed class ExportCommandTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("out.tsv")]
+    [InlineData("out.csv")]
+    [InlineData("out.jsonl")]
+    public async Task Truncated_export_should_be_rejected_before_anything_is_written(string name)
+    {
+        await using var server = await FakeServer.OpenAsync();
+        await using var other = await FakeServer.OpenAsync();
+        foreach (var key in "abc")
+            server.Store.Put([(byte)key], "v"u8.ToArray());
+        await RunAsync([server], _folder[name]);
+        await File.WriteAllLinesAsync(_folder[name], (await File.ReadAllLinesAsync(_folder[name]))[..2]);
+
+        var run = await CliRun.Of("import", _folder[name], "--server", other.Address.ToString());
+
+        Assert.Equal((ExitCode.Failed, 0), (run.ExitCode, other.Seen.Count));
+        Assert.Contains("is a truncated export", run.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Export_should_reject_workbook_formats() =>
         Assert.Equal(ExitCode.Usage, (await CliRun.Of("export", _folder["out.xlsx"])).ExitCode);
