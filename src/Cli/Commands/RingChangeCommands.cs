@@ -40,6 +40,7 @@ internal static class RingChangeCommands
             terminal, "cancel", "Cancel unfinished partition moves. The old owners keep the data.",
             HttpMethod.Post, "/cluster/moves:cancel"),
         Recover(terminal),
+        AffectedKeysCommand.Create(terminal),
         FinalizeCommand.Create(terminal),
     ];
 
@@ -120,13 +121,16 @@ internal static class RingChangeCommands
         var restored = new Option<bool>("--restored") { Description = "The whole cluster was restored from a backup" };
         command.Add(lost);
         command.Add(restored);
-        return WithRequest(terminal, command, parsed => (HttpMethod.Post, "/cluster/recover?"
-            + (parsed.GetValue(restored)
-                ? "restored=true"
-                : $"lost={string.Join(',', (parsed.GetValue(lost) ?? []).Select(Uri.EscapeDataString))}")));
+        return WithRequest(
+            terminal, command, parsed => (HttpMethod.Post, $"/cluster/recover?{QueryOf(parsed)}"), AffectedKeysCommand.AfterRecovery);
+
+        string QueryOf(ParseResult parsed) => parsed.GetValue(restored)
+            ? "restored=true"
+            : $"lost={string.Join(',', (parsed.GetValue(lost) ?? []).Select(Uri.EscapeDataString))}";
     }
 
-    private static Command WithRequest(Terminal terminal, Command command, Func<ParseResult, (HttpMethod Method, string Target)> request)
+    private static Command WithRequest(
+        Terminal terminal, Command command, Func<ParseResult, (HttpMethod Method, string Target)> request, string? nextStep = null)
     {
         var client = new ClientOptions(command, TimeSpan.FromSeconds(30), "How long to wait for the server");
         command.TakesNodes(client, terminal);
@@ -147,6 +151,7 @@ internal static class RingChangeCommands
                 else Print(fields, console);
                 if (fields.TryGetProperty("progress", out _) && AdminQuery.Read<MovesResponse>(response).Progress is { } progress)
                     MoveProgressView.Print(progress, console);
+                if (nextStep is not null) terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(nextStep));
                 if (!fields.TryGetProperty("edits", out _)) return;
                 foreach (var step in NextSteps(AdminQuery.Read<PlanResponse>(response)))
                     terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(step));

@@ -20,7 +20,7 @@ internal static class RouteTable
         ]),
         ("Repair", [ExchangesEndpoint.Route, .. RepairEndpoints.Routes, .. CompactionEndpoints.Routes]),
         ("Backup", BackupEndpoints.CreateRoutes()),
-        ("Ring changes", ChangeEndpoints.Routes),
+        ("Ring changes", [.. ChangeEndpoints.Routes, AffectedKeysEndpoint.Route]),
         ("Access control", [IdentityEndpoint.Route, .. UserEndpoints.Routes]),
         ("Restore", RestoreEndpoints.Routes),
         ("Akka cluster", AkkaEndpoints.Routes),
