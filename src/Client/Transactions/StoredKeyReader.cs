@@ -30,7 +30,7 @@ internal sealed class StoredKeyReader(IAkkaKvClient client, CancellationToken ca
     public void DiscardPrefetched() => _prefetched = new(KeyComparer.Instance);
 
     private async Task<OperationResult> GetAsync(ReadOnlyMemory<byte> key) =>
-        await RequestBuilder.SendAsync(client, new Get(key), cancellationToken).ConfigureAwait(false) switch
+        await SharedReads.Of(client).GetAsync(key, cancellationToken).ConfigureAwait(false) switch
         {
             NotFound => new OperationResult(""),
             Found { Versions: [var only] } found => new(found.Version)
