@@ -100,9 +100,15 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     public async Task Transaction_retry_should_succeed_only_if_no_restore_has_replaced_its_writes()
     {
         const string Prefix = "again/strong/retry/";
+        await Http.PostAsync("/cluster/restore:abort", "");
+        var earlier = await Parts.Backups.Restores!.ReadAsync();
+        await Eventually.HoldsAsync(
+            () => DateTimeOffset.UtcNow - earlier?.EndedAt is not { TotalSeconds: < 3 }, "earlier restores cannot overlap new writes");
         var replaced = await CommitAsync(new Put($"{Prefix}put", "new"));
         var undeleted = await CommitAsync(new Delete($"{Prefix}deleted"));
         var kept = await CommitAsync(new Put($"{Prefix}kept", "new"));
+        var updated = await CommitAsync(new Put($"{Prefix}updated", "new"));
+        await Http.PutAsync($"/kv/{Prefix}updated", "newer");
         var request = Request(prefix: Prefix, overwrite: true);
         var id = await BeginAsync(request);
         await WriteAsync(id, Chunk(($"{Prefix}deleted", RecordOf("old"))));
@@ -113,6 +119,7 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
         foreach (var retry in new[] { replaced, undeleted, during })
             Assert.Equal(RequestTimeout.RestoredKeys, Assert.IsType<RequestTimeout>(await TransactAsync(retry)).Cause);
         Assert.IsType<Transacted>(await TransactAsync(kept));
+        Assert.IsType<Transacted>(await TransactAsync(updated));
         Assert.Equal(["old", "old", "old"], await ValuesAsync($"{Prefix}put", $"{Prefix}deleted", $"{Prefix}during"));
     }
 

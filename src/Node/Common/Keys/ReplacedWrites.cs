@@ -8,6 +8,9 @@ namespace AkkaKv.Node;
 /// <param name="IsBelowRevisionFloor">True if it committed before the latest restore or recovery began, regardless of clocks.</param>
 internal sealed record ReplacedWrites(IReadOnlyList<ReadOnlyMemory<byte>> Keys, DateTimeOffset CommittedAt, bool IsBelowRevisionFloor)
 {
+    /// <summary>True if one of the keys holds a collection or siblings, which a restore may write without its write ID.</summary>
+    public bool HasComplexValue { get; init; }
+
     /// <summary>The keys whose values differ from those that the transaction left.</summary>
     public static List<ReadOnlyMemory<byte>> FindKeys(Transact request, Transacted result, ITransactionKeys keys) =>
     [

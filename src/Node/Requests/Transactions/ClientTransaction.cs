@@ -90,7 +90,10 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         var keys = ReplacedWrites.FindKeys(request, result, view);
         if (keys.Count == 0) return reply;
         var committedAt = DateTimeOffset.FromUnixTimeMilliseconds(read.Value!.ExpiresAt!.Value - (2 * WindowMilliseconds));
-        Replaced = new ReplacedWrites(keys, committedAt, IsBelowRevisionFloor: read.Revision <= (ulong)ring.RevisionFloor);
+        Replaced = new ReplacedWrites(keys, committedAt, IsBelowRevisionFloor: read.Revision <= (ulong)ring.RevisionFloor)
+        {
+            HasComplexValue = keys.Select(view.Read).Any(key => key.HasSiblings || CollectionTypes.IsReserved(key.Value?.ContentType)),
+        };
         return reply;
     }
 

@@ -110,9 +110,9 @@ internal sealed class TransactionsHandle : IRestoreTransactions
     private async Task<bool> MayRestoreHaveUndoneAsync(ReplacedWrites writes)
     {
         if (_node.Backups.Restores is not { } restores) return true;
-        var latest = await restores.ReadOrRecallAsync().ConfigureAwait(false);
+        var mayHaveUndone = await restores.MayHaveUndoneAsync(writes).ConfigureAwait(false);
         await Loop.Resume();
-        return latest?.MayHaveUndone(writes) == true;
+        return mayHaveUndone;
     }
 
     private bool IsFirstReachableMember() => _node.Context.Ring is { } ring && !ring.Members.Select(member => member.ReplicaId)

@@ -58,17 +58,18 @@ internal sealed class RestoreCoordinator
     /// <summary>Returns the latest restore; null if there has been none.</summary>
     public async Task<RestoreState?> ReadAsync() => (await ReadStateAsync().ConfigureAwait(false)).State;
 
-    /// <summary>Like <see cref="ReadAsync"/>, but falls back on this node's copy. No restore can proceed in that case.</summary>
-    public async Task<RestoreState?> ReadOrRecallAsync()
+    /// <summary>True unless it is known that no restore has replaced a transaction's writes.</summary>
+    public async Task<bool> MayHaveUndoneAsync(ReplacedWrites writes)
     {
-        try
+        var state = await ReadOrRecallAsync().ConfigureAwait(false);
+        if (state?.MayHaveUndone(writes) != true) return false;
+        if (state is not { HasEnded: true, IsAborted: false } || state.MayOthersHaveUndone(writes) || writes.HasComplexValue) return true;
+        foreach (var key in writes.Keys)
         {
-            return await ReadAsync().ConfigureAwait(false);
+            if (await MayHaveWrittenAsync(state, key).ConfigureAwait(false)) return true;
         }
-        catch (RestoreException)
-        {
-            return _last.Latest;
-        }
+
+        return false;
     }
 
     /// <summary>The rules that the cluster would have if the restore began now.</summary>
@@ -220,6 +221,28 @@ internal sealed class RestoreCoordinator
         {
             Interlocked.Decrement(ref _chunks);
         }
+    }
+
+    /// <summary>Like <see cref="ReadAsync"/>, but falls back on this node's copy. No restore can proceed in that case.</summary>
+    private async Task<RestoreState?> ReadOrRecallAsync()
+    {
+        try
+        {
+            return await ReadAsync().ConfigureAwait(false);
+        }
+        catch (RestoreException)
+        {
+            return _last.Latest;
+        }
+    }
+
+    /// <summary>Sends a write that cannot take effect under the restore's write ID. It succeeds only as a duplicate.</summary>
+    /// <remarks>The key may remember the rejection, and then skip the restore's own write, so the restore must have finished.</remarks>
+    private async Task<bool> MayHaveWrittenAsync(RestoreState finished, ReadOnlyMemory<byte> key)
+    {
+        Invariant.Assert(finished.HasEnded);
+        var probe = new Delete(key) { Condition = WriteCondition.Never, WriteId = finished.WriteId };
+        return await AskAsync(probe).ConfigureAwait(false) is not PreconditionFailed;
     }
 
     private async Task PrepareForCollectionsAsync(RestoreChunk chunk, RestoreState state, Ring ring, CancellationToken cancellation)

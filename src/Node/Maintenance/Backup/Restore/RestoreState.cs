@@ -95,11 +95,12 @@ internal sealed record RestoreState
     /// <summary>True if this restore or an earlier one may have written the keys after the transaction.</summary>
     public bool MayHaveUndone(ReplacedWrites writes)
     {
-        var committedAt = writes.CommittedAt - ClockOffset;
-        if (committedAt <= OthersEndedAt) return true;
+        if (MayOthersHaveUndone(writes)) return true;
         if (!writes.Keys.Any(key => key.Span.StartsWith(Prefix))) return false;
-        return !HasEnded || writes.IsBelowRevisionFloor || committedAt <= (EndedAt ?? StartedAt);
+        return !HasEnded || writes.IsBelowRevisionFloor || writes.CommittedAt - ClockOffset <= (EndedAt ?? StartedAt);
     }
+
+    public bool MayOthersHaveUndone(ReplacedWrites writes) => writes.CommittedAt - ClockOffset <= OthersEndedAt;
 
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, RestoreStateJson.Default.RestoreState);
 
