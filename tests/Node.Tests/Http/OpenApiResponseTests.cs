@@ -88,6 +88,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(204, "PUT /kv:elements?key=strong/list&ttl=600", """{"offset":0,"elements":[["a"]]}""", part);
         await CheckAsync(400, "PUT /kv:elements?key=strong/list", "{}", part);
         await CheckAsync(200, "GET /kv:elements?key=strong/list");
+        await CheckAsync(200, "POST /kv:elements?key=strong/list");
         await CheckAsync(200, $"POST /cluster/restore:digest?key64={Uri.EscapeDataString(Convert.ToBase64String("strong/list"u8))}&position=0");
         await CheckAsync(404, "GET /kv:elements?key=strong/absent");
         await CheckAsync(409, "GET /kv:elements?key=strong/count");
