@@ -145,6 +145,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
     {
         await CheckAsync(409, "POST /cluster/commit");
         await CheckAsync(409, "POST /cluster/recover");
+        await CheckAsync(200, "GET /cluster/affected-keys");
+        await CheckAsync(400, "GET /cluster/affected-keys?cursor=*");
         await CheckAsync(409, "POST /cluster/plan:join?node=n9");
         await CheckAsync(409, "POST /cluster/plan:replace?node=n2&with=n9");
         await CheckAsync(200, "POST /cluster/plan:replicas?count=2&ring=true");

@@ -7,6 +7,7 @@ namespace AkkaKv.Node;
 /// <summary>Source-generated metadata for every request and response body. Use it through <see cref="ApiJson"/>.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(AccessResponse))]
+[JsonSerializable(typeof(AffectedKeysResponse))]
 [JsonSerializable(typeof(AkkaClusterResponse))]
 [JsonSerializable(typeof(AkkaCommandResponse))]
 [JsonSerializable(typeof(AkkaEventInfo))]
