@@ -171,6 +171,8 @@ public sealed partial class OverlayTests : IDisposable
             environment[name] = secret![Path.GetFileName(path)];
         }
 
+        // The secret with the token is optional, except with the users component, whose job needs it too.
+        if (environment.ContainsKey("AKKAKV__CLUSTER__START_ENFORCED")) environment["AKKAKV__HTTP__ADMIN_TOKEN"] = "0123456789abcdef";
         return NodeSettings.FromFile(Image, environment: environment);
     }
 
