@@ -36,8 +36,8 @@ public sealed class AkkaKvJournal : AsyncWriteJournal
         var persistence = AkkaKvPersistence.Of(Context.System);
         _types = persistence.Types;
         _store = persistence.StoreFor(_settings);
-        _log = new EventLog(
-            new PersistenceRequests(_store, _settings, new WriteIdSource(), _time, Random.Shared.NextDouble), _settings, Guid.NewGuid);
+        var requests = new PersistenceRequests(_store, _settings, new WriteIdSource(), _time, Random.Shared.NextDouble);
+        _log = new EventLog(requests, _settings, Guid.NewGuid, persistence.Stopped);
     }
 
     /// <inheritdoc/>

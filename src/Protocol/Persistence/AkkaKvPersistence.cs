@@ -31,7 +31,13 @@ public sealed class AkkaKvPersistence : IExtension
         _system = system;
         Types = NamedTypes.From(system.Settings.Config);
         system.Settings.InjectTopLevelFallback(Types.Bindings());
+        var stopped = new CancellationTokenSource();
+        system.WhenTerminated.ContinueWith(_ => stopped.Cancel(), TaskScheduler.Default);
+        Stopped = stopped.Token;
     }
+
+    /// <summary>Signaled when the actor system has terminated.</summary>
+    internal CancellationToken Stopped { get; }
 
     /// <summary>The application's types that are stored by name.</summary>
     internal NamedTypes Types { get; }

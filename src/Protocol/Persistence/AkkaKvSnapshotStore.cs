@@ -41,7 +41,7 @@ public sealed class AkkaKvSnapshotStore : SnapshotStore
             settings = settings with { KeyPrefix = main.KeyPrefix };
         }
 
-        _log = new SnapshotLog(RequestsFor(settings), settings);
+        _log = new SnapshotLog(RequestsFor(settings), settings, persistence.Stopped);
 
         PersistenceRequests RequestsFor(PersistenceSettings plugin) =>
             new(persistence.StoreFor(plugin), plugin, new WriteIdSource(), TimeProvider.System, Random.Shared.NextDouble);

@@ -22,9 +22,15 @@ internal sealed class EventLog
     private readonly TagIndex _tags;
     private readonly AllEventsIndex? _allEvents;
     private readonly LogEnds _ends;
+    private readonly RunningBackups _backups;
+    private readonly DeletedRows _deleted;
     private readonly KeyedAsyncLock _locks = new();
 
-    public EventLog(PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter)
+    /// <param name="requests">The cluster.</param>
+    /// <param name="settings">The journal's settings.</param>
+    /// <param name="newWriter">Returns a new random ID.</param>
+    /// <param name="stopped">Ends the background removal of deleted rows.</param>
+    public EventLog(PersistenceRequests requests, PersistenceSettings settings, Func<Guid> newWriter, CancellationToken stopped = default)
     {
         _requests = requests;
         _settings = settings;
@@ -33,6 +39,8 @@ internal sealed class EventLog
         _tags = new TagIndex(requests, settings, newWriter);
         _allEvents = settings.AllEvents ? new AllEventsIndex(requests, settings, newWriter) : null;
         _ends = new LogEnds(settings.Claims);
+        _backups = new RunningBackups(requests);
+        _deleted = new DeletedRows(_rows, requests, settings, stopped);
     }
 
     /// <summary>Returns the tag, or throws <see cref="ArgumentException"/> if it cannot be indexed.</summary>
@@ -107,38 +115,25 @@ internal sealed class EventLog
         if (next <= Math.Min(to, head.Highest)) throw new MissingEventsException(persistenceId, next);
     }
 
-    /// <summary>Deletes the events up to a number, and removes rows that have no events left. The highest number is preserved.</summary>
+    /// <summary>
+    /// Deletes the events up to a number. The highest number is preserved. Rows that have no events left are removed, or if a backup is
+    /// running, when it has ended.
+    /// </summary>
     /// <exception cref="AkkaKvException">The cluster failed and the outcome is unknown. Retrying completes the deletion.</exception>
     public async Task DeleteAsync(string persistenceId, long to, CancellationToken cancellationToken)
     {
         // Record the deletion and the end of the log in the head row first, because the rows that show them are removed next.
-        var head = await _locks.RunAsync(persistenceId, async () =>
+        await _locks.RunAsync(persistenceId, async () =>
         {
             var operation = _requests.Begin(cancellationToken);
             var end = _ends.Take(persistenceId) ?? await FindEndAsync(persistenceId, operation).ConfigureAwait(false);
+            var running = await _backups.ReadAsync(_rows.PrefixOf(persistenceId), operation).ConfigureAwait(false);
             var update = new JournalHead(end.Last, Math.Min(to, end.Last), 0, end.Generation);
-            var noted = await _rows.NoteAsync(persistenceId, update, operation).ConfigureAwait(false);
+            await _rows.ChangeHeadAsync(persistenceId, head => head.HeldFor(running).Merge(update), operation).ConfigureAwait(false);
             _ends.Keep(persistenceId, end);
-            return noted;
+            return end;
         }).ConfigureAwait(false);
-        var toRemove = new List<(byte[] Key, ReadOnlyMemory<byte> Context, long Last)>();
-        await foreach (var (row, state) in _rows.FromAsync(persistenceId, head.PurgedTo + 1).ConfigureAwait(false))
-        {
-            var last = state.Accepted!.Entry!.Last;
-            if (last > head.DeletedTo) break;
-            toRemove.Add((_rows.KeyOf(persistenceId, row), state.Context, last));
-            if (toRemove.Count == _settings.ReadAhead) await RemoveAsync().ConfigureAwait(false);
-        }
-
-        if (toRemove.Count > 0) await RemoveAsync().ConfigureAwait(false);
-
-        async Task RemoveAsync()
-        {
-            var operation = _requests.Begin(cancellationToken);
-            await Task.WhenAll(toRemove.Select(row => _requests.DeleteAsync(row.Key, row.Context, operation))).ConfigureAwait(false);
-            await _rows.NoteAsync(persistenceId, new JournalHead(0, 0, toRemove[^1].Last, 0), operation).ConfigureAwait(false);
-            toRemove.Clear();
-        }
+        await _deleted.RemoveAsync(persistenceId, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<LogEnd> AppendAsync(string persistenceId, LogEnd end, Entry entry, PersistenceOperation operation)
@@ -169,6 +164,8 @@ internal sealed class EventLog
     private async Task<LogEnd> FindEndAsync(string persistenceId, PersistenceOperation operation)
     {
         var head = await _rows.ReadHeadAsync(persistenceId, operation).ConfigureAwait(false);
+        // The process that deleted the events may have stopped before the backup ended.
+        if (head.Holds is { IsEmpty: false }) _deleted.RemoveLater(persistenceId);
         var end = new LogEnd(head.Highest, head.Generation, head.Highest, LogClaim.None);
         (long Row, RowState State)? tail = null;
         await foreach (var found in _rows.FromAsync(persistenceId, head.Highest + 1).ConfigureAwait(false))

@@ -77,35 +77,3 @@ internal sealed record RowState(ImmutableArray<JournalRow> Versions, ReadOnlyMem
         _ => throw new InvalidOperationException($"Unexpected response to a read: {reply.GetType().Name}."),
     };
 }
-
-/// <summary>The recorded beginning and end of a log. Each number only grows.</summary>
-/// <param name="Highest">The last event of a decided row.</param>
-/// <param name="DeletedTo">Events up to this one are deleted.</param>
-/// <param name="PurgedTo">Rows up to this event are removed.</param>
-/// <param name="Generation">No row up to <paramref name="Highest"/> has a higher generation.</param>
-internal readonly record struct JournalHead(long Highest, long DeletedTo, long PurgedTo, ulong Generation)
-{
-    /// <summary>The maximum of each number.</summary>
-    public JournalHead Merge(JournalHead other) => new(
-        Math.Max(Highest, other.Highest), Math.Max(DeletedTo, other.DeletedTo), Math.Max(PurgedTo, other.PurgedTo),
-        Math.Max(Generation, other.Generation));
-
-    /// <summary>Encodes the head row.</summary>
-    public byte[] Encode() =>
-        new PersistenceWire.JournalHead { Highest = Highest, DeletedTo = DeletedTo, PurgedTo = PurgedTo, Generation = Generation }
-            .ToByteArray();
-
-    /// <summary>Decodes a head row. Throws <see cref="InvalidDataException"/> if the bytes are invalid.</summary>
-    public static JournalHead Decode(ReadOnlyMemory<byte> bytes)
-    {
-        try
-        {
-            var head = PersistenceWire.JournalHead.Parser.ParseFrom(bytes.Span);
-            return new JournalHead(head.Highest, head.DeletedTo, head.PurgedTo, head.Generation);
-        }
-        catch (InvalidProtocolBufferException e)
-        {
-            throw new InvalidDataException($"Cannot decode a journal's head row: {e.Message}", e);
-        }
-    }
-}

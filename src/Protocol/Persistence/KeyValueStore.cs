@@ -17,6 +17,9 @@ internal interface IKeyValueStore
     /// <summary>Reads one page of a cluster-wide scan.</summary>
     Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken);
 
+    /// <summary>Reads one page of keys in order. Only the tools that repair and trim a journal need this.</summary>
+    Task<ClientReply> ListAsync(ListKeys list, CancellationToken cancellationToken) => throw new NotSupportedException();
+
     /// <summary>A watch that restarts with each enumeration, and throws its failures. Null if the store has no watches.</summary>
     IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request, CancellationToken cancellationToken) => null;
 

@@ -5,7 +5,11 @@ namespace AkkaKv.Protocol;
 /// <param name="Generation">The highest generation in the log.</param>
 /// <param name="Noted">The end that the head row records.</param>
 /// <param name="Claim">The writer's claim; <see cref="LogClaim.None"/> until it writes.</param>
-internal readonly record struct LogEnd(long Last, ulong Generation, long Noted, LogClaim Claim);
+internal readonly record struct LogEnd(long Last, ulong Generation, long Noted, LogClaim Claim)
+{
+    /// <summary>For an index, the operation that last compared this end with the head row.</summary>
+    public PersistenceOperation Checked { get; init; }
+}
 
 /// <summary>
 /// An LRU cache of log ends. An operation removes its entry and puts it back only on success, so the next operation after a failure reads

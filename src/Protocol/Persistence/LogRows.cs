@@ -45,14 +45,18 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
     };
 
     /// <summary>Merges an update into the head row and returns the result.</summary>
-    public async Task<JournalHead> NoteAsync(string id, JournalHead update, PersistenceOperation operation)
+    public Task<JournalHead> NoteAsync(string id, JournalHead update, PersistenceOperation operation) =>
+        ChangeHeadAsync(id, head => head.Merge(update), operation);
+
+    /// <summary>Replaces the head row with a function of its value, and returns the result.</summary>
+    public async Task<JournalHead> ChangeHeadAsync(string id, Func<JournalHead, JournalHead> change, PersistenceOperation operation)
     {
         for (var attempt = 0; ; attempt++)
         {
             var (head, context) = await ReadHeadWithContextAsync(id, operation).ConfigureAwait(false);
-            var merged = head.Merge(update);
-            if (merged == head) return head;
-            if (await requests.PutAsync(HeadKeyOf(id), merged.Encode(), context, operation).ConfigureAwait(false)) return merged;
+            var changed = change(head);
+            if (changed == head) return head;
+            if (await requests.PutAsync(HeadKeyOf(id), changed.Encode(), context, operation).ConfigureAwait(false)) return changed;
             if (attempt == HeadRetryLimit) throw new SecondWriterException(id, head.Highest);
             await requests.PauseAsync(attempt, operation).ConfigureAwait(false);
         }
@@ -118,6 +122,22 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
                 row = entry.Last + 1;
             }
         }
+    }
+
+    /// <summary>The first row in an inclusive range that has an entry; null if there is none. Reads every number up to it.</summary>
+    public async Task<long?> FirstRowAsync(string id, long from, long to)
+    {
+        for (var first = from; first <= to; first += MultiRequest.MaximumEntries)
+        {
+            var keys = Range(first, Math.Min(to, first + MultiRequest.MaximumEntries - 1)).Select(row => KeyOf(id, row)).ToList();
+            var replies = await requests.GetAsync(keys, requests.Begin()).ConfigureAwait(false);
+            for (var index = 0; index < replies.Length; index++)
+            {
+                if (RowState.Of(replies[index]).Accepted is not null) return first + index;
+            }
+        }
+
+        return null;
     }
 
     private async Task<(JournalHead Head, ReadOnlyMemory<byte> Context)> ReadHeadWithContextAsync(string id, PersistenceOperation operation)

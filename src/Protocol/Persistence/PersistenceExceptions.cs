@@ -71,7 +71,7 @@ public sealed class MissingEventsException : Exception
     public MissingEventsException(string persistenceId, long sequenceNr)
         : base(string.Create(CultureInfo.InvariantCulture,
             $"Replay of '{persistenceId}' stopped because event {sequenceNr} is missing although later events exist. "
-            + $"Make sure that all replicas of the key are up, then retry."))
+            + $"Make sure that all replicas of the key are up, then retry. If the event is lost, run 'akkakv journal repair'."))
     {
     }
 }

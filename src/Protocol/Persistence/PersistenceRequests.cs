@@ -73,6 +73,20 @@ internal sealed class PersistenceRequests(
         };
     }
 
+    /// <summary>Reads one page of keys in order, without values. Throws <see cref="AkkaKvException"/> on failure.</summary>
+    public async Task<KeyPage> ListAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, PersistenceOperation operation)
+    {
+        var list = new ListKeys { Prefix = prefix, From = from, OmitsValues = true, R = settings.Read };
+        var reply = await RetryAsync((_, timeout) => store.ListAsync(list with { Timeout = timeout }, operation.Cancelled), operation)
+            .ConfigureAwait(false);
+        return reply switch
+        {
+            KeyPage page => page,
+            RequestFailure failure => throw new AkkaKvException(failure),
+            var other => throw new InvalidOperationException($"Unexpected response to a listing: {other.GetType().Name}."),
+        };
+    }
+
     /// <inheritdoc cref="IKeyValueStore.WatchAsync"/>
     public IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request) => store.WatchAsync(request, CancellationToken.None);
 
@@ -92,6 +106,25 @@ internal sealed class PersistenceRequests(
         return await WriteAsync(put, operation).ConfigureAwait(false) is not PreconditionFailed;
     }
 
+    /// <summary>Puts a value that supersedes whatever the key holds. Throws <see cref="AkkaKvException"/> if that fails.</summary>
+    public async Task ReplaceAsync(byte[] key, ReadOnlyMemory<byte> value, PersistenceOperation operation)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            var reply = await GetAsync(key, operation).ConfigureAwait(false);
+            var context = reply is Found found ? found.Context : ((NotFound)reply).Context;
+            if (await PutAsync(key, value, context, operation).ConfigureAwait(false)) return;
+            await PauseAsync(attempt, operation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Deletes whatever a key holds. Throws <see cref="AkkaKvException"/> if that fails.</summary>
+    public async Task RemoveAsync(byte[] key, PersistenceOperation operation)
+    {
+        if (await GetAsync(key, operation).ConfigureAwait(false) is Found found)
+            await DeleteAsync(key, found.Context, operation).ConfigureAwait(false);
+    }
+
     /// <summary>Deletes exactly the versions of a context. Throws <see cref="AkkaKvException"/> if that fails.</summary>
     public Task DeleteAsync(byte[] key, ReadOnlyMemory<byte> context, PersistenceOperation operation) =>
         WriteAsync(new Delete(key) { W = settings.Write, IsStrict = true, Context = context }, operation);
@@ -102,6 +135,9 @@ internal sealed class PersistenceRequests(
 
     /// <summary>True if the operation's deadline has passed.</summary>
     public bool IsOver(PersistenceOperation operation) => time.GetElapsedTime(operation.Start) >= settings.Timeout;
+
+    /// <summary>The time since the operation began.</summary>
+    public TimeSpan Elapsed(PersistenceOperation operation) => time.GetElapsedTime(operation.Start);
 
     public Task WaitAsync(TimeSpan delay, CancellationToken cancellationToken) => Task.Delay(delay, time, cancellationToken);
 

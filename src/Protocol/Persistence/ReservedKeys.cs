@@ -20,7 +20,11 @@ public static class ReservedKeys
     {
         if (key.StartsWith(TransactionPrefix)) return true;
         if (TrySkip(ref key, "\0akkakv/"u8))
-            return key.SequenceEqual("restore"u8) || key.SequenceEqual("last-backup"u8) || key.StartsWith("redis/cursor/"u8);
+        {
+            return key.SequenceEqual("restore"u8) || key.SequenceEqual("last-backup"u8) || key.SequenceEqual("backups"u8)
+                || key.StartsWith("redis/cursor/"u8);
+        }
+
         if (!TrySkip(ref key, "akka-persistence/"u8) || !(TrySkip(ref key, "journal/"u8) || TrySkip(ref key, "snapshot/"u8))) return false;
         // The persistence IDs of the "akkakv-repair" sharding coordinator, its shards, and its entities (one per partition).
         return key.StartsWith("/system/sharding/akkakv-repairCoordinator/"u8)

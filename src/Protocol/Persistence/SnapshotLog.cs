@@ -31,10 +31,32 @@ internal readonly record struct SnapshotRange(long Least, long Greatest, long Le
 /// list a missing snapshot, which readers skip, but never omits an existing one. Concurrent versions of the index merge into their
 /// union.</para>
 /// <para>The timestamp in the snapshot's row is authoritative. After a failed save, the index has the timestamp of that save.</para>
+/// <para>While a backup is running, the rows of deleted snapshots can stay for it (<see cref="RunningBackups"/>).</para>
 /// </remarks>
-internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSettings settings)
+internal sealed class SnapshotLog
 {
+    /// <summary>The kind of the rows.</summary>
+    public const string Kind = "snapshot";
+
+    /// <summary>The last part of the index's key.</summary>
+    public const string Index = "index";
+
+    private readonly PersistenceRequests _requests;
+    private readonly PersistenceSettings _settings;
+    private readonly RunningBackups _backups;
+    private readonly DeferredRemovals _deferred;
     private readonly KeyedAsyncLock _locks = new();
+
+    /// <param name="requests">The cluster.</param>
+    /// <param name="settings">The snapshot store's settings.</param>
+    /// <param name="stopped">Ends the background removal of deleted rows.</param>
+    public SnapshotLog(PersistenceRequests requests, PersistenceSettings settings, CancellationToken stopped = default)
+    {
+        _requests = requests;
+        _settings = settings;
+        _backups = new RunningBackups(requests);
+        _deferred = new DeferredRemovals(requests, RemoveHeldAsync, stopped);
+    }
 
     /// <summary>Stores a snapshot, which replaces one with the same number, and removes the oldest ones beyond the limit.</summary>
     /// <exception cref="RowTooLargeException">The snapshot is too large; nothing was written.</exception>
@@ -42,15 +64,16 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
     public Task SaveAsync(string persistenceId, SnapshotRow row, CancellationToken cancellationToken)
     {
         var bytes = row.ToByteArray();
-        if (bytes.Length > settings.ValueBytes)
-            throw new RowTooLargeException($"Snapshot {row.SequenceNr} of '{persistenceId}'", bytes.Length, settings.ValueBytes);
+        if (bytes.Length > _settings.ValueBytes)
+            throw new RowTooLargeException($"Snapshot {row.SequenceNr} of '{persistenceId}'", bytes.Length, _settings.ValueBytes);
         return _locks.RunAsync(persistenceId, async () =>
         {
-            var operation = requests.Begin(cancellationToken);
+            var operation = _requests.Begin(cancellationToken);
             var entry = new SnapshotEntry { SequenceNr = row.SequenceNr, TimestampTicks = row.TimestampTicks };
-            var surplus = await ChangeIndexAsync(persistenceId, operation, entries => entries[entry.SequenceNr] = entry)
+            var list = await ChangeIndexAsync(persistenceId, operation, list => list.Entries[entry.SequenceNr] = entry)
                 .ConfigureAwait(false);
-            await PutAsync(RowKey(persistenceId, row.SequenceNr), bytes, operation).ConfigureAwait(false);
+            await _requests.ReplaceAsync(RowKey(persistenceId, row.SequenceNr), bytes, operation).ConfigureAwait(false);
+            var surplus = list.Entries.Keys.SkipLast(_settings.Snapshots).ToList();
             if (surplus.Count > 0) await TryRemoveAsync(persistenceId, surplus, operation).ConfigureAwait(false);
             return true;
         });
@@ -60,11 +83,13 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public async Task<SnapshotRow?> LoadAsync(string persistenceId, SnapshotRange range, CancellationToken cancellationToken)
     {
-        var operation = requests.Begin(cancellationToken);
-        var (entries, _) = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
-        foreach (var sequenceNr in entries.Keys.Reverse().Where(range.HasNumber))
+        var operation = _requests.Begin(cancellationToken);
+        var list = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
+        // The process that deleted the snapshots may have stopped before the backup ended.
+        if (list.Holds.Count > 0) _deferred.Add(persistenceId);
+        foreach (var sequenceNr in list.Entries.Keys.Reverse().Where(range.HasNumber))
         {
-            var reply = await requests.GetAsync(RowKey(persistenceId, sequenceNr), operation).ConfigureAwait(false);
+            var reply = await _requests.GetAsync(RowKey(persistenceId, sequenceNr), operation).ConfigureAwait(false);
             if (LatestOf(reply) is { } row && range.HasTime(row.TimestampTicks)) return row;
         }
 
@@ -76,9 +101,9 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
     public Task DeleteAsync(string persistenceId, SnapshotRange range, CancellationToken cancellationToken) =>
         _locks.RunAsync(persistenceId, async () =>
         {
-            var operation = requests.Begin(cancellationToken);
-            var (entries, _) = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
-            var toRemove = entries.Keys.Where(range.HasNumber).ToList();
+            var operation = _requests.Begin(cancellationToken);
+            var list = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
+            var toRemove = list.Entries.Keys.Where(range.HasNumber).ToList();
             if (toRemove.Count > 0) await RemoveAsync(persistenceId, toRemove, range, operation).ConfigureAwait(false);
             return true;
         });
@@ -97,97 +122,74 @@ internal sealed class SnapshotLog(PersistenceRequests requests, PersistenceSetti
         }
     }
 
+    /// <summary>Removes the rows that were kept for backups that have ended.</summary>
+    private Task RemoveHeldAsync(string persistenceId, CancellationToken cancellationToken) =>
+        _locks.RunAsync(persistenceId, async () =>
+        {
+            await RemoveAsync(persistenceId, [], SnapshotRange.All, _requests.Begin(cancellationToken)).ConfigureAwait(false);
+            return true;
+        });
+
     /// <summary>Deletes the given snapshots if their timestamps are in the range, and drops missing snapshots from the index.</summary>
     private async Task RemoveAsync(
         string persistenceId, IReadOnlyCollection<long> toRemove, SnapshotRange range, PersistenceOperation operation)
     {
-        var gone = await Task.WhenAll(toRemove.Select(async sequenceNr =>
+        var before = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
+        // Read after the index, so a backup that has a hold there and is not running has ended.
+        var running = await _backups.ReadAsync(IndexKey(persistenceId), operation).ConfigureAwait(false);
+        var ended = before.Holds.Keys.Except(running).ToList();
+        before.HoldFor(running);
+        var held = running.SelectMany(backup => before.Holds[backup]).ToHashSet();
+        var released = ended.SelectMany(backup => before.Holds[backup]).Except(held).Except(before.Entries.Keys);
+        await Task.WhenAll(released.Select(sequenceNr => _requests.RemoveAsync(RowKey(persistenceId, sequenceNr), operation)))
+            .ConfigureAwait(false);
+
+        var isDeleted = await Task.WhenAll(toRemove.Select(TryDeleteAsync)).ConfigureAwait(false);
+        var deleted = toRemove.Where((_, index) => isDeleted[index]).ToList();
+        if (deleted.Count == 0 && ended.Count == 0) return;
+        var after = await ChangeIndexAsync(persistenceId, operation, list =>
+        {
+            list.HoldFor(running);
+            foreach (var backup in ended) list.Holds.Remove(backup);
+            foreach (var sequenceNr in deleted) list.Entries.Remove(sequenceNr);
+        }).ConfigureAwait(false);
+        if (after.Holds.Count > 0) _deferred.Add(persistenceId);
+
+        async Task<bool> TryDeleteAsync(long sequenceNr)
         {
             var key = RowKey(persistenceId, sequenceNr);
-            var reply = await requests.GetAsync(key, operation).ConfigureAwait(false);
+            var reply = await _requests.GetAsync(key, operation).ConfigureAwait(false);
             if (LatestOf(reply) is { } row && !range.HasTime(row.TimestampTicks)) return false;
-            if (reply is Found found) await requests.DeleteAsync(key, found.Context, operation).ConfigureAwait(false);
+            if (reply is Found found && !held.Contains(sequenceNr))
+                await _requests.DeleteAsync(key, found.Context, operation).ConfigureAwait(false);
             return true;
-        })).ConfigureAwait(false);
-        if (!gone.Contains(true)) return;
-        await ChangeIndexAsync(persistenceId, operation, entries =>
-        {
-            foreach (var (sequenceNr, isGone) in toRemove.Zip(gone))
-            {
-                if (isGone) entries.Remove(sequenceNr);
-            }
-        }).ConfigureAwait(false);
+        }
     }
 
     /// <summary>The snapshot in a row, the latest of concurrent ones; null for none.</summary>
-    private static SnapshotRow? LatestOf(ClientReply reply) => reply is Found found
-        ? found.Versions.Where(version => !version.IsDeleted).Select(version => Decode(SnapshotRow.Parser, version.Value))
+    public static SnapshotRow? LatestOf(ClientReply reply) => reply is Found found
+        ? found.Versions.Where(version => !version.IsDeleted).Select(version => SnapshotList.Decode(SnapshotRow.Parser, version.Value))
             .MaxBy(row => row.TimestampTicks)
         : null;
 
-    /// <summary>Changes the index. Returns the numbers of the oldest snapshots beyond the limit.</summary>
-    private async Task<IReadOnlyCollection<long>> ChangeIndexAsync(
-        string persistenceId, PersistenceOperation operation, Action<SortedDictionary<long, SnapshotEntry>> change)
+    /// <summary>Changes the index, and returns the result.</summary>
+    private async Task<SnapshotList> ChangeIndexAsync(string persistenceId, PersistenceOperation operation, Action<SnapshotList> change)
     {
         for (var attempt = 0; ; attempt++)
         {
-            var (entries, context) = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
-            change(entries);
-            var index = new SnapshotIndex { Entries = { entries.Values } };
-            var isPut = await requests.PutAsync(Key(persistenceId, "index"), index.ToByteArray(), context, operation).ConfigureAwait(false);
-            if (isPut) return [.. entries.Keys.SkipLast(settings.Snapshots)];
-            await requests.PauseAsync(attempt, operation).ConfigureAwait(false);
+            var list = await ReadIndexAsync(persistenceId, operation).ConfigureAwait(false);
+            change(list);
+            if (await _requests.PutAsync(IndexKey(persistenceId), list.Encode(), list.Context, operation).ConfigureAwait(false))
+                return list;
+            await _requests.PauseAsync(attempt, operation).ConfigureAwait(false);
         }
     }
 
-    private async Task<(SortedDictionary<long, SnapshotEntry> Entries, ReadOnlyMemory<byte> Context)> ReadIndexAsync(
-        string persistenceId, PersistenceOperation operation)
-    {
-        var entries = new SortedDictionary<long, SnapshotEntry>();
-        switch (await requests.GetAsync(Key(persistenceId, "index"), operation).ConfigureAwait(false))
-        {
-            case Found found:
-                var all = found.Versions.Where(version => !version.IsDeleted)
-                    .SelectMany(version => Decode(SnapshotIndex.Parser, version.Value).Entries);
-                foreach (var entry in all.OrderBy(entry => entry.TimestampTicks)) entries[entry.SequenceNr] = entry;
-                return (entries, found.Context);
-            case NotFound notFound:
-                return (entries, notFound.Context);
-            case var other:
-                throw new InvalidOperationException($"Unexpected response to a read: {other.GetType().Name}.");
-        }
-    }
+    private async Task<SnapshotList> ReadIndexAsync(string persistenceId, PersistenceOperation operation) =>
+        SnapshotList.Of(await _requests.GetAsync(IndexKey(persistenceId), operation).ConfigureAwait(false));
 
-    /// <summary>Puts a row, and replaces whatever it holds.</summary>
-    private async Task PutAsync(byte[] key, byte[] value, PersistenceOperation operation)
-    {
-        for (var attempt = 0; ; attempt++)
-        {
-            var context = await requests.GetAsync(key, operation).ConfigureAwait(false) switch
-            {
-                Found found => found.Context,
-                NotFound notFound => notFound.Context,
-                _ => ReadOnlyMemory<byte>.Empty,
-            };
-            if (await requests.PutAsync(key, value, context, operation).ConfigureAwait(false)) return;
-            await requests.PauseAsync(attempt, operation).ConfigureAwait(false);
-        }
-    }
+    private byte[] RowKey(string persistenceId, long sequenceNr) =>
+        _requests.Key(Kind, persistenceId, sequenceNr.ToString(CultureInfo.InvariantCulture));
 
-    private static T Decode<T>(MessageParser<T> parser, ReadOnlyMemory<byte> bytes)
-        where T : IMessage<T>
-    {
-        try
-        {
-            return parser.ParseFrom(bytes.Span);
-        }
-        catch (InvalidProtocolBufferException e)
-        {
-            throw new InvalidDataException($"Cannot decode a snapshot store row: {e.Message}", e);
-        }
-    }
-
-    private byte[] RowKey(string persistenceId, long sequenceNr) => Key(persistenceId, sequenceNr.ToString(CultureInfo.InvariantCulture));
-
-    private byte[] Key(string persistenceId, string row) => requests.Key("snapshot", persistenceId, row);
+    private byte[] IndexKey(string persistenceId) => _requests.Key(Kind, persistenceId, Index);
 }

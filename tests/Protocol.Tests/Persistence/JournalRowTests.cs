@@ -143,5 +143,19 @@ public class JournalRowTests
         Assert.Equal(0, turns.Count);
     }
 
+    [Fact]
+    public void Holds_should_keep_their_encoding()
+    {
+        var head = new JournalHead(300, 200, 100, 4).HeldFor([7]);
+        Frozen(head.Encode(), "08AC02" + "10C801" + "1864" + "2004", "2A07" + "0A05" + "0807" + "10C801");
+        Assert.Equal(head, JournalHead.Decode(head.Encode()));
+
+        var snapshots = new SnapshotList { Entries = { [5] = new SnapshotEntry { SequenceNr = 5, TimestampTicks = 9 } } };
+        snapshots.HoldFor([7]);
+        Frozen(snapshots.Encode(), "0A04" + "0805" + "1009", "1205" + "0807" + "120105");
+        Frozen(new BackupList { Backups = { new ListedBackup { Id = 7, ExpiresAt = 9 } } }.ToByteArray(), "0A04" + "0807" + "1009");
+        Frozen(new Entry { Last = 5, AllowsTrim = true }.ToByteArray(), "0805" + "3801");
+    }
+
     private static void Frozen(byte[] bytes, params string[] expected) => Assert.Equal(string.Concat(expected), Convert.ToHexString(bytes));
 }

@@ -23,6 +23,9 @@ internal sealed class CrashingStore(IKeyValueStore store, int requests) : IKeyVa
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) =>
         LiveAsync(() => store.ScanAsync(scan, cancellationToken));
 
+    public Task<ClientReply> ListAsync(ListKeys list, CancellationToken cancellationToken) =>
+        LiveAsync(() => store.ListAsync(list, cancellationToken));
+
     private async Task<T> LiveAsync<T>(Func<Task<T>> send)
     {
         var answer = _left-- > 0 ? await send().ConfigureAwait(false) : default;

@@ -19,12 +19,13 @@ internal sealed class AllEventsIndex(PersistenceRequests requests, PersistenceSe
     /// <summary>The ID of the only log of that kind.</summary>
     public const string Id = "events";
 
+    /// <summary>The kind of the backfill logs. It is no longer than "journal", so that every valid persistence ID fits in a key.</summary>
+    public const string BackfillKind = "indexed";
+
     private readonly TagIndex _index = new(requests, settings, newWriter, Kind);
     private readonly LogReader _events = new("journal", requests, settings, newWriter);
     private readonly RowRegister _register = new(requests, newWriter);
-
-    // The kind is no longer than "journal", so that every valid persistence ID fits in a key.
-    private readonly LogReader _backfills = new("indexed", requests, settings, newWriter);
+    private readonly LogReader _backfills = new(BackfillKind, requests, settings, newWriter);
 
     /// <summary>Assigns offsets to the events of a row that is about to be written, and records the first one in the entry.</summary>
     /// <exception cref="TagBusyException">Appending to the index timed out.</exception>

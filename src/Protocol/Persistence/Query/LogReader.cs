@@ -55,8 +55,14 @@ internal sealed class LogReader(string kind, PersistenceRequests requests, Persi
             }
 
             misses = row == first && row <= head.Highest ? misses + 1 : 0;
-            // The first time, the row may have been deleted since the head was read.
+            // The first time, the row may have been deleted since the head was read, or a trim has merged it into an earlier one.
             if (misses > 1) throw new MissingEventsException(id, row.Value);
+            if (misses > 0)
+            {
+                var merged = await Rows.RowOfAsync(id, next, head).ConfigureAwait(false);
+                if (next - merged < TagIndex.RowOffsets) row = merged;
+            }
+
             if (refresh is not { } interval || misses > 0) continue;
             pause = await wakeup.WaitAsync(pause).ConfigureAwait(false) ? FollowUpInterval : 10 * pause;
             if (pause > interval) pause = interval;

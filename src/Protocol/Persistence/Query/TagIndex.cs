@@ -24,6 +24,12 @@ internal sealed class TagIndex(
     /// </summary>
     public const int RowOffsets = 256;
 
+    /// <summary>An append is acknowledged only within this time after the writer has found its place. A trim spares younger rows.</summary>
+    public static readonly TimeSpan PlaceLifetime = TimeSpan.FromSeconds(90);
+
+    /// <summary>How long a writer uses a cached end before it checks again that no trim can have removed the next row.</summary>
+    private static readonly TimeSpan PlaceCheckInterval = TimeSpan.FromSeconds(10);
+
     /// <summary>How many times a writer polls for a competing writer to finish before taking over.</summary>
     private const int PollLimit = 16;
 
@@ -142,26 +148,38 @@ internal sealed class TagIndex(
     {
         var operation = requests.Begin();
         var offsets = references.Sum(reference => (long)reference.Events);
-        var own = new Entry { References = { references }, Batch = ByteString.CopyFrom(newWriter().ToByteArray()) };
-        var end = _ends.Take(tag) ?? await FindAsync(tag, operation).ConfigureAwait(false);
+        var own = new Entry { References = { references }, Batch = ByteString.CopyFrom(newWriter().ToByteArray()), AllowsTrim = true };
+        var end = await FindAsync(tag, operation).ConfigureAwait(false);
         while (true)
         {
             own.Last = end.Last + offsets;
-            var (row, claim) = await DecideAsync(tag, end, own, operation).ConfigureAwait(false);
+            if (await DecideAsync(tag, end, own, operation).ConfigureAwait(false) is not var (row, claim))
+            {
+                end = await FindAsync(tag, operation).ConfigureAwait(false);
+                continue;
+            }
+
             end = end with { Last = row.Entry!.Last, Generation = Math.Max(end.Generation, row.Promised.Generation), Claim = claim };
             if (row.Entry.Batch == own.Batch) break;
             end = await SkipAsync(tag, end).ConfigureAwait(false);
         }
 
+        // After a long pause, the row may have taken the place of one that a trim has removed, where no reader finds it.
+        if (requests.Elapsed(end.Checked) > PlaceLifetime) throw Busy(tag);
         if (end.Last - end.Noted >= settings.HeadInterval) end = await _rows.TryNoteAsync(tag, end, operation).ConfigureAwait(false);
         _ends.Keep(tag, end);
         return end.Last - offsets + 1;
     }
 
+    /// <summary>The end at which to append. A trim removes only rows up to the end in the head row (<see cref="IndexTrim"/>).</summary>
     private async Task<LogEnd> FindAsync(string tag, PersistenceOperation operation)
     {
+        var cached = _ends.Take(tag);
+        if (cached is { } recent && requests.Elapsed(recent.Checked) < PlaceCheckInterval) return recent;
         var head = await _rows.ReadHeadAsync(tag, operation).ConfigureAwait(false);
-        return await SkipAsync(tag, new LogEnd(head.Highest, head.Generation, head.Highest, LogClaim.None)).ConfigureAwait(false);
+        if (cached is { } known && known.Last >= head.Highest) return known with { Checked = operation };
+        var recorded = new LogEnd(head.Highest, head.Generation, head.Highest, LogClaim.None) { Checked = operation };
+        return await SkipAsync(tag, recorded).ConfigureAwait(false);
     }
 
     /// <summary>Advances to the last row that has an entry, the only row that can be undecided.</summary>
@@ -185,8 +203,9 @@ internal sealed class TagIndex(
     /// <summary>
     /// Decides the row after the end, using another process's proposal if there is one and this writer's entry otherwise. Returns the row
     /// and the claim with which the next row can skip phase 1. There is such a claim only if this writer's own proposal decided its entry.
+    /// Returns null if the index has moved past the row, which a trim may have removed.
     /// </summary>
-    private async Task<(JournalRow Row, LogClaim Claim)> DecideAsync(string tag, LogEnd end, Entry own, PersistenceOperation operation)
+    private async Task<(JournalRow Row, LogClaim Claim)?> DecideAsync(string tag, LogEnd end, Entry own, PersistenceOperation operation)
     {
         var key = _rows.KeyOf(tag, end.Last + 1);
         if (end.Claim != LogClaim.None
@@ -208,6 +227,7 @@ internal sealed class TagIndex(
 
             var result = await _register.ClaimAsync(key, end.Generation, seen, operation, attempts: 1).ConfigureAwait(false);
             if (result is not var (claim, state)) continue;
+            if (state.Accepted is null && (await _rows.ReadHeadAsync(tag, operation).ConfigureAwait(false)).Highest > end.Last) return null;
             var entry = state.Accepted?.Entry ?? own;
             if (await _register.ProposeAsync(key, claim, entry, state, operation).ConfigureAwait(false))
                 return (new JournalRow(claim, claim, entry), entry == own ? claim : LogClaim.None);

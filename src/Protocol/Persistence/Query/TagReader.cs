@@ -20,8 +20,8 @@ internal readonly record struct ResolvedReference(Reference Reference, long Firs
 /// <remarks>
 /// <para><see cref="TagIndex"/> appends a reference before its events are written, so a reader may find a reference without events. Either
 /// the writer is about to write them, or it has failed. The reader waits for the persist timeout, then abandons the row, which guarantees
-/// that those events never appear, and continues. It cannot continue sooner, because a consumer that had stored a later offset would miss
-/// them.</para>
+/// that those events never appear, and continues (<see cref="PendingRows"/>). It cannot continue sooner, because a consumer that had stored
+/// a later offset would miss them.</para>
 /// <para>A reference is valid only if the journal row carries its offset. A second attempt to write the events gets new offsets, so no
 /// event has two.</para>
 /// </remarks>
@@ -54,34 +54,38 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
     public async IAsyncEnumerable<ResolvedReference> ResolveAsync(
         string tag, long after, TimeSpan? refresh, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var parts = indexes.ReadAsync(tag, after + 1, long.MaxValue, refresh, cancellationToken);
-        await foreach (var part in parts.ConfigureAwait(false))
+        // Ends the waits that are still running if the consumer stops, or one of them fails.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var pending = new PendingRows(token => indexes.EndAsync(tag, token), events, requests, settings);
+        try
         {
-            foreach (var places in part.Entries.SelectMany(PlacesOf).Where(place => place.End > after).Chunk(settings.ReadAhead))
+            await foreach (var part in indexes.ReadAsync(tag, after + 1, long.MaxValue, refresh, cancellationToken).ConfigureAwait(false))
             {
-                foreach (var (place, row) in places.Zip(await ReadRowsAsync(places, cancellationToken).ConfigureAwait(false)))
+                foreach (var places in part.Entries.SelectMany(PlacedReference.AllIn).Where(IsWanted).Chunk(settings.ReadAhead))
                 {
-                    var entry = row.IsKnown || place.Reference.BackfillRow > 0
-                        ? row.Entry
-                        : await AwaitAsync(place.Reference, cancellationToken).ConfigureAwait(false);
-                    yield return new ResolvedReference(place.Reference, place.First, entry, row.Head.DeletedTo);
+                    var rows = await ReadRowsAsync(places, cancellationToken).ConfigureAwait(false);
+                    foreach (var resolved in places.Zip(rows, ResolveOneAsync).ToList()) yield return await resolved.ConfigureAwait(false);
                 }
             }
         }
-    }
-
-    private static IEnumerable<Place> PlacesOf(Entry entry)
-    {
-        var next = entry.Last + 1 - entry.References.Sum(reference => (long)reference.Events);
-        foreach (var reference in entry.References)
+        finally
         {
-            yield return new Place(reference, next);
-            next += reference.Events;
+            stop.Cancel();
+        }
+
+        bool IsWanted(PlacedReference place) => place.End > after && !place.IsVoid;
+
+        async Task<ResolvedReference> ResolveOneAsync(PlacedReference place, Row row)
+        {
+            var entry = row.IsKnown || place.Reference.BackfillRow > 0
+                ? row.Entry
+                : await pending.AwaitAsync(place.Reference, place.First, stop.Token).ConfigureAwait(false);
+            return new ResolvedReference(place.Reference, place.First, entry, row.Head.DeletedTo);
         }
     }
 
     /// <summary>Reads the referenced rows and their logs' head rows in one batch.</summary>
-    private async Task<IReadOnlyList<Row>> ReadRowsAsync(IReadOnlyList<Place> places, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<Row>> ReadRowsAsync(IReadOnlyList<PlacedReference> places, CancellationToken cancellationToken)
     {
         List<byte[]> keys = [.. places.Select(place => events.Rows.KeyOf(place.Reference.PersistenceId, place.Reference.Row))];
         var heads = places.Select(place => events.Rows.HeadKeyOf(place.Reference.PersistenceId));
@@ -110,36 +114,9 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
         return rows;
     }
 
-    /// <summary>Waits until a row is decided. Returns its entry, or null if the referenced events were abandoned or deleted.</summary>
-    private async Task<Entry?> AwaitAsync(Reference reference, CancellationToken cancellationToken)
-    {
-        var (id, row) = (reference.PersistenceId, reference.Row);
-        var (begun, promised) = (requests.Begin(cancellationToken), LogClaim.None);
-        for (var attempt = 0; ; attempt++)
-        {
-            var state = await events.ReadRowAsync(id, row, cancellationToken).ConfigureAwait(false);
-            var decided = await events.DecidedAsync(id, row, state, cancellationToken).ConfigureAwait(false);
-            // A row that was abandoned before the reference was created may still receive its events.
-            if (decided?.Entry is not null || decided?.Accepted.Generation > reference.Generation) return decided.Entry;
-            if ((await events.Rows.ReadHeadAsync(id, requests.Begin(cancellationToken)).ConfigureAwait(false)).PurgedTo >= row) return null;
-            // A new claim means a new writer, so restart the timeout.
-            if (state.Promised != promised) (begun, promised) = (requests.Begin(cancellationToken), state.Promised);
-            if (requests.IsOver(begun))
-                return (await events.SettleAsync(id, row, state, reference.Generation, cancellationToken).ConfigureAwait(false)).Entry;
-            await requests.PauseAsync(attempt, begun).ConfigureAwait(false);
-        }
-    }
-
     /// <summary>The target of a reference.</summary>
     /// <param name="Head">The head of the log.</param>
     /// <param name="Entry">The row's content.</param>
     /// <param name="IsKnown">True if the content is final.</param>
     private readonly record struct Row(JournalHead Head, Entry? Entry, bool IsKnown);
-
-    /// <summary>A reference, and the offset of its first event.</summary>
-    private sealed record Place(Reference Reference, long First)
-    {
-        /// <summary>The offset of its last event.</summary>
-        public long End => First + Reference.Events - 1;
-    }
 }

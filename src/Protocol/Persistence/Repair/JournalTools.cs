@@ -1,0 +1,61 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>The operations on whole journals that the CLI runs. They throw <see cref="AkkaKvException"/> if the cluster fails.</summary>
+/// <param name="store">The cluster.</param>
+/// <param name="timeout">The timeout of each step, including its retries.</param>
+/// <param name="time">The clock.</param>
+internal sealed class JournalTools(IKeyValueStore store, TimeSpan timeout, TimeProvider time)
+{
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+
+    private RepairReport? _current;
+
+    /// <summary>The report of the repair that is running; null before the first.</summary>
+    public RepairReport? Current => Volatile.Read(ref _current);
+
+    /// <summary>Repairs the journals under the given key prefixes.</summary>
+    /// <exception cref="JournalInUseException">An application has written to an index where it lacked rows.</exception>
+    public async Task<IReadOnlyList<RepairReport>> RepairAsync(
+        IReadOnlyList<string> journals, RepairScope scope, CancellationToken cancellationToken)
+    {
+        var reports = new List<RepairReport>();
+        foreach (var settings in journals.Select(SettingsOf))
+        {
+            var repair = new JournalRepair(RequestsOf(settings), settings, scope, journals, Guid.NewGuid);
+            Volatile.Write(ref _current, repair.Report);
+            await repair.RunAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false);
+            reports.Add(repair.Report);
+        }
+
+        return reports;
+    }
+
+    /// <summary>Excludes the <see cref="IntactLogs"/> from the keys that are to be loaded. Returns the keys.</summary>
+    public async Task<LoadedKeys> SpareIntactLogsAsync(LoadedKeys keys, CancellationToken cancellationToken)
+    {
+        var scope = new RepairScope(RepairMode.Added) { Loaded = keys };
+        var journals = keys.FindJournals();
+        foreach (var settings in journals.Select(SettingsOf))
+        {
+            var logs = new IntactLogs(RequestsOf(settings), settings, scope, journals);
+            foreach (var log in await logs.FindAsync(cancellationToken).ConfigureAwait(false)) keys.Spare(log);
+        }
+
+        return keys;
+    }
+
+    /// <summary>Trims the indexes of a journal, and returns the completed trim.</summary>
+    public async Task<IndexTrim> TrimAsync(string keyPrefix, CancellationToken cancellationToken)
+    {
+        var settings = SettingsOf(keyPrefix);
+        var trim = new IndexTrim(RequestsOf(settings), settings);
+        await trim.RunAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false);
+        return trim;
+    }
+
+    private PersistenceSettings SettingsOf(string keyPrefix) =>
+        new() { KeyPrefix = keyPrefix, Timeout = timeout, RequestTimeout = RequestTimeout };
+
+    private PersistenceRequests RequestsOf(PersistenceSettings settings) =>
+        new(store, settings, new WriteIdSource(), time, Random.Shared.NextDouble);
+}

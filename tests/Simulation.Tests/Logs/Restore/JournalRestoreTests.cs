@@ -1,0 +1,30 @@
+using Xunit.Abstractions;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>
+/// A backup copies each key of a journal at another moment. After its restore, each actor recovers a prefix of its events and continues,
+/// and consumers miss no event.
+/// </summary>
+public sealed class JournalRestoreTests(ITestOutputHelper output)
+{
+    private const string Variable = "AKKAKV_JOURNAL_SEED";
+    private const int DefaultSeeds = 20;
+
+    [Fact]
+    public void Actors_should_recover_every_acknowledged_event_although_they_delete_events_during_the_backup() => Seeds.Run(
+        output, Variable, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: true).Run(),
+        "Shortened", "rolled back", "interrupted", "IntoEmpty", "Overwrite", "MissingOnly", "missing after a deletion");
+
+    [Fact]
+    public void Actors_should_recover_every_acknowledged_event_from_a_backup_of_an_earlier_release() => Seeds.Run(
+        output, Variable, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false) { Deletes = false }.Run(), "Shortened");
+
+    [Fact]
+    public void Actors_that_deleted_events_during_a_backup_of_an_earlier_release_should_recover_a_prefix_or_be_reported() => Seeds.Run(
+        output, Variable, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false).Run(), "FromSnapshot", "Incomplete");
+
+    [Fact]
+    public void Backup_that_does_not_hold_deletions_should_be_found() =>
+        Seeds.Find(output, "no hold", (1, 30), seed => new RestoreRun(seed, holdsDeletions: true) { ForgetsHold = true }.Run());
+}
