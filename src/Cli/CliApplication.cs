@@ -72,6 +72,7 @@ internal static class CliApplication
         ImportCommand.Create(terminal),
         ExportCommand.Create(terminal),
         BackupCommand.Create(terminal),
+        JournalCommand.Create(terminal),
         NodeCommand.Create(terminal),
         DevCommand.Create(terminal),
         VerifyCommand.Create(terminal),

@@ -28,6 +28,11 @@ internal interface IBackupSource
 
     Task EndSnapshotAsync(BackupManifest backup, CancellationToken cancellation);
 
+    /// <summary>Lists a backup as running, or renews that. False if its entry is gone; null if the list is unavailable.</summary>
+    Task<bool?> HoldAsync(BackupManifest backup, bool isRenewal, CancellationToken cancellation);
+
+    Task ReleaseAsync(BackupManifest backup, CancellationToken cancellation);
+
     /// <summary>Returns an <see cref="ExportedRange"/>, followed by the entries that differ from the encoded digests.</summary>
     Task<ReadOnlyMemory<byte>> ExportAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
@@ -104,6 +109,15 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
 
     public Task EndSnapshotAsync(BackupManifest backup, CancellationToken cancellation) =>
         SendAsync(Post("end", QueryOf(backup)), cancellation);
+
+    public async Task<bool?> HoldAsync(BackupManifest backup, bool isRenewal, CancellationToken cancellation)
+    {
+        var request = Post("hold", $"cluster={backup.ClusterId}&id={backup.HoldId}&renew={(isRenewal ? "true" : "false")}");
+        return AdminQuery.Read<BackupHoldResponse>(await SendAsync(request, cancellation)).Held;
+    }
+
+    public Task ReleaseAsync(BackupManifest backup, CancellationToken cancellation) =>
+        SendAsync(Post("release", $"cluster={backup.ClusterId}&id={backup.HoldId}"), cancellation);
 
     public Task<ReadOnlyMemory<byte>> ExportAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>

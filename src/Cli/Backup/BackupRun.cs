@@ -70,6 +70,7 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
 
     private async Task<BackupManifest> CommitAsync(CancellationToken cancellation)
     {
+        await new BackupHold(source, time).RenewAsync(plan.Checkpoint, cancellation);
         // Store the newer ring. The first one may have come from a node that had not yet received the latest change.
         var cluster = await source.DescribeAsync(plan.Checkpoint, cancellation);
         var manifest = Current() with

@@ -14,6 +14,8 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
+    private readonly BackupHold _hold = new(source, time);
+
     /// <summary>Returns the manifest, and whether it was resumed. A failed backup keeps its snapshot, so that it can resume.</summary>
     /// <param name="plan">The first plan.</param>
     /// <param name="runAsync">Executes a plan that has a snapshot.</param>
@@ -23,11 +25,12 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
     {
         for (var attempt = 1; ; attempt++)
         {
-            if (!plan.IsResumed) plan = await BeginAsync(plan, cancellation);
+            if (!plan.IsResumed) plan = await BeginAsync(await _hold.BeginAsync(plan, warn, cancellation), cancellation);
             var backup = plan.Checkpoint;
             try
             {
                 if (plan.IsResumed) await source.DescribeAsync(backup, cancellation);
+                if (plan.IsResumed) await _hold.RenewAsync(backup, cancellation);
                 var manifest = await RenewWhileAsync(backup, () => runAsync(plan));
                 await EndAsync(backup, cancellation);
                 return (manifest, plan.IsResumed);
@@ -67,6 +70,7 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
     {
         using var done = new CancellationTokenSource();
         var renewing = backup.SnapshotId == 0 ? Task.CompletedTask : RenewAsync();
+        var holding = _hold.KeepAsync(backup, done.Token);
         try
         {
             return await runAsync();
@@ -74,7 +78,7 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
         finally
         {
             await done.CancelAsync();
-            await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(renewing, holding).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         async Task RenewAsync()
@@ -89,6 +93,7 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
     /// <summary>If this fails, the snapshot expires, or the next backup replaces it.</summary>
     private async Task EndAsync(BackupManifest backup, CancellationToken cancellation)
     {
+        await _hold.EndAsync(backup, cancellation);
         if (backup.SnapshotId == 0) return;
         await source.EndSnapshotAsync(backup, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }

@@ -69,7 +69,7 @@ internal static class BackupRestoreCommand
             report = report with { Warnings = [.. Warnings(report, chain.Manifest, backups, latest), .. report.Warnings] };
             if (isJson) terminal.WriteJsonLine(report.WriteJson);
             else report.Print(terminal);
-            return (int)ExitCode.Success;
+            return (int)(report.Journals.IsWhole ? ExitCode.Success : ExitCode.Failed);
         });
         return command;
     }

@@ -91,7 +91,9 @@ internal sealed record Access
             else headers.Add(HeaderNames.Login, $"Basic {login.Encoded}");
         }
 
-        var takesToken = target.StartsWith("/cluster", StringComparison.Ordinal) || (target == IdentityPath && Login is null);
+        // Only the repair of journals, which is part of a restore, sends batches.
+        var takesToken = target.StartsWith("/cluster", StringComparison.Ordinal) || target == Protocol.BatchStore.Path
+            || (target == IdentityPath && Login is null);
         if (Token.Length == 0 || !takesToken) return;
         if (headers.Authorization is null) headers.Authorization = new AuthenticationHeaderValue("Bearer", Token);
         else headers.Add(HeaderNames.Token, Token);

@@ -40,11 +40,18 @@ internal sealed class ImportRun
         var started = _terminal.Time.GetTimestamp();
         using var importer = new Importer(client, writers, timeout, _start, _terminal.Time) { OnPartialWrite = DeleteOutdatedState };
         var isRead = false;
+        var hasWholeJournals = true;
         try
         {
             var import = importer.RunAsync(_source, cancellationToken);
             await Task.WhenAll(new ImportDisplay(_terminal, importer, _source).FollowAsync(import), KeepPositionAsync(importer, import));
             await import;
+            if (importer.Failures.Count == 0)
+            {
+                var journals = new JournalConnection(client, timeout, _terminal, isJson);
+                hasWholeJournals = await ImportedJournals.RepairAsync(importer.JournalKeys, journals, _terminal, cancellationToken);
+            }
+
             isRead = true;
         }
         finally
@@ -61,7 +68,7 @@ internal sealed class ImportRun
                 report.Print(_terminal, isJson, isComplete ? null : _state);
         }
 
-        return importer.Failures.Count == 0 ? ExitCode.Success : ExitCode.Failed;
+        return importer.Failures.Count == 0 && hasWholeJournals ? ExitCode.Success : ExitCode.Failed;
     }
 
     /// <summary>The earlier position may be past a collection that this import replaces, and then fails to complete.</summary>

@@ -61,6 +61,9 @@ internal sealed class Importer : IDisposable
 
     public DuplicateKeys Duplicates { get; } = new();
 
+    /// <summary>The source's keys of Akka.Persistence journals, including those that an earlier run has written.</summary>
+    public LoadedKeys JournalKeys { get; } = new(hasOtherKeys: true);
+
     public LineRemarks Failures { get; } = new();
 
     /// <summary>Remarks about records that were written, but perhaps not as the user expects.</summary>
@@ -109,6 +112,7 @@ internal sealed class Importer : IDisposable
             if (item.End.IsUpTo(_start))
             {
                 skipped = item.End;
+                NoteSkipped(item);
                 continue;
             }
 
@@ -120,6 +124,25 @@ internal sealed class Importer : IDisposable
 
         CheckSame(skipped);
         FailOpenCollection();
+    }
+
+    private void NoteSkipped(SourceItem item)
+    {
+        try
+        {
+            if (item.Parse is not null)
+                Note(item.Parse().Row);
+        }
+        catch (FormatException)
+        {
+            // The earlier run has reported the record.
+        }
+    }
+
+    private void Note(KvRow row)
+    {
+        foreach (var version in row.Versions)
+            JournalKeys.Add(row.Key, version.Value);
     }
 
     /// <summary>Checks that a record still ends where the earlier import stopped.</summary>
@@ -155,6 +178,7 @@ internal sealed class Importer : IDisposable
             {
                 if (part is not { Offset: > 0 })
                     Duplicates.Observe(item.Line, row.Key);
+                Note(row);
                 var entry = new Entry(number, item.Line, item.End, row, item.OnFailure);
                 await QueueOf(row.Key).WriteAsync(part is null ? entry : AddPart(entry, part, start), cancellationToken);
                 return;

@@ -43,6 +43,8 @@ internal sealed class RestoreApi(
     public static async Task<RestoreResponse> AbortAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>
         Read<RestoreResponse>(await client.SendAsync(Post("abort", null), timeout, cancellation));
 
+    public JournalConnection ConnectToJournals(Terminal terminal, bool isJson) => new(client, timeout, terminal, isJson);
+
     /// <summary>Fails if the restore cannot begin.</summary>
     public Task<RestoreResponse> CheckAsync(CancellationToken cancellation) =>
         WithoutResumingAsync(() => SendBrieflyAsync(client, Post("check", Body()), timeout, cancellation));

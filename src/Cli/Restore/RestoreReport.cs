@@ -21,6 +21,8 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
 
     public TimeSpan Elapsed { get; init; }
 
+    public JournalResults Journals { get; init; } = JournalResults.None;
+
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>A restore with --overwrite does not look for existing keys, but its dry run does.</summary>
@@ -43,6 +45,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         if (Totals.Expired > 0) terminal.WriteLine($"Expired keys skipped: {Totals.Expired:N0}");
         if (Totals.Locks > 0) terminal.WriteLine($"Held locks skipped: {Totals.Locks:N0}");
         if (Finished?.Users is { Count: > 0 } users) terminal.WriteLine($"Users: {string.Join(", ", users)}");
+        foreach (var line in Journals.Lines()) terminal.WriteLine(line);
         foreach (var warning in AllWarnings()) terminal.Warn(warning);
     }
 
@@ -67,6 +70,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         json.WriteNumber("verifySeconds", Math.Round(Verifying.TotalSeconds, 3));
         json.WriteNumber("seconds", Math.Round(Elapsed.TotalSeconds, 3));
         BackupCommand.WriteArray(json, "users", Finished?.Users ?? [], json.WriteStringValue);
+        Journals.WriteJson(json);
         BackupCommand.WriteArray(json, "warnings", [.. AllWarnings()], json.WriteStringValue);
         json.WriteEndObject();
     }
@@ -75,7 +79,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
 
     private IEnumerable<string> AllWarnings()
     {
-        foreach (var warning in Warnings) yield return warning;
+        foreach (var warning in Warnings.Concat(Journals.Problems())) yield return warning;
         if (Options.SkipExisting && Totals.Collections > 0)
         {
             yield return $"The restore {(Options.IsDryRun ? "would bring" : "brought")} back {Collections(Totals.Collections)}. "

@@ -11,9 +11,12 @@ namespace AkkaKv.Cli;
 /// <param name="isJson">True to show no progress.</param>
 internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, RestoreApi api, Terminal terminal, bool isJson)
 {
+    private readonly RestoredJournals _journals = new(chain, options, api.ConnectToJournals(terminal, isJson));
+
+    /// <summary>The repair of a journal changes restored keys, which a repeated restore would take for conflicts.</summary>
     private string HowToRepeat =>
-        $"The restore is incomplete. Run the same command again, choosing the backup with --id {chain.Manifest.Id}, "
-        + "or end it with --abort.";
+        $"The restore is incomplete. Run the same command again, choosing the backup with --id {chain.Manifest.Id}"
+        + $"{(_journals.HasBegunRepair && options.RejectsConflicts ? " and adding --missing-only" : "")}, or end it with --abort.";
 
     private bool MayHaveCollections => chain.Manifest.DecodeRing().Features.Contains(Protocol.NodeFeature.Transactions);
 
@@ -43,10 +46,12 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
             IsRepeat = check.IsRepeat == true,
             Verifying = terminal.Time.GetElapsedTime(started),
         };
+        if (options.SkipExisting) await _journals.SpareIntactLogsAsync(cancellation);
         // The node would reject a conflict anyway, but only after it has stored the chunks before it.
         if (options.IsDryRun || (report.IsRepeat && options.RejectsConflicts))
             report = await CompareAsync(report, canCompare: check.IsRepeat is not null, cancellation);
         if (!options.IsDryRun) report = await LoadAsync(report, cancellation);
+        report = _journals.Describe(report);
         return report with { Elapsed = terminal.Time.GetElapsedTime(started), Warnings = [.. report.Warnings, .. weakened.Warnings] };
     }
 
@@ -69,13 +74,18 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
 
     private async Task<RestoreReport> CompareAsync(RestoreReport report, bool canCompare, CancellationToken cancellation)
     {
-        var upload = new RestoreUpload(chain, options, canCompare ? api.CompareAsync : CountAsync, (_, _) => Task.CompletedTask);
+        var upload = new RestoreUpload(chain, options, canCompare ? api.CompareAsync : CountAsync, (_, _) => Task.CompletedTask)
+        {
+            Selects = entry => options.Selects(entry) && (!options.IsDryRun || _journals.Admits(entry)),
+        };
         await FollowAsync(upload, "compared", cancellation);
         var totals = await new CollectionComparer(chain, api).DecideAsync(upload.Totals, cancellation);
         if (options.RejectsConflicts && totals.Conflicts > 0)
         {
+            var isInJournal = Protocol.LoadedKeys.LogOf(Encoding.UTF8.GetBytes(totals.ConflictingKey ?? "")) is not null;
+            var writers = isInJournal ? "clients or its repair of a journal" : "clients";
             throw RestoreApi.NotEmpty(
-                $"Since the restore was interrupted, clients have written {RestoreReport.Keys(totals.Conflicts)} of the backup, such as "
+                $"Since the restore was interrupted, {writers} have written {RestoreReport.Keys(totals.Conflicts)} of the backup, such as "
                 + $"'{totals.ConflictingKey}'. Nothing more was restored.");
         }
 
@@ -99,7 +109,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         var upload = new RestoreUpload(
             chain, options, (entries, token) => api.WriteAsync(id, entries, token), (next, token) => api.CheckpointAsync(id, next, token))
         {
-            Selects = entry => options.Selects(entry)
+            Selects = entry => options.Selects(entry) && _journals.Admits(entry)
                 && (equal.IsEmpty || !entry.Rows.All(row => equal.Contains(Convert.ToBase64String(row.Key.Span)))),
         };
         try
@@ -108,8 +118,9 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
             await FollowAsync(upload, "restored", cancellation);
             var totals = await new CollectionComparer(chain, api).DecideAsync(upload.Totals, cancellation);
             totals = totals with { Keys = totals.Keys + equal.Count, Bytes = totals.Bytes + pageBytes };
+            var journals = await _journals.RepairAsync(cancellation);
             var finished = await api.FinishAsync(id, cancellation);
-            return report with { Totals = totals, Finished = finished, Warnings = finished.Warnings };
+            return report with { Totals = totals, Journals = journals, Finished = finished, Warnings = finished.Warnings };
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {

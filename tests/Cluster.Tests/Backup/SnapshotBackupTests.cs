@@ -34,6 +34,30 @@ public sealed class SnapshotBackupTests : IDisposable
         Assert.Null(_cluster.Snapshot);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Backup_should_be_listed_as_running_during_every_read_or_start_over(bool isLost)
+    {
+        _cluster.IsFinalized = true;
+        _cluster.OnExport = first =>
+        {
+            Assert.Single(_cluster.Holds);
+            _cluster.Time.Advance(TimeSpan.FromSeconds(10));
+            if (first >> 60 == 3) throw new CliException(ExitCode.Unavailable, "down");
+        };
+        await Assert.ThrowsAsync<CliException>(() => _cluster.CreateAsync(_target));
+        var interrupted = Assert.Single(_cluster.Holds);
+        _cluster.OnExport = _ => Assert.Single(_cluster.Holds);
+        if (isLost) _cluster.Holds.Clear();
+
+        var manifest = await _cluster.CreateAsync(_target);
+
+        Assert.NotEqual(0, manifest.HoldId);
+        Assert.Equal(!isLost, manifest.HoldId == interrupted);
+        Assert.Empty(_cluster.Holds);
+    }
+
     [Fact]
     public async Task First_transaction_should_restart_the_backup_with_a_snapshot()
     {

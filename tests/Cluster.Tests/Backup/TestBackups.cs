@@ -33,6 +33,11 @@ internal sealed class TestBackups : IBackupSource
 
     public bool HasTransactions { get; set; }
 
+    public bool IsFinalized { get; set; }
+
+    /// <summary>The backups that are listed as running.</summary>
+    public HashSet<long> Holds { get; } = [];
+
     /// <summary>The running snapshot; null for none.</summary>
     public ulong? Snapshot { get; set; }
 
@@ -98,7 +103,7 @@ internal sealed class TestBackups : IBackupSource
             WriteQuorum = 2,
             ReadQuorum = 2,
             ContextKey = [],
-            Features = HasTransactions ? [NodeFeature.Transactions] : [],
+            Features = [.. Features()],
         };
         return Task.FromResult(new ClusterMetadata(Time.GetUtcNow(), RingCodec.Encode(ring), ring, MinimumFencingToken: 1)
         {
@@ -129,10 +134,28 @@ internal sealed class TestBackups : IBackupSource
 
     public Task RenewSnapshotAsync(BackupManifest backup, CancellationToken cancellation) => Task.CompletedTask;
 
+    public Task<bool?> HoldAsync(BackupManifest backup, bool isRenewal, CancellationToken cancellation)
+    {
+        if (!isRenewal) Holds.Add(backup.HoldId);
+        return Task.FromResult<bool?>(Holds.Contains(backup.HoldId));
+    }
+
+    public Task ReleaseAsync(BackupManifest backup, CancellationToken cancellation)
+    {
+        Holds.Remove(backup.HoldId);
+        return Task.CompletedTask;
+    }
+
     public Task EndSnapshotAsync(BackupManifest backup, CancellationToken cancellation)
     {
         if (Snapshot == backup.SnapshotId) Snapshot = null;
         return Task.CompletedTask;
+    }
+
+    private IEnumerable<NodeFeature> Features()
+    {
+        if (HasTransactions) yield return NodeFeature.Transactions;
+        if (IsFinalized) yield return NodeFeature.Version030;
     }
 
     private ReadOnlyMemory<byte> Export(BackupManifest backup, ulong first, ulong last, TokenState[] states, bool hasStates)

@@ -42,5 +42,5 @@ internal static class ProcedureTable
     };
 
     /// <summary>The procedures that CI runs. The soak tests run all of them.</summary>
-    public static readonly string[] Sample = ["delete-prefix"];
+    public static readonly string[] Sample = ["restore-encrypted"];
 }

@@ -108,6 +108,9 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, $"POST /cluster/backup:export?first=0&last=1&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:changes?first=0&last=1&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:end?snapshot={snapshot}");
+        Assert.True((await CheckAsync(200, "POST /cluster/backup:hold?id=1")).Json.GetProperty("held").GetBoolean());
+        Assert.False((await CheckAsync(200, "POST /cluster/backup:release?id=1")).Json.GetProperty("held").GetBoolean());
+        Assert.False((await CheckAsync(200, "POST /cluster/backup:hold?id=1&renew=true")).Json.GetProperty("held").GetBoolean());
         await CheckAsync(200, "POST /cluster/backup:record", """
             {"id":"1","startedAt":"2020-01-02T03:04:05.000Z","completedAt":"2020-01-02T03:04:06.000Z","ageSeconds":0,"keys":1,"bytes":2,
              "isIncremental":false}

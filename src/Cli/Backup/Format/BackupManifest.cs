@@ -88,6 +88,11 @@ internal sealed record BackupManifest
     [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
     public ulong SnapshotId { get; init; }
 
+    /// <summary>The ID under which journals have kept their deleted events for this backup; 0 if they have not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonNumberHandling(JsonNumberHandling.WriteAsString | JsonNumberHandling.AllowReadingFromString)]
+    public long HoldId { get; init; }
+
     /// <summary>The cluster's latest restore when the backup began; null if there was none, or if it is unknown.</summary>
     public long? LastRestoreId { get; init; }
 

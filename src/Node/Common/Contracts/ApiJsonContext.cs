@@ -11,6 +11,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(AkkaClusterResponse))]
 [JsonSerializable(typeof(AkkaCommandResponse))]
 [JsonSerializable(typeof(AkkaEventInfo))]
+[JsonSerializable(typeof(BackupHoldResponse))]
 [JsonSerializable(typeof(BackupMetadataResponse))]
 [JsonSerializable(typeof(BackupSnapshotResponse))]
 [JsonSerializable(typeof(ClusterStatus))]

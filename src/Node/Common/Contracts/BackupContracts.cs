@@ -50,6 +50,13 @@ internal sealed record BackupSnapshotResponse
     public string Snapshot { get; set; } = "";
 }
 
+[Description("Whether Akka.Persistence journals keep their deleted events for a backup.")]
+internal sealed record BackupHoldResponse
+{
+    [Description("True if the backup is listed as running, false if it is not, and absent if the list is unavailable.")]
+    public bool? Held { get; set; }
+}
+
 /// <summary>The error codes of the backup routes.</summary>
 internal static class BackupErrors
 {

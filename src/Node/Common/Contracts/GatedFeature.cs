@@ -17,6 +17,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature CertificateRevocation { get; } =
         Add("certificate-revocation", NodeFeature.Version030, "Revocation of client certificates");
 
+    public static GatedFeature DeletionHolds { get; } =
+        Add("deletion-holds", NodeFeature.Version030, "Keeping the events that persistent actors delete during a backup");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

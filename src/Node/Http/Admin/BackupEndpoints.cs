@@ -12,7 +12,7 @@ internal static class BackupEndpoints
 
     private const int RecordLimitBytes = 1024;
 
-    private static ApiParameter ClusterId => new("cluster", "The expected cluster ID. Other clusters respond with 409.");
+    public static ApiParameter ClusterId => new("cluster", "The expected cluster ID. Other clusters respond with 409.");
 
     private static ApiParameter Snapshot =>
         new("snapshot", "The backup's snapshot, or 0 for none. The response is 409 if it is lost. If omitted, the node manages one.");
@@ -33,6 +33,8 @@ internal static class BackupEndpoints
                 "renewSnapshot", "Renew the snapshot of a backup", RequiredSnapshot, ClusterId)),
             Step("end", EndAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
                 "endSnapshot", "End the snapshot of a backup", RequiredSnapshot, ClusterId)),
+            Step("hold", BackupHoldEndpoints.HoldAsync, BackupHoldEndpoints.DescribeHold),
+            Step("release", BackupHoldEndpoints.ReleaseAsync, BackupHoldEndpoints.DescribeRelease),
             Step("export", (http, node) => ExportAsync(http, node, slots, hasStates: false), () => DescribeExport(
                 "exportRange", "Export the keys of a token range for a backup", "digests")) with { IsTransfer = true },
             Step("changes", (http, node) => ExportAsync(http, node, slots, hasStates: true), () => DescribeExport(

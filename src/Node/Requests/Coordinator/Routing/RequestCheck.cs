@@ -60,8 +60,12 @@ internal static class RequestCheck
             ? new BadRequest("Not every node is known to support a time to live on counters. Nothing was added. Upgrade all nodes first.")
             : null;
 
-    private static bool IsReservedFor(ClientRequest request) =>
-        request is Get or Delete ? ReservedKeys.IsInternal(request.Key.Span) : ReservedKeys.Contains(request.Key.Span);
+    private static bool IsReservedFor(ClientRequest request) => request switch
+    {
+        Get => ReservedKeys.IsInternal(request.Key.Span) && !request.Key.Span.SequenceEqual(RunningBackups.Key),
+        Delete => ReservedKeys.IsInternal(request.Key.Span),
+        _ => ReservedKeys.Contains(request.Key.Span),
+    };
 
     private static BadRequest? ValidateQuorum(string name, Consistency level, Ring ring, string localDataCenter)
     {

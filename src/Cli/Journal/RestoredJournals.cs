@@ -1,0 +1,71 @@
+using AkkaKv.Node;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Cli;
+
+/// <summary>Finds the Akka.Persistence journals in a restore, and repairs them once their keys are loaded.</summary>
+/// <param name="chain">The backup.</param>
+/// <param name="options">What to restore.</param>
+/// <param name="connection">The cluster.</param>
+internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options, JournalConnection connection)
+{
+    private readonly LoadedKeys _keys = new(hasOtherKeys: !options.RejectsConflicts);
+
+    /// <summary>The number of keys that were left out, because the cluster has their logs.</summary>
+    private long _sparedKeys;
+
+    public bool HasBegunRepair { get; private set; }
+
+    /// <summary>For a restore of only the missing keys, decides which logs stay as they are.</summary>
+    public async Task SpareIntactLogsAsync(CancellationToken cancellation)
+    {
+        await foreach (var entry in chain.ReadAsync(0, ulong.MaxValue, cancellation).Where(options.Selects)) Add(entry);
+        await connection.SpareIntactLogsAsync(_keys, cancellation);
+    }
+
+    /// <summary>True if an entry is to be sent to the cluster. Call it once for each selected entry of the pass that counts.</summary>
+    public bool Admits(BackupEntry entry)
+    {
+        if (!options.SkipExisting)
+        {
+            Add(entry);
+            return true;
+        }
+
+        if (!entry.Rows.All(row => _keys.IsSpared(row.Key.Span))) return true;
+        _sparedKeys += entry.Rows.Count();
+        return false;
+    }
+
+    public Task<JournalResults> RepairAsync(CancellationToken cancellation)
+    {
+        var manifest = chain.Manifest;
+        var scope = new RepairScope(options.Overwrite ? RepairMode.Replaced : RepairMode.Added)
+        {
+            Loaded = _keys,
+            Backup = new RestoredBackup(manifest.StartedAt, manifest.HoldId == 0 ? null : manifest.HoldId),
+            Prefix = System.Text.Encoding.UTF8.GetString(options.Prefix),
+        };
+        var journals = _keys.FindJournals();
+        HasBegunRepair = journals.Count > 0;
+        return connection.RepairAsync(journals, scope, cancellation);
+    }
+
+    /// <summary>Adds what the cluster's counts do not show.</summary>
+    public RestoreReport Describe(RestoreReport report)
+    {
+        report = report with { Totals = report.Totals with { Existing = report.Totals.Existing + _sparedKeys } };
+        if (!options.IsDryRun || !options.Overwrite || _keys.Actors == 0) return report;
+        var warning = $"Persistent actors that would return to the state of the backup, and lose any later events: {_keys.Actors:N0}.";
+        return report with { Warnings = [.. report.Warnings, warning] };
+    }
+
+    private void Add(BackupEntry entry)
+    {
+        foreach (var row in entry.Rows.Where(row => LoadedKeys.LogOf(row.Key.Span) is not null))
+        {
+            foreach (var version in RecordCodec.Decode(row.Record).Versions.Where(version => !version.IsTombstone))
+                _keys.Add(row.Key.Span, version.Value);
+        }
+    }
+}

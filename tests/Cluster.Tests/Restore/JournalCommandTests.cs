@@ -1,0 +1,97 @@
+using Akka.Actor;
+using Akka.Configuration;
+using AkkaKv.Cli;
+using AkkaKv.Cli.Tests;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Cluster.Tests;
+
+/// <summary>The commands that repair journals, against a real node. The simulation covers the decisions.</summary>
+[Trait("Category", "Slow")]
+public sealed class JournalCommandTests : IDisposable
+{
+    private const string Token = "an-admin-token-for-tests";
+    private const string Rows = "akka-persistence/journal/cart/";
+
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Repair_should_give_up_the_events_behind_a_gap_only_when_confirmed()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1);
+        Assert.Contains("--prefix", (await cluster.RunAsync("journal", "repair")).Error, StringComparison.Ordinal);
+        await CountAsync(cluster.Client, increments: 3);
+        Assert.Contains("needs no repair", (await cluster.RunAsync("journal", "repair", "--dry-run")).Text, StringComparison.Ordinal);
+        await cluster.JsonAsync("delete", Rows + "2");
+        var damaged = await cluster.RowsAsync();
+
+        Assert.Equal(ExitCode.Failed, (await cluster.RunAsync("journal", "repair", "--dry-run")).ExitCode);
+        var unconfirmed = await cluster.RunAsync("journal", "repair");
+        Assert.Equal(ExitCode.Failed, unconfirmed.ExitCode);
+        Assert.Contains("Would end before a gap: 1 actor ('cart')", unconfirmed.Text, StringComparison.Ordinal);
+        Assert.Equal(damaged, await cluster.RowsAsync());
+
+        var repaired = (await cluster.JsonAsync("journal", "repair", "--yes")).GetProperty("journals")[0];
+        Assert.Equal(1, repaired.GetProperty("removedEvents").GetInt32());
+        Assert.Equal(6, await CountAsync(cluster.Client, increments: 5));
+        Assert.Equal(1, (await cluster.JsonAsync("journal", "trim")).GetProperty("indexes").GetInt32());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("akka-persistence/")]
+    public async Task Overwrite_should_return_an_actor_to_the_backup_with_only_the_admin_token(string strongPrefix)
+    {
+        var strong = strongPrefix.Length > 0 ? $"cluster.consistency.strong = [\"{strongPrefix}\"]" : "";
+        await using var cluster = await InProcessCluster.StartAsync(1, $"http.admin-token = {Token}\n{strong}");
+        cluster.Environment["AKKAKV_ADMIN_TOKEN"] = Token;
+        foreach (var (name, grant) in new[] { ("root", new[] { "admin" }), ("shop", ["write", "akka-persistence/"]) })
+        {
+            await cluster.JsonAsync("user", "add", name, "--password-file", _folder.Write("password", "a long password"));
+            await cluster.JsonAsync(["user", "grant", name, .. grant]);
+        }
+
+        await cluster.JsonAsync("user", "mode", "permissive");
+        await cluster.JsonAsync("user", "mode", "enforced");
+        await using var shop = AkkaKvCluster.Connect(new AkkaKvOptions
+        {
+            Endpoints = [cluster.Address],
+            User = "shop",
+            Password = "a long password",
+            Timeout = TimeSpan.FromSeconds(30),
+        });
+        await CountAsync(shop, increments: 3);
+        await cluster.JsonAsync("backup", "create", _folder["backups"]);
+        await CountAsync(shop, increments: 7);
+        Assert.IsType<NotFound>(await shop.SendAsync(new Get("\0akkakv/backups")));
+
+        var restored = await cluster.JsonAsync("backup", "restore", _folder["backups"], "--overwrite");
+
+        Assert.Equal(1, restored.GetProperty("journals")[0].GetProperty("rolledBack").GetProperty("count").GetInt32());
+        Assert.Equal(12, await CountAsync(shop, increments: 9));
+    }
+
+    /// <summary>Starts the application, and returns its actor's count after the increments.</summary>
+    private static async Task<long> CountAsync(IAkkaKvClient client, int increments)
+    {
+        var config = ConfigurationFactory.ParseString("""
+            akka { loglevel = OFF, stdout-loglevel = OFF }
+            akka.persistence.akkakv { timeout = 30s, request-timeout = 10s }
+            """).WithFallback(AkkaKvPersistence.ConfigFor());
+        using var system = ActorSystem.Create("shop", BootstrapSetup.Create().WithConfig(config).And(new AkkaKvPersistenceSetup(client)));
+        var failure = new TaskCompletionSource<Exception>();
+        var actor = system.ActorOf(Props.Create<CountingActor>("cart", false, failure));
+        var count = 0L;
+        for (var increment = 0; increment < increments; increment++)
+        {
+            var reply = actor.Ask<long>(CountingActor.Request.Increment);
+            if (await Task.WhenAny(reply, failure.Task) != reply) throw await failure.Task;
+            count = await reply;
+        }
+
+        await system.Terminate();
+        return count;
+    }
+}
