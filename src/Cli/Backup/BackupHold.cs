@@ -23,8 +23,8 @@ internal sealed class BackupHold(IBackupSource source, TimeProvider time)
     public async Task RenewAsync(BackupManifest backup, CancellationToken cancellation)
     {
         if (backup.HoldId == 0 || await source.HoldAsync(backup, isRenewal: true, cancellation) != false) return;
-        throw new CliException(
-            ExitCode.Unavailable, "The cluster no longer lists the backup as running, so it starts over.", error: BackupErrors.SnapshotLost);
+        const string cause = "The cluster no longer lists the backup as running, so it starts over.";
+        throw new CliException(ExitCode.Unavailable, cause, error: BackupErrors.SnapshotLost);
     }
 
     /// <summary>Renews the hold until it is canceled. The renewal before the commit reports a lost one.</summary>

@@ -6,7 +6,8 @@ namespace AkkaKv.Cli;
 internal static class ImportedJournals
 {
     /// <summary>Prints the result to standard error. Returns false if an actor cannot run or may lack events.</summary>
-    public static async Task<bool> RepairAsync(LoadedKeys keys, JournalConnection journals, Terminal terminal, CancellationToken cancellation)
+    public static async Task<bool> RepairAsync(
+        LoadedKeys keys, JournalConnection journals, Terminal terminal, CancellationToken cancellation)
     {
         if (keys.FindJournals() is not [_, ..] prefixes) return true;
         try

@@ -68,7 +68,13 @@ internal sealed class JournalConnection
 
     private async Task<byte[]> PostAsync(ReadOnlyMemory<byte> body, CancellationToken cancellation)
     {
-        var request = new KvRequest { Method = HttpMethod.Post, Target = BatchStore.Path, Body = body, ContentType = BatchStore.ContentType };
+        var request = new KvRequest
+        {
+            Method = HttpMethod.Post,
+            Target = BatchStore.Path,
+            Body = body,
+            ContentType = BatchStore.ContentType,
+        };
         var response = await _client.SendAsync(request, _timeout, cancellation);
         return response.IsSuccess ? response.Body : throw response.ToException();
     }

@@ -21,7 +21,8 @@ internal static class BackupHoldEndpoints
     public static Task HoldAsync(HttpContext http, NodeParts node)
     {
         // Nodes of earlier releases would take the key for an application's.
-        if (!GatedFeature.DeletionHolds.IsEnabledIn(node.Context.Ring!.Document)) throw new BadHttpInput(GatedFeature.DeletionHolds.Refusal);
+        if (!GatedFeature.DeletionHolds.IsEnabledIn(node.Context.Ring!.Document))
+            throw new BadHttpInput(GatedFeature.DeletionHolds.Refusal);
         var id = IdOf(http);
         var isRenewal = http.Request.Query["renew"].ToString() switch
         {
@@ -41,7 +42,8 @@ internal static class BackupHoldEndpoints
     }
 
     /// <summary>A failure is not an error, because a backup can succeed while the owners of this key have no quorum.</summary>
-    private static async Task ChangeAsync(HttpContext http, long id, DateTimeOffset now, Func<List<ListedBackup>, List<ListedBackup>> change)
+    private static async Task ChangeAsync(
+        HttpContext http, long id, DateTimeOffset now, Func<List<ListedBackup>, List<ListedBackup>> change)
     {
         var read = new Get(RunningBackups.Key.ToArray()) { IsFromNode = true, R = Consistency.Quorum, IsStrict = true };
         var reply = await HttpDoor.AskAsync(http, read, null).ConfigureAwait(false);

@@ -2,7 +2,8 @@ using AkkaKv.Protocol.PersistenceWire;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The rows of an actor whose offsets belong to other events in an index. All later rows are affected too, to keep the order.</summary>
+/// <summary>The rows of an actor whose offsets belong to other events in an index.</summary>
+/// <remarks>All later rows are affected too, to keep the order.</remarks>
 /// <param name="Id">The actor.</param>
 /// <param name="Tags">The first such row for each tag.</param>
 /// <param name="AllEvents">The first such row for the index of all events; null if there is none.</param>

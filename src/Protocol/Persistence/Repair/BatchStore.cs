@@ -17,8 +17,13 @@ internal sealed class BatchStore(Func<ReadOnlyMemory<byte>, CancellationToken, T
         PostAsync(request, request.Timeout, cancellationToken);
 
     /// <inheritdoc/>
-    public async Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
-        ClientStore.RepliesTo(gets, await PostAsync(gets, gets.Timeout, cancellationToken).ConfigureAwait(false));
+    public async Task<ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken)
+    {
+        var replies = ImmutableArray.CreateBuilder<ClientReply>(gets.Gets.Length);
+        foreach (var batch in gets.Gets.Chunk(BatchFormat.MaximumItems))
+            replies.AddRange(await PostAllAsync(batch, gets.Timeout, cancellationToken).ConfigureAwait(false));
+        return replies.MoveToImmutable();
+    }
 
     /// <inheritdoc/>
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => PostAsync(scan, scan.Timeout, cancellationToken);
@@ -27,20 +32,32 @@ internal sealed class BatchStore(Func<ReadOnlyMemory<byte>, CancellationToken, T
     public Task<ClientReply> ListAsync(ListKeys list, CancellationToken cancellationToken) =>
         PostAsync(list, list.Timeout, cancellationToken);
 
-    private async Task<ClientReply> PostAsync(IProtocolMessage request, TimeSpan? timeout, CancellationToken cancellationToken)
+    private async Task<ClientReply> PostAsync(IProtocolMessage request, TimeSpan? timeout, CancellationToken cancellationToken) =>
+        (await PostAllAsync([request], timeout, cancellationToken).ConfigureAwait(false))[0];
+
+    /// <summary>Sends one batch. The replies are in the order of the requests.</summary>
+    private async Task<ClientReply[]> PostAllAsync(
+        IReadOnlyList<IProtocolMessage> requests, TimeSpan? timeout, CancellationToken cancellationToken)
     {
-        var item = new LaneItem(1, ProtocolCodec.KindOf(request), timeout.GetValueOrDefault(), ProtocolCodec.Encode(request));
-        var response = await post(BatchFormat.Encode([item]), cancellationToken).ConfigureAwait(false);
-        // A response that was cut off leaves the outcome unknown, like a timeout.
+        var items = requests.Select((request, index) =>
+            new LaneItem((ulong)index + 1, ProtocolCodec.KindOf(request), timeout.GetValueOrDefault(), ProtocolCodec.Encode(request)));
+        var response = await post(BatchFormat.Encode([.. items]), cancellationToken).ConfigureAwait(false);
         try
         {
-            return BatchFormat.Decode(response) is [var reply] && ProtocolCodec.Decode(reply.Kind, reply.Body) is ClientReply decoded
-                ? decoded
-                : new RequestTimeout(0, 0) { Cause = "The node's response has no result." };
+            var results = BatchFormat.Decode(response).ToLookup(item => item.Number);
+            return [.. requests.Select((_, index) => ReplyOf([.. results[(ulong)index + 1]]))];
         }
         catch (InvalidDataException e)
         {
-            return new RequestTimeout(0, 0) { Cause = $"The node's response is invalid: {e.Message}" };
+            return [.. requests.Select(_ => Unknown($"The node's response is invalid: {e.Message}"))];
         }
     }
+
+    private static ClientReply ReplyOf(LaneItem[] results) =>
+        results is [var only] && ProtocolCodec.Decode(only.Kind, only.Body) is ClientReply reply
+            ? reply
+            : Unknown("The node's response has no result.");
+
+    /// <summary>A response that was cut off leaves the outcome unknown, like a timeout.</summary>
+    private static RequestTimeout Unknown(string cause) => new(0, 0) { Cause = cause };
 }

@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>Works on several logs at a time. Unlike <see cref="Parallel"/>, it needs no thread pool, so the simulation can run it.</summary>
+/// <summary>Works on several logs at a time. Unlike <see cref="Parallel"/>, it needs no thread pool, so it can be simulated.</summary>
 internal static class Concurrently
 {
     private const int Limit = 32;

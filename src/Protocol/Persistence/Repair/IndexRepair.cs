@@ -81,7 +81,8 @@ internal sealed class IndexRepair
         return true;
     }
 
-    /// <summary>Voids references, so that no reader waits for their rows or abandons them. Must follow <see cref="RebuildAsync"/>.</summary>
+    /// <summary>Voids references, so that no reader waits for their rows or abandons them.</summary>
+    /// <remarks>Must follow <see cref="RebuildAsync"/>.</remarks>
     /// <param name="isDangling">Tells from a reference, and whether it was loaded, that its events will never be written.</param>
     /// <param name="cancellationToken">Cancels the repair.</param>
     public async Task VoidAsync(Func<Reference, bool, bool> isDangling, CancellationToken cancellationToken)

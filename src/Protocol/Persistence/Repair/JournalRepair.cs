@@ -7,7 +7,8 @@ namespace AkkaKv.Protocol;
 /// <remarks>
 /// <para>The repair reads the indexes, cuts each actor's log at its first gap (<see cref="ActorCut"/>), and then rebuilds the indexes from
 /// the rows that remain (<see cref="IndexRepair"/>). It stores nothing about its own progress, and can be repeated after a failure.</para>
-/// <para>A projection's offset needs no repair. Transactions are copied as of the start of a backup, so the offset precedes every gap.</para>
+/// <para>A projection's offset needs no repair. Transactions are copied as of the start of a backup, so the offset precedes every
+/// gap.</para>
 /// </remarks>
 internal sealed class JournalRepair
 {

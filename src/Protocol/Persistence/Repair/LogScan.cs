@@ -41,7 +41,7 @@ internal sealed class LogScan(ListedLog log, PersistenceRequests requests, Persi
     /// <summary>The rows of a replaced log that were not loaded.</summary>
     public HashSet<long> Surplus { get; } = [];
 
-    /// <summary>Must precede <see cref="ReadRowsAsync"/>, so that the head is not ahead of the rows in a log that is being written.</summary>
+    /// <summary>Must precede <see cref="ReadRowsAsync"/>, so that the head is not ahead of the rows while the log grows.</summary>
     public async Task ReadHeadAsync(CancellationToken cancellationToken)
     {
         var key = Rows.HeadKeyOf(log.Id);
