@@ -29,7 +29,7 @@ internal sealed class JournalConnection
     public async Task<JournalResults> RepairAsync(IReadOnlyList<string> journals, RepairScope scope, CancellationToken cancellation)
     {
         var repair = RunAsync(() => _tools.RepairAsync(journals, scope, cancellation));
-        await foreach (var _ in Ticks.UntilAsync(repair, ProgressInterval, _terminal.Time))
+        await foreach (var _ in Ticks.UntilAsync(repair, ProgressInterval, _terminal.Time, CancellationToken.None))
         {
             if (_isJson || _tools.Current is not { } report) continue;
             await _terminal.Error.WriteLineAsync($"{report.Actors:N0} actors of the journal {JournalResults.NameOf(report)} checked");

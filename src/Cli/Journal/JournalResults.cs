@@ -92,5 +92,5 @@ internal sealed record JournalResults(IReadOnlyList<RepairReport> Reports, bool 
         return $"{Actors(actors.Count)} ({string.Join(", ", named)}{(actors.Count > NamedActors ? ", ..." : "")})";
     }
 
-    private static string Quoted(string text) => $"'{KvJson.Display(Encoding.UTF8.GetBytes(text))}'";
+    private static string Quoted(string text) => KvJson.Display(Encoding.UTF8.GetBytes(text));
 }

@@ -123,12 +123,12 @@ internal sealed class SnapshotLog
     }
 
     /// <summary>Removes the rows that were kept for backups that have ended.</summary>
-    private Task RemoveHeldAsync(string persistenceId, CancellationToken cancellationToken) =>
-        _locks.RunAsync(persistenceId, async () =>
+    private async Task RemoveHeldAsync(string persistenceId, CancellationToken cancellationToken) =>
+        await _locks.RunAsync(persistenceId, async () =>
         {
             await RemoveAsync(persistenceId, [], SnapshotRange.All, _requests.Begin(cancellationToken)).ConfigureAwait(false);
             return true;
-        });
+        }).ConfigureAwait(false);
 
     /// <summary>Deletes the given snapshots if their timestamps are in the range, and drops missing snapshots from the index.</summary>
     private async Task RemoveAsync(

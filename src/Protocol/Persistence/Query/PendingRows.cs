@@ -19,7 +19,7 @@ internal sealed class PendingRows(
     private const int QuickPolls = 2;
 
     private readonly Lock _lock = new();
-    private Task<Sighting>? _latest;
+    private Sighting? _latest;
 
     private enum Position
     {
@@ -72,26 +72,19 @@ internal sealed class PendingRows(
     /// <summary>The earliest time at which this reader knew that an offset was assigned.</summary>
     private async Task<PersistenceOperation> FirstSeenAsync(long offset, CancellationToken cancellationToken)
     {
-        Task<Sighting> known;
-        lock (_lock) known = _latest ??= SightAsync(cancellationToken);
-        var sighting = await known.ConfigureAwait(false);
-        if (offset <= sighting.End) return sighting.Time;
-
-        // The reader has read this reference, so any sighting that completes from now on is late enough.
         lock (_lock)
         {
-            if (_latest == known) _latest = SightAsync(cancellationToken);
-            known = _latest;
+            if (offset <= _latest?.End) return _latest.Time;
         }
 
-        sighting = await known.ConfigureAwait(false);
-        return offset <= sighting.End ? sighting.Time : requests.Begin(cancellationToken);
-    }
-
-    private async Task<Sighting> SightAsync(CancellationToken cancellationToken)
-    {
         var end = await indexEnd(cancellationToken).ConfigureAwait(false);
-        return new Sighting(end, requests.Begin(cancellationToken));
+        var now = requests.Begin(cancellationToken);
+        lock (_lock)
+        {
+            if (_latest is null || end > _latest.End) _latest = new Sighting(end, now);
+        }
+
+        return now;
     }
 
     /// <summary>Abandoning a row that the log has not reached would make the log's writer fail when it gets there.</summary>

@@ -85,7 +85,7 @@ internal sealed class TagReader(LogReader indexes, LogReader events, Persistence
     }
 
     /// <summary>Reads the referenced rows and their logs' head rows in one batch.</summary>
-    private async Task<IReadOnlyList<Row>> ReadRowsAsync(IReadOnlyList<PlacedReference> places, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<Row>> ReadRowsAsync(PlacedReference[] places, CancellationToken cancellationToken)
     {
         List<byte[]> keys = [.. places.Select(place => events.Rows.KeyOf(place.Reference.PersistenceId, place.Reference.Row))];
         var heads = places.Select(place => events.Rows.HeadKeyOf(place.Reference.PersistenceId));

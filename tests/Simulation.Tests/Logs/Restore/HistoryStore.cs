@@ -22,6 +22,7 @@ internal sealed class HistoryStore(EventQueue events, Chance chance) : IKeyValue
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly Dictionary<string, List<(long At, StoredVersion[] Versions)>> _history = new(StringComparer.Ordinal);
+    private readonly int _thread = Environment.CurrentManagedThreadId;
     private long _writes;
 
     public DateTimeOffset Now => Start.AddTicks(events.Now * TimeSpan.TicksPerMicrosecond);
@@ -114,6 +115,7 @@ internal sealed class HistoryStore(EventQueue events, Chance chance) : IKeyValue
 
     private Task<ClientReply> DelayAsync(Func<ClientReply> execute)
     {
+        if (Environment.CurrentManagedThreadId != _thread) throw new SimulationFault("A continuation has left the simulation's thread.");
         var reply = new TaskCompletionSource<ClientReply>();
         events.After(chance.Between(100, 20_000), () =>
         {
