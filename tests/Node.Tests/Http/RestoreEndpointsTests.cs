@@ -111,7 +111,9 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
         await Http.PutAsync($"/kv/{Prefix}updated", "newer");
         var request = Request(prefix: Prefix, overwrite: true);
         var id = await BeginAsync(request);
-        await WriteAsync(id, Chunk(($"{Prefix}deleted", RecordOf("old"))));
+        await WriteAsync(id, Chunk(($"{Prefix}deleted", RecordOf("old")), ($"{Prefix}later", RecordOf("old"))));
+        var later = await CommitAsync(new Put($"{Prefix}later", "new"));
+        await Http.PutAsync($"/kv/{Prefix}later", "newer");
         var during = await CommitAsync(new Put($"{Prefix}during", "new"));
         await WriteAsync(id, Chunk(($"{Prefix}put", RecordOf("old")), ($"{Prefix}during", RecordOf("old"))));
         await Http.PostAsync($"/cluster/restore:finish?id={id}", BodyOf(request));
@@ -120,6 +122,7 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
             Assert.Equal(RequestTimeout.RestoredKeys, Assert.IsType<RequestTimeout>(await TransactAsync(retry)).Cause);
         Assert.IsType<Transacted>(await TransactAsync(kept));
         Assert.IsType<Transacted>(await TransactAsync(updated));
+        Assert.IsType<Transacted>(await TransactAsync(later));
         Assert.Equal(["old", "old", "old"], await ValuesAsync($"{Prefix}put", $"{Prefix}deleted", $"{Prefix}during"));
     }
 

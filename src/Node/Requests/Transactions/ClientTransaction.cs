@@ -92,7 +92,8 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         var committedAt = DateTimeOffset.FromUnixTimeMilliseconds(read.Value!.ExpiresAt!.Value - (2 * WindowMilliseconds));
         Replaced = new ReplacedWrites(keys, committedAt, IsBelowRevisionFloor: read.Revision <= (ulong)ring.RevisionFloor)
         {
-            HasComplexValue = keys.Select(view.Read).Any(key => key.HasSiblings || CollectionTypes.IsReserved(key.Value?.ContentType)),
+            HasComplexValue = keys.Select(replaced => view.Read(replaced.Key))
+                .Any(key => key.HasSiblings || CollectionTypes.IsReserved(key.Value?.ContentType)),
         };
         return reply;
     }

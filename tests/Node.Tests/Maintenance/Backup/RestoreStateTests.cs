@@ -64,5 +64,5 @@ public sealed class RestoreStateTests
     };
 
     private static ReplacedWrites Writes(string key, int second) =>
-        new([Encoding.UTF8.GetBytes(key)], Start.AddSeconds(second), IsBelowRevisionFloor: false);
+        new([new ReplacedKey(Encoding.UTF8.GetBytes(key), "1")], Start.AddSeconds(second), IsBelowRevisionFloor: false);
 }

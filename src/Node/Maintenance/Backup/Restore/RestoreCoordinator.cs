@@ -66,7 +66,7 @@ internal sealed class RestoreCoordinator
         if (state is not { HasEnded: true, IsAborted: false } || state.MayOthersHaveUndone(writes) || writes.HasComplexValue) return true;
         foreach (var key in writes.Keys)
         {
-            if (await MayHaveWrittenAsync(state, key).ConfigureAwait(false)) return true;
+            if (await MayHaveReplacedAsync(state, key).ConfigureAwait(false)) return true;
         }
 
         return false;
@@ -238,11 +238,17 @@ internal sealed class RestoreCoordinator
 
     /// <summary>Sends a write that cannot take effect under the restore's write ID. It succeeds only as a duplicate.</summary>
     /// <remarks>The key may remember the rejection, and then skip the restore's own write, so the restore must have finished.</remarks>
-    private async Task<bool> MayHaveWrittenAsync(RestoreState finished, ReadOnlyMemory<byte> key)
+    private async Task<bool> MayHaveReplacedAsync(RestoreState finished, ReplacedKey replaced)
     {
         Invariant.Assert(finished.HasEnded);
-        var probe = new Delete(key) { Condition = WriteCondition.Never, WriteId = finished.WriteId };
-        return await AskAsync(probe).ConfigureAwait(false) is not PreconditionFailed;
+        var probe = new Delete(replaced.Key) { Condition = WriteCondition.Never, WriteId = finished.WriteId };
+        return await AskAsync(probe).ConfigureAwait(false) switch
+        {
+            PreconditionFailed => false,
+            // A duplicate returns the version of the original write.
+            Deleted { Version.Length: > 0 } restored => Register.RevisionOf(restored.Version) >= Register.RevisionOf(replaced.Version),
+            _ => true,
+        };
     }
 
     private async Task PrepareForCollectionsAsync(RestoreChunk chunk, RestoreState state, Ring ring, CancellationToken cancellation)

@@ -96,7 +96,7 @@ internal sealed record RestoreState
     public bool MayHaveUndone(ReplacedWrites writes)
     {
         if (MayOthersHaveUndone(writes)) return true;
-        if (!writes.Keys.Any(key => key.Span.StartsWith(Prefix))) return false;
+        if (!writes.Keys.Any(replaced => replaced.Key.Span.StartsWith(Prefix))) return false;
         return !HasEnded || writes.IsBelowRevisionFloor || writes.CommittedAt - ClockOffset <= (EndedAt ?? StartedAt);
     }
 
