@@ -44,9 +44,16 @@ internal sealed class InProcessCluster : IAsyncDisposable
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="hocon">Additional settings under <c>akkakv</c>.</param>
     /// <param name="spares">Nodes that may be started later.</param>
-    public static async Task<InProcessCluster> StartAsync(int nodes, string hocon = "", int spares = 0)
+    /// <param name="adminToken">The token that the nodes require and the CLI sends.</param>
+    public static async Task<InProcessCluster> StartAsync(int nodes, string hocon = "", int spares = 0, string? adminToken = null)
     {
         var cluster = new InProcessCluster(nodes, spares);
+        if (adminToken is not null)
+        {
+            cluster.Environment["AKKAKV_ADMIN_TOKEN"] = adminToken;
+            hocon += $"\nhttp.admin-token = {adminToken}";
+        }
+
         await Task.WhenAll(Enumerable.Range(0, nodes).Select(node => cluster.StartNodeAsync(node, hocon)));
         await cluster.UntilUpAsync(nodes);
         return cluster;

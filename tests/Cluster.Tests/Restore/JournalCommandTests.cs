@@ -45,8 +45,7 @@ public sealed class JournalCommandTests : IDisposable
     public async Task Overwrite_should_return_an_actor_to_the_backup_with_only_the_admin_token(string strongPrefix)
     {
         var strong = strongPrefix.Length > 0 ? $"cluster.consistency.strong = [\"{strongPrefix}\"]" : "";
-        await using var cluster = await InProcessCluster.StartAsync(1, $"http.admin-token = {Token}\n{strong}");
-        cluster.Environment["AKKAKV_ADMIN_TOKEN"] = Token;
+        await using var cluster = await InProcessCluster.StartAsync(1, strong, adminToken: Token);
         foreach (var (name, grant) in new[] { ("root", new[] { "admin" }), ("shop", ["write", "akka-persistence/"]) })
         {
             await cluster.JsonAsync("user", "add", name, "--password-file", _folder.Write("password", "a long password"));
