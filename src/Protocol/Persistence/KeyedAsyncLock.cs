@@ -20,7 +20,8 @@ internal sealed class KeyedAsyncLock
     /// <summary>Runs an action after all earlier actions for the key have ended, whether they succeeded or not.</summary>
     public async Task<T> RunAsync<T>(string key, Func<Task<T>> action)
     {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        // The next action starts on the thread that ends this one, which keeps the simulation deterministic.
+        var done = new TaskCompletionSource();
         Task? before;
         lock (_lock)
         {
