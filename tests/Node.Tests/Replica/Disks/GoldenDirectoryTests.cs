@@ -33,6 +33,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("f95b1b7")]
     [InlineData("e87bdfb")]
     [InlineData("e99ae6e8")]
+    [InlineData("eefd9e50")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -91,6 +92,10 @@ public sealed class GoldenDirectoryTests
                 Assert.IsType<Transacted>(await kv.SendAsync(new Transact([], [new Add("strong/from", -1), new Add("strong/to", 1)])));
                 Assert.Equal((-43, 43), (await kv.GetAsync<int>("strong/from"), await kv.GetAsync<int>("strong/to")));
                 Assert.Null(UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document));
+                break;
+            case "eefd9e50":
+                Assert.Equal("0.3.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
+                await CheckHeldJournalAsync(kv, port);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
@@ -261,6 +266,25 @@ public sealed class GoldenDirectoryTests
         var journal = PersistenceQuery.Get(system).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
         var events = await journal.CurrentAllEvents(Offset.NoOffset()).RunWith(Sink.Seq<EventEnvelope>(), system.Materializer());
         Assert.Equal([("order-2", 1), ("order-1", 1), ("order-1", 2)], events.Select(stored => (stored.PersistenceId, stored.SequenceNr)));
+    }
+
+    /// <summary>The actor was restored with two events. During backup 7, it added two more and deleted the first three.</summary>
+    private static async Task CheckHeldJournalAsync(IAkkaKvClient kv, int port)
+    {
+        var head = LogRows.HeadOf(await kv.SendAsync(new Get("akka-persistence/journal/cart/head")));
+        Assert.Equal((3, 0), (head.DeletedTo, head.PurgedTo));
+        Assert.Equal(0, head.Holds?.DeletedBefore(7));
+        var snapshots = SnapshotList.Of(await kv.SendAsync(new Get("akka-persistence/snapshot/cart/index")));
+        Assert.Equal([3], snapshots.Entries.Keys);
+        Assert.Equal([2, 3], snapshots.Holds[7]);
+
+        var settings = ConfigurationFactory.ParseString("akka.loglevel = OFF");
+        using var system = ActorSystem.Create("shop", settings.WithFallback(AkkaKvPersistence.ConfigFor($"127.0.0.1:{port}")));
+        var journal = PersistenceQuery.Get(system).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
+        var events = await journal.CurrentEventsByTag("order", Offset.NoOffset()).RunWith(Sink.Seq<EventEnvelope>(), system.Materializer());
+        var remaining = Assert.Single(events);
+        Assert.Equal((4, "plum"), (remaining.SequenceNr, remaining.Event));
+        Assert.True(((Sequence)remaining.Offset).Value > 1_000_000_000_000_000, "The restore has advanced the index.");
     }
 
     private static void Extract(string commit, string target, [CallerFilePath] string source = "")
