@@ -20,7 +20,7 @@ internal sealed record Reserve : WriteRequest
     public TimeSpan Duration { get; init; }
 
     /// <summary>True if this node must coordinate the request, so that the others need not support it. Not serialized.</summary>
-    public bool IsLocal { get; init; }
+    internal bool IsLocal { get; init; }
 }
 
 /// <summary>The response to a <see cref="Reserve"/> for a key without a value.</summary>
@@ -28,5 +28,5 @@ internal sealed record Reserve : WriteRequest
 internal sealed record NoValue(ulong Revision) : ClientReply
 {
     /// <summary>The key's <see cref="KeyRead.Tag"/> if the request was <see cref="Reserve.IsLocal"/>. Not serialized.</summary>
-    public ulong? Tag { get; init; }
+    internal ulong? Tag { get; init; }
 }
