@@ -60,7 +60,10 @@ internal static class ExportCommand
             {
                 SpillDirectory = target.SpillDirectory,
             };
-            var rows = collections.ExpandAsync(exporter.ReadAllAsync(cancellationToken), cancellationToken);
+            var keys = exporter.ReadAllAsync(cancellationToken);
+            if (exporter.Order == ListingOrder.Token)
+                keys = new LateSnapshots(other => exporter.For(other).ReadAllAsync(cancellationToken)).AppendAsync(keys, cancellationToken);
+            var rows = collections.ExpandAsync(keys, cancellationToken);
             RowWriter written;
             await using (var compressed = NamedFormat.Compress(target.Stream, path))
             {

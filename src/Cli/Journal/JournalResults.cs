@@ -52,9 +52,9 @@ internal sealed record JournalResults(IReadOnlyList<RepairReport> Reports, bool 
 
             if (report[ActorOutcome.Damaged] is { Count: > 0 } damaged)
             {
-                yield return $"The journal {NameOf(report)} lacks events or a snapshot of {Describe(damaged)}, whose keys were left "
-                    + "as they are. Restore those keys from another backup, or give up the missing events and those behind them with "
-                    + "`akkakv journal repair`.";
+                yield return $"The journal {NameOf(report)} lacks events or a snapshot of {Describe(damaged)}, whose rows were all "
+                    + "kept. Before you start them, restore their keys from another backup, or give up the missing events and those "
+                    + "behind them with `akkakv journal repair`.";
             }
         }
     }

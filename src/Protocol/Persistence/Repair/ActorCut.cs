@@ -15,7 +15,7 @@ internal enum ActorOutcome
     /// <summary>It runs, but may lack acknowledged events, because it deleted them while its keys were copied.</summary>
     Incomplete,
 
-    /// <summary>Closing the gap in its log would give up acknowledged events. Nothing was changed.</summary>
+    /// <summary>Closing the gap in its log would give up acknowledged events, so all of its rows were kept.</summary>
     Damaged,
 }
 
@@ -70,7 +70,7 @@ internal sealed record ActorCut(ActorOutcome Outcome, JournalHead Head, long End
         if (mayHaveLostRows && LacksSnapshotForDeletion(keys, scope))
         {
             var earlier = BestEarlierRun(keys, runs, scope);
-            if (earlier is null && scope.Mode != RepairMode.Requested) return Unchanged(keys, ActorOutcome.Damaged);
+            if (earlier is null && scope.Mode != RepairMode.Requested) return Damaged(keys);
             if (earlier is null || !CoversAcknowledgedEvents(earlier, keys, scope)) outcome = ActorOutcome.Incomplete;
             run = earlier ?? run;
         }
@@ -81,11 +81,30 @@ internal sealed record ActorCut(ActorOutcome Outcome, JournalHead Head, long End
             outcome = ActorOutcome.FromSnapshot;
         }
 
-        if (!MayCutAt(run, keys, scope)) return Unchanged(keys, ActorOutcome.Damaged);
+        if (!MayCutAt(run, keys, scope)) return Damaged(keys);
+        if (outcome == ActorOutcome.Whole && mayHaveLostRows && scope is { Backup: null, Mode: RepairMode.Added } && SkipsEvents(keys, run))
+            outcome = ActorOutcome.Incomplete;
+
         var hasLaterKeys = keys.Head.Highest > run.End || OriginsBehind(run, keys).Any();
         if (outcome == ActorOutcome.Whole && hasLaterKeys) outcome = ActorOutcome.Shortened;
         return Keeping(run, keys.Head, outcome);
     }
+
+    /// <summary>Records the last row in a copied head, so that a recovery fails at the gap instead of ending before it.</summary>
+    private static ActorCut Damaged(ActorKeys keys)
+    {
+        var cut = Unchanged(keys, ActorOutcome.Damaged);
+        if (keys.HeadOrigin is null or KeyOrigin.Live || IsWhole(keys)) return cut;
+        var generation = keys.Rows.Select(row => row.Generation).Append(keys.Head.Generation).Max();
+        return cut with { Head = keys.Head with { Highest = cut.End, Generation = generation } };
+    }
+
+    /// <summary>True if an actor that saves snapshots has none for its deleted events.</summary>
+    /// <remarks>An export does not show whether the actor intended that, so the later events must stay.</remarks>
+    private static bool SkipsEvents(ActorKeys keys, RowRun run) =>
+        (keys.LatestListedSnapshot > 0 || keys.Snapshots.Count > 0)
+        && run.DeletedTo > 0
+        && keys.Snapshots.All(snapshot => snapshot.SequenceNr < run.DeletedTo);
 
     private static ActorCut Keeping(RowRun run, JournalHead head, ActorOutcome outcome)
     {
@@ -113,7 +132,8 @@ internal sealed record ActorCut(ActorOutcome Outcome, JournalHead Head, long End
         var usesSnapshots = keys.LatestListedSnapshot > 0 || keys.Snapshots.Count > 0;
         var hasRemovedRows = keys.Rows.Any(row => row.Number <= keys.Head.PurgedTo && row.Origin != KeyOrigin.Live);
         var wasWrittenMeanwhile = scope.Backup is not null && keys.HeadOrigin == KeyOrigin.Copied;
-        if (usesSnapshots) return hasRemovedRows || wasWrittenMeanwhile;
+        var wasBeingRemoved = keys.Rows.Any(row => row.Last <= deletedTo && row.Origin != KeyOrigin.Live);
+        if (usesSnapshots) return hasRemovedRows || wasBeingRemoved || wasWrittenMeanwhile;
         // Without any snapshot, the deletion can be undone only as a whole.
         return hasRemovedRows && new RowRuns(keys.Rows).After(0).End >= deletedTo;
     }

@@ -45,6 +45,8 @@ internal sealed class ActorScan
     /// <summary>Makes the index of snapshots list all of them.</summary>
     public Task KeepSnapshotsAsync(CancellationToken cancellationToken) => _snapshots.KeepUpToAsync(long.MaxValue, cancellationToken);
 
+    public Task WriteHeadAsync(JournalHead head, CancellationToken cancellationToken) => _events.WriteHeadAsync(head, cancellationToken);
+
     /// <summary>In this order, a repeated repair reaches the same result after an interruption.</summary>
     public async Task ApplyAsync(ActorCut cut, CancellationToken cancellationToken)
     {

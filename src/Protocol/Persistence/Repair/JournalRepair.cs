@@ -128,7 +128,11 @@ internal sealed class JournalRepair
 
         var cut = ActorCut.Of(keys, _scope);
         Report[cut.Outcome].Add(actor.Id);
-        if (cut.Outcome == ActorOutcome.Damaged) return cut;
+        if (cut.Outcome == ActorOutcome.Damaged)
+        {
+            if (!_scope.IsDryRun && cut.Head != keys.Head) await scan.WriteHeadAsync(cut.Head, cancellationToken).ConfigureAwait(false);
+            return cut;
+        }
 
         var kept = cut.Rows.Where(row => row.Last > cut.Head.DeletedTo).Select(row => row.Number).ToHashSet();
         var removed = keys.Rows.Where(row => row.Last > keys.Head.DeletedTo && !kept.Contains(row.Number));

@@ -48,6 +48,53 @@ public sealed class JournalRepairTests
         Assert.Equal(RowsOf(_cluster, "a"), RowsOf(target, "a"));
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Import_should_not_silently_skip_events_whose_snapshot_the_export_has_missed(bool hasTheirRows) => _world.Run(async () =>
+    {
+        await TruncateAsync(await WriteAsync(_cluster, "a", rows: 4));
+        var state = await WriteAsync(_cluster, "a", rows: 4);
+        var early = _cluster.CopySince(_world.Events.Now);
+        await TruncateAsync(state);
+        state = await WriteAsync(_cluster, "a", rows: 2);
+        var export = _cluster.CopySince(_world.Events.Now).Where(key => !IsSnapshot(key.Key)).ToDictionary();
+        foreach (var (key, versions) in early.Where(key => hasTheirRows || IsSnapshot(key.Key))) export.TryAdd(key, versions);
+        var target = _world.NewCluster();
+
+        var report = await _world.RestoreAsync(new JournalBackup(export, Origin: null), target, RestoreKind.IntoEmpty);
+
+        Assert.Equal(hasTheirRows ? [] : ["a"], report![ActorOutcome.Incomplete].Examples);
+        if (hasTheirRows) Assert.Equal(state, await _world.NewProcess(target).RecoverAsync("a"));
+        else Assert.Equal(RowsOf(_cluster, "a"), RowsOf(target, "a"));
+
+        async Task TruncateAsync(List<string> saved)
+        {
+            var process = _world.NewProcess(_cluster);
+            await process.SaveSnapshotAsync("a", saved);
+            await process.DeleteBeforeSnapshotAsync("a", saved.Count);
+        }
+
+        static bool IsSnapshot(string key) => key.Contains("/snapshot/", StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void Actor_that_a_restore_reports_for_a_gap_behind_its_head_should_fail_to_recover() => _world.Run(async () =>
+    {
+        await WriteAsync(_cluster, "a", rows: 10);
+        var head = _cluster.VersionsOf($"{Journal}a/head");
+        await WriteAsync(_cluster, "a", rows: 5);
+        _cluster.Load($"{Journal}a/head", head);
+        _cluster.Remove($"{Journal}a/{RowsOf(_cluster, "a")[12]}");
+        await _world.PassAsync(10_000);
+        var target = _world.NewCluster();
+
+        var report = await _world.RestoreAsync(await _world.BackUpAsync(_cluster, 100), target, RestoreKind.IntoEmpty);
+
+        Assert.Equal(["a"], report![ActorOutcome.Damaged].Examples);
+        await Assert.ThrowsAsync<MissingEventsException>(() => _world.NewProcess(target).RecoverAsync("a"));
+    });
+
     [Fact]
     public void Repair_should_find_nothing_in_a_journal_that_is_being_written() => _world.Run(async () =>
     {

@@ -25,6 +25,10 @@ public sealed class JournalRestoreTests(ITestOutputHelper output)
         output, Variable, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false).Run(), "FromSnapshot", "Incomplete");
 
     [Fact]
+    public void Actors_that_deleted_events_during_an_export_should_recover_a_prefix() => Seeds.Run(
+        output, Variable, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false) { IsExport = true }.Run(), "FromSnapshot");
+
+    [Fact]
     public void Backup_that_does_not_hold_deletions_should_be_found() =>
         Seeds.Find(output, "no hold", (1, 30), seed => new RestoreRun(seed, holdsDeletions: true) { ForgetsHold = true }.Run());
 }

@@ -5,8 +5,8 @@ using Google.Protobuf;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A copy of a journal.</summary>
-internal sealed record JournalBackup(Dictionary<string, StoredVersion[]> Keys, RestoredBackup Origin);
+/// <summary>A copy of a journal. An export has no origin.</summary>
+internal sealed record JournalBackup(Dictionary<string, StoredVersion[]> Keys, RestoredBackup? Origin);
 
 /// <summary>How a backup is loaded into a cluster.</summary>
 internal enum RestoreKind

@@ -31,6 +31,9 @@ internal sealed class RestoreRun
     /// <summary>True if some actors delete their events after each snapshot.</summary>
     public bool Deletes { get; init; } = true;
 
+    /// <summary>True to copy the journal as an export does, which reads the snapshots again at its end.</summary>
+    public bool IsExport { get; init; }
+
     /// <summary>A planted bug: the backup says that it holds deletions, but does not list itself.</summary>
     public bool ForgetsHold { get; init; }
 
@@ -50,7 +53,8 @@ internal sealed class RestoreRun
         await _world.PassAsync(_chance.Between(0, 1_000)).ConfigureAwait(false);
         foreach (var actor in _actors.Values) actor.BeginBackup();
         var backup = await _world.BackUpAsync(_source, _chance.Between(100, 8_000), _holdsDeletions && !ForgetsHold).ConfigureAwait(false);
-        if (ForgetsHold) backup = backup with { Origin = backup.Origin with { HoldId = 1 } };
+        if (ForgetsHold) backup = backup with { Origin = backup.Origin! with { HoldId = 1 } };
+        if (IsExport) backup = WithLateSnapshots(backup);
         await _world.PassAsync(_chance.Between(0, 3_000)).ConfigureAwait(false);
         _isStopping = true;
         await application.ConfigureAwait(false);
@@ -60,8 +64,17 @@ internal sealed class RestoreRun
         foreach (var outcome in Enum.GetValues<ActorOutcome>()) Cover(outcome.ToString(), report[outcome].Count);
         Cover("rolled back", report.RolledBack.Count);
         var reported = report[ActorOutcome.Damaged].Examples.Concat(report[ActorOutcome.Incomplete].Examples).ToList();
-        if (reported.Count > 0 && IsExact) throw new SimulationFault($"The restore reports {reported[0]} as damaged or incomplete.");
+        if (reported.Count > 0 && (IsExact || IsExport))
+            throw new SimulationFault($"The restore reports {reported[0]} as damaged or incomplete.");
         if (reported.Count == 0) await CheckAsync(target, projected, lastOffset).ConfigureAwait(false);
+    }
+
+    private JournalBackup WithLateSnapshots(JournalBackup copy)
+    {
+        var snapshots = _source.CopySince(_world.Events.Now)
+            .Where(key => key.Key.StartsWith("akka-persistence/snapshot/", StringComparison.Ordinal) && char.IsAsciiDigit(key.Key[^1]));
+        foreach (var (key, versions) in snapshots) copy.Keys.TryAdd(key, versions);
+        return copy with { Origin = null };
     }
 
     /// <summary>True if the backup has everything that was acknowledged before it began.</summary>
@@ -69,13 +82,13 @@ internal sealed class RestoreRun
 
     private async Task<(HistoryStore Target, RepairReport Report)> RestoreAsync(JournalBackup backup)
     {
-        var kind = _chance.OneOf(Enum.GetValues<RestoreKind>());
+        var kind = IsExport ? RestoreKind.IntoEmpty : _chance.OneOf(Enum.GetValues<RestoreKind>());
         var target = kind == RestoreKind.IntoEmpty ? _world.NewCluster() : _source;
         var isDeleted = kind == RestoreKind.MissingOnly && _chance.Of(0.5);
         foreach (var key in isDeleted ? target.Keys.ToList() : []) target.Remove(key);
         Cover(isDeleted ? "missing after a deletion" : kind.ToString());
 
-        var requests = _chance.Of(0.5) ? _chance.Between(1, 400) : int.MaxValue;
+        var requests = !IsExport && _chance.Of(0.5) ? _chance.Between(1, 400) : int.MaxValue;
         if (await _world.RestoreAsync(backup, target, kind, requests).ConfigureAwait(false) is { } report) return (target, report);
         Cover("interrupted");
         var again = kind == RestoreKind.IntoEmpty ? RestoreKind.Overwrite : kind;
