@@ -56,11 +56,11 @@ public sealed class RouteTableTests
     }
 
     [Fact]
-    public void Cluster_routes_should_need_an_administrator_for_changes_and_backups_and_a_viewer_otherwise() =>
+    public void Cluster_routes_should_need_an_administrator_for_changes_backups_and_key_lists_and_a_viewer_otherwise() =>
         Assert.All(RouteTable.All.Where(route => route.Pattern.StartsWith("/cluster", StringComparison.Ordinal)), route =>
         {
-            var isBackup = route.Pattern.Split('/', ':')[2] is "backup" or "restore";
-            Assert.Equal(isBackup || route.Method != "GET" ? RouteRule.Admin : RouteRule.Viewer, route.Rule);
+            var coversAllKeys = route.Pattern.Split('/', ':')[2] is "backup" or "restore" or "affected-keys";
+            Assert.Equal(coversAllKeys || route.Method != "GET" ? RouteRule.Admin : RouteRule.Viewer, route.Rule);
         });
 
     [Fact]
