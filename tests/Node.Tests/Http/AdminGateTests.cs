@@ -46,8 +46,9 @@ public sealed class AdminGateTests
             Assert.Equal(HttpStatusCode.Unauthorized, (await http.HeadAsync(path)).Status);
             var status = (await http.HeadAsync(path, viewer)).Status;
             Assert.NotEqual(HttpStatusCode.Unauthorized, status);
-            // Backups and restores need an administrator for every method.
-            Assert.Equal((path, path.StartsWith("/cluster/backup", StringComparison.Ordinal) || path == "/cluster/restore"), (path, status == HttpStatusCode.Forbidden));
+            // Backups, restores and lists of keys need an administrator for every method.
+            var needsAdmin = path.StartsWith("/cluster/backup", StringComparison.Ordinal) || path is "/cluster/restore" or "/cluster/affected-keys";
+            Assert.Equal((path, needsAdmin), (path, status == HttpStatusCode.Forbidden));
         }
 
         foreach (var path in changes)
