@@ -18,7 +18,7 @@ internal static class AffectedKeysCommand
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("affected-keys", "List the strong keys that a recovery may have left inconsistent.");
+        var command = new Command("affected-keys", "List the strong keys to check after a recovery.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(30), "How long to wait for the recovery, and for each page");
         command.SetAction(async (parsed, cancellationToken) =>
         {

@@ -12,7 +12,7 @@ internal static class JournalCommand
         "Make a journal with missing rows usable. Each actor keeps the events before its first gap, or continues from a later snapshot, "
         + "and the indexes are rebuilt. Restores and imports do this themselves.";
 
-    private const string TrimDescription = "Free the space that deleted events take in the indexes of tags and of all events.";
+    private const string TrimDescription = "Free the space that deleted events take in the indexes.";
 
     public static Command Create(Terminal terminal) => new("journal", "Maintain an Akka.Persistence journal.")
     {
