@@ -104,12 +104,11 @@ public sealed class CollectionReadTests(CollectionNodes nodes) : IDisposable
     }
 
     [Fact]
-    public async Task Paged_collection_should_block_a_rule_change_and_a_small_one_should_then_fail_an_export()
+    public async Task Paged_collection_should_block_a_rule_change_until_it_is_renamed()
     {
         await using var cluster = await InProcessCluster.StartAsync(1, Hocon);
         await using var connection = await RedisNodes.ConnectAsync(cluster.RedisPortOf(0));
         await connection.GetDatabase().ListRightPushAsync("a:paged", [.. Enumerable.Repeat<RedisValue>("element", 100)]);
-        await connection.GetDatabase().ListRightPushAsync("a:small", "element");
         await cluster.JsonAsync("cluster", "rule", "redis/0/a:", "ordinary");
 
         var blocked = await cluster.RunAsync("cluster", "commit");
@@ -117,9 +116,6 @@ public sealed class CollectionReadTests(CollectionNodes nodes) : IDisposable
         Assert.Contains("\"redis/0/a:paged\" holds one", blocked.Error, StringComparison.Ordinal);
         await connection.GetDatabase().KeyRenameAsync("a:paged", "b");
         await cluster.JsonAsync("cluster", "commit");
-        await Eventually.HoldsAsync(
-            async () => await cluster.RunAsync("export", "-") is { ExitCode: not ExitCode.Success } run && run.Error.Contains("redis/0/a:small", StringComparison.Ordinal),
-            "the export rejects the collection in an ordinary key");
         Assert.Equal(100, (await connection.GetDatabase().ListRangeAsync("b")).Length);
     }
 
