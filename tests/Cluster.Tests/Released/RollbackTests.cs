@@ -29,6 +29,7 @@ public sealed class RollbackTests
     private long _fencingToken;
 
     [ReleaseFact]
+    [Trait("Category", "Soak")]
     public Task Latest_release_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Latest);
 
     [ReleaseFact]
