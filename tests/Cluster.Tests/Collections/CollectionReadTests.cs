@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
-using AkkaKv.Cli;
 using AkkaKv.Protocol;
 using StackExchange.Redis;
 using static AkkaKv.Cluster.Tests.CollectionSamples;
