@@ -16,6 +16,7 @@ public sealed class ReleasedNodesTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [ReleaseFact]
+    [Trait("Category", "Soak")]
     public Task Nodes_data_and_clients_of_the_latest_release_should_work_with_new_ones() => UpgradeAsync(ReleasedBuild.Latest);
 
     [ReleaseTheory]

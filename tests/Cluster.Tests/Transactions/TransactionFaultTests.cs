@@ -22,6 +22,7 @@ public sealed class TransactionFaultTests(ITestOutputHelper output)
     private readonly int _seed = TestSize.Number("AKKAKV_SEED", Random.Shared.Next(1, 1_000_000));
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Transactions_should_be_strictly_serializable_through_faults_and_in_restored_backups()
     {
         output.WriteLine($"Seed {_seed}");
