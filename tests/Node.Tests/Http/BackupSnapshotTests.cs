@@ -35,6 +35,10 @@ public sealed class BackupSnapshotTests : IAsyncLifetime
         await PostAsync($"end?{first}");
         Assert.Equal("a=2 c=2", await ExportAsync(second));
         await Parts.RingChanges.ProposeAsync(ring => RingChange.Apply(ring, [new RuleEdit([.. "a"u8], ConflictPolicy.Siblings)]));
+        // The node asks for a retry until its store has the new ring too.
+        await Eventually.HoldsAsync(
+            async () => (await PostAsync($"export?first=0&last=1&{second}")).Status != HttpStatusCode.ServiceUnavailable,
+            "the store uses the new ring");
         await AssertLostAsync(second);
         Assert.Equal(HttpStatusCode.BadRequest, (await PostAsync("export?first=0&last=1&snapshot=x")).Status);
     }
