@@ -26,12 +26,27 @@ public sealed class PartitionTests(ITestOutputHelper output)
         using var http = NamespaceCluster.NewClient(TimeSpan.FromSeconds(30));
         await cluster.UntilAllAreUpAsync(http, Limit);
         cluster.Network.Separate([0, 1], [2, 3, 4]);
+
+        // A write that is forwarded into a cut connection can arrive after the healing, and may then replace an earlier or concurrent
+        // write of the other side. The sides therefore share keys only once they have noticed the partition.
+        var early = await Task.WhenAll(
+            WriteAsync(cluster, http, "early-left", [0, 1], w: 2, clients: 4, sharesKeys: false),
+            WriteAsync(cluster, http, "early-right", [2, 3, 4], w: 2, clients: 4, sharesKeys: false));
+        foreach (var (node, sideSize) in new[] { (0, 2), (1, 2), (2, 3), (3, 3), (4, 3) })
+        {
+            await Eventually.HoldsAsync(
+                Limit,
+                async () => (await cluster.MembersAsync(http, node)).Values.Count(member => member.GetProperty("state").GetString() == "up") == sideSize,
+                $"n{node} has noticed the partition");
+        }
+
         var sides = await Task.WhenAll(
             WriteAsync(cluster, http, "left", [0, 1], w: 2, clients: 4), WriteAsync(cluster, http, "right", [2, 3, 4], w: 2, clients: 4));
         var (left, right) = (sides[0], sides[1]);
 
-        await HealAsync(cluster, http, left.Keys.Union(right.Keys));
-        foreach (var (key, value) in left.Concat(right))
+        var acknowledged = early.Concat(sides).SelectMany(writes => writes).ToList();
+        await HealAsync(cluster, http, acknowledged.Select(write => write.Key).Distinct());
+        foreach (var (key, value) in acknowledged)
             Assert.Contains(value, await ValuesAsync(cluster, http, key));
         Assert.Contains(left.Keys, right.ContainsKey);
         for (var node = 0; node < cluster.Count; node++) Assert.True(cluster[node].IsRunning, $"n{node} has stopped itself:\n{cluster[node].Log}");
@@ -141,16 +156,16 @@ public sealed class PartitionTests(ITestOutputHelper output)
 
     /// <summary>
     /// Writes distinct keys through one side of a partition, and returns them with their values. No write may fail or need a retry.
-    /// Every other key is one that the other side writes too.
+    /// By default, every other key is one that the other side writes too.
     /// </summary>
     private static async Task<IReadOnlyDictionary<string, string>> WriteAsync(
-        NamespaceCluster cluster, HttpClient http, string side, int[] nodes, int w, int clients)
+        NamespaceCluster cluster, HttpClient http, string side, int[] nodes, int w, int clients, bool sharesKeys = true)
     {
         using var stop = new CancellationTokenSource(NetworkNamespaces.PartitionTime);
         await using var load = new CheckedLoad(http, LoadOptions.Through([.. nodes.Select(node => cluster.HttpOf(node, "/"))]) with
         {
             Clients = clients,
-            KeyOf = (client, number) => $"{(number % 2 == 0 ? "both" : side)}-{client}-{number}",
+            KeyOf = (client, number) => $"{(sharesKeys && number % 2 == 0 ? "both" : side)}-{client}-{number}",
             ValuePrefix = side,
             ReadAfter = null,
             Query = $"w={w}",
