@@ -38,6 +38,10 @@ internal sealed class TokenSet
         return new TokenSet([.. starts.Zip(starts.Skip(1), (start, end) => new TokenRange(joined[start].First, joined[end - 1].Last))]);
     }
 
+    /// <summary>The inverse of <see cref="ToBounds"/>.</summary>
+    public static TokenSet FromBounds(IEnumerable<ulong> bounds) =>
+        Of(bounds.Chunk(2).Select(pair => new TokenRange(new Token(pair[0]), new Token(pair[^1]))));
+
     /// <summary>The tokens of the records in a range of rows; null if it has none. An empty bound means unbounded.</summary>
     public static TokenRange? RangeOfRows(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
     {
@@ -49,6 +53,9 @@ internal sealed class TokenSet
     }
 
     public TokenSet With(IReadOnlyCollection<TokenRange> ranges) => ranges.Count == 0 ? this : Of(Ranges.Concat(ranges));
+
+    /// <summary>The stored form: the first and the last token of each range.</summary>
+    public IEnumerable<ulong> ToBounds() => Ranges.SelectMany(range => new[] { range.First.Value, range.Last.Value });
 
     public bool Contains(Token token)
     {

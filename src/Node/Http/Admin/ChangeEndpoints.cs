@@ -201,7 +201,7 @@ internal static class ChangeEndpoints
         });
     }
 
-    private static RuleInfo Describe(ConflictRule rule) => new()
+    public static RuleInfo Describe(ConflictRule rule) => new()
     {
         Prefix = ApiJson.TextOf(rule.Prefix.AsSpan()),
         Prefix64 = ApiJson.Base64Of(rule.Prefix.AsSpan()),

@@ -60,7 +60,7 @@ internal static class RestoreEndpoints
         return Describe(node, repeated) with
         {
             IsRepeat = repeated is not null,
-            Rules = [.. restores.RulesAfter(request).Select(Describe)],
+            Rules = [.. restores.RulesAfter(request).Select(ChangeEndpoints.Describe)],
         };
     }
 
@@ -209,13 +209,6 @@ internal static class RestoreEndpoints
             throw new BadHttpInput($"The request does not describe a backup that this node can restore: {e.Message}");
         }
     }
-
-    private static RuleInfo Describe(ConflictRule rule) => new()
-    {
-        Prefix = ApiJson.TextOf(rule.Prefix.AsSpan()),
-        Prefix64 = ApiJson.Base64Of(rule.Prefix.AsSpan()),
-        Policy = ConflictPolicies.NameOf(rule.Policy),
-    };
 
     private static RestoreChunkResponse Describe(ChunkOutcome outcome)
     {

@@ -42,10 +42,10 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
         Sequence = Sequence,
         IsComplete = BuildFrom is null,
         BuildFrom = ByteString.CopyFrom(BuildFrom ?? []),
-        Stale = { BoundsOf(Stale) },
-        Sweeping = { BoundsOf(Sweeping) },
+        Stale = { Stale.ToBounds() },
+        Sweeping = { Sweeping.ToBounds() },
         SweepFrom = ByteString.CopyFrom(SweepFrom),
-        Loading = { BoundsOf(Loading) },
+        Loading = { Loading.ToBounds() },
         Stamp = Stamp,
         NextStamp = NextStamp ?? 0,
     }.ToByteArray();
@@ -67,18 +67,12 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
         return new KeyIndexState(wire.StoreId, wire.Sequence)
         {
             BuildFrom = wire.IsComplete ? null : wire.BuildFrom.ToByteArray(),
-            Stale = SetOf(wire.Stale),
-            Sweeping = SetOf(wire.Sweeping),
+            Stale = TokenSet.FromBounds(wire.Stale),
+            Sweeping = TokenSet.FromBounds(wire.Sweeping),
             SweepFrom = wire.SweepFrom.ToByteArray(),
-            Loading = SetOf(wire.Loading),
+            Loading = TokenSet.FromBounds(wire.Loading),
             Stamp = wire.Stamp,
             NextStamp = wire.NextStamp == 0 ? null : wire.NextStamp,
         };
     }
-
-    private static IEnumerable<ulong> BoundsOf(TokenSet set) =>
-        set.Ranges.SelectMany(range => new[] { range.First.Value, range.Last.Value });
-
-    private static TokenSet SetOf(IEnumerable<ulong> bounds) =>
-        TokenSet.Of(bounds.Chunk(2).Select(pair => new TokenRange(new Token(pair[0]), new Token(pair[^1]))));
 }

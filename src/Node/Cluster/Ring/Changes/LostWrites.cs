@@ -29,10 +29,8 @@ internal static class LostWrites
         var width = (UInt128.One << 64) / (uint)before.Partitions.Length;
         var added = before.Partitions.Index().Where(partition => isAffected(partition.Item)).Select(partition => new TokenRange(
             new Token((ulong)(width * (uint)partition.Index)), new Token((ulong)((width * (uint)(partition.Index + 1)) - 1))));
-        var ranges = TokensOf(before).With([.. added]).Ranges;
-        return recovered with { LostTokens = [.. ranges.SelectMany(range => new[] { range.First.Value, range.Last.Value })] };
+        return recovered with { LostTokens = [.. TokensOf(before).With([.. added]).ToBounds()] };
     }
 
-    public static TokenSet TokensOf(RingDocument ring) =>
-        TokenSet.Of(ring.LostTokens.Chunk(2).Select(bounds => new TokenRange(new Token(bounds[0]), new Token(bounds[^1]))));
+    public static TokenSet TokensOf(RingDocument ring) => TokenSet.FromBounds(ring.LostTokens);
 }
