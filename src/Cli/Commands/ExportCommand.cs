@@ -60,10 +60,9 @@ internal static class ExportCommand
             {
                 SpillDirectory = target.SpillDirectory,
             };
-            var keys = exporter.ReadAllAsync(cancellationToken);
-            if (exporter.Order == ListingOrder.Token)
-                keys = new LateSnapshots(other => exporter.For(other).ReadAllAsync(cancellationToken)).AppendAsync(keys, cancellationToken);
-            var rows = collections.ExpandAsync(keys, cancellationToken);
+            var rows = collections.ExpandAsync(exporter.ReadAllAsync(cancellationToken), cancellationToken);
+            var journals = new JournalConnection(connection, client.TimeoutOf(parsed), terminal, client.IsJson(parsed));
+            var tail = new JournalTail(journals, query.Prefix);
             RowWriter written;
             await using (var compressed = NamedFormat.Compress(target.Stream, path))
             {
@@ -72,10 +71,13 @@ internal static class ExportCommand
                 if (recordFormat.Kind == FormatKind.Csv && target is AtomicFile)
                     output.Write("\uFEFF"u8);
                 var takeFirst = parsed.GetValue(siblings) == "first";
-                written = await WriteAllAsync(rows, output, recordFormat, takeFirst, isFile: target is AtomicFile);
+                var buffered = new BufferedStream(output, 64 * 1024);
+                written = RowWriter.Create(buffered, recordFormat, takeFirst, target is AtomicFile);
+                await WriteAllAsync(rows, tail, written, cancellationToken);
+                await buffered.FlushAsync(CancellationToken.None);
             }
 
-            foreach (var warning in Warnings(exporter, collections, written))
+            foreach (var warning in Warnings(exporter, collections, tail, written))
                 await terminal.Error.WriteLineAsync(CliApplication.FaultPrefix + warning);
             await target.CompleteAsync();
             if (!ExportTarget.IsStandardOutput(path))
@@ -85,8 +87,10 @@ internal static class ExportCommand
         return command;
     }
 
-    private static IEnumerable<string> Warnings(Exporter exporter, CollectionExporter collections, RowWriter writer)
+    private static IEnumerable<string> Warnings(Exporter exporter, CollectionExporter collections, JournalTail tail, RowWriter writer)
     {
+        if (tail.Warning is { } incomplete)
+            yield return incomplete;
         if (collections.Warning is { } unreadable)
             yield return unreadable;
         if (exporter.SkippedLeases is > 0 and var leases)
@@ -97,16 +101,17 @@ internal static class ExportCommand
             yield return warning;
     }
 
-    private static async Task<RowWriter> WriteAllAsync(
-        IAsyncEnumerable<KvRow> rows, Stream stream, RecordFormat format, bool takeFirst, bool isFile)
+    private static async Task WriteAllAsync(
+        IAsyncEnumerable<KvRow> rows, JournalTail tail, RowWriter writer, CancellationToken cancellation)
     {
-        var buffered = new BufferedStream(stream, 64 * 1024);
-        var writer = RowWriter.Create(buffered, format, takeFirst, isFile);
-        await foreach (var row in rows)
+        await foreach (var row in rows.WithCancellation(cancellation))
+        {
+            tail.Note(row);
             writer.Write(row);
+        }
+
+        await tail.AppendAsync(writer.Write, cancellation);
         writer.Complete();
-        await buffered.FlushAsync();
-        return writer;
     }
 
     private static void Report(long count, string path, bool isJson, Terminal terminal)

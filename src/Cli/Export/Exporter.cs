@@ -37,14 +37,6 @@ internal sealed class Exporter
 
     public long SkippedLeases { get; private set; }
 
-    /// <summary>An exporter for another prefix, which reads it in key order if possible.</summary>
-    public Exporter For(string prefix) => new(_client, _pageRows, _timeout)
-    {
-        Query = new KeyQuery { Prefix = prefix },
-        Order = ListingOrder.KeyOrToken,
-        SkipsLeases = SkipsLeases,
-    };
-
     /// <exception cref="CliException">The prefix is too long, or a page could not be read.</exception>
     public async IAsyncEnumerable<KvRow> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -51,6 +51,10 @@ internal sealed class ImportRun
                 var journals = new JournalConnection(client, timeout, _terminal, isJson);
                 hasWholeJournals = await ImportedJournals.RepairAsync(importer.JournalKeys, journals, _terminal, cancellationToken);
             }
+            else
+            {
+                ImportedJournals.WarnOfSkippedRepair(importer.JournalKeys, _terminal);
+            }
 
             isRead = true;
         }

@@ -145,6 +145,9 @@ internal sealed class Importer : IDisposable
             JournalKeys.Add(row.Key, version.Value);
     }
 
+    /// <summary>An export repeats the head row of an actor that has deleted events meanwhile (<see cref="LateDeletions"/>).</summary>
+    private static bool IsJournalHead(KvRow row) => LogKey.IsHead(row.Key) && LoadedKeys.LogOf(row.Key) is not null;
+
     /// <summary>Checks that a record still ends where the earlier import stopped.</summary>
     private void CheckSame(ImportPosition skipped)
     {
@@ -176,7 +179,7 @@ internal sealed class Importer : IDisposable
                 Remarks.Add(item.Line, remark);
             if (!ReservedKeys.IsInternal(row.Key) && row.Versions is not [{ ContentType: Acquire.ListedContentType }])
             {
-                if (part is not { Offset: > 0 })
+                if (part is not { Offset: > 0 } && !IsJournalHead(row))
                     Duplicates.Observe(item.Line, row.Key);
                 Note(row);
                 var entry = new Entry(number, item.Line, item.End, row, item.OnFailure);

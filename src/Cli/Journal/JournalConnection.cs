@@ -26,6 +26,10 @@ internal sealed class JournalConnection
         _tools = new JournalTools(new BatchStore(PostAsync), timeout, TimeProvider.System);
     }
 
+    /// <summary>True if an operation failed because the user lacks rights, or the cluster lacks what the tools need.</summary>
+    public static bool IsUnsupported(CliException failure) =>
+        failure.Error is nameof(Forbidden) or nameof(Unauthorized) or nameof(IndexNotReady) or "UnknownPath";
+
     public async Task<JournalResults> RepairAsync(IReadOnlyList<string> journals, RepairScope scope, CancellationToken cancellation)
     {
         var repair = RunAsync(() => _tools.RepairAsync(journals, scope, cancellation));
@@ -41,6 +45,14 @@ internal sealed class JournalConnection
     /// <inheritdoc cref="JournalTools.SpareIntactLogsAsync"/>
     public Task SpareIntactLogsAsync(LoadedKeys keys, CancellationToken cancellation) =>
         RunAsync(() => _tools.SpareIntactLogsAsync(keys, cancellation));
+
+    /// <inheritdoc cref="JournalTools.CompleteExportAsync"/>
+    public Task CompleteExportAsync(ExportedJournals exported, Action<byte[], byte[]> append, CancellationToken cancellation) =>
+        RunAsync(async () =>
+        {
+            await _tools.CompleteExportAsync(exported, append, cancellation);
+            return exported;
+        });
 
     public Task<IndexTrim> TrimAsync(string keyPrefix, CancellationToken cancellation) =>
         RunAsync(() => _tools.TrimAsync(keyPrefix, cancellation));

@@ -58,7 +58,7 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
         var requests = new PersistenceRequests(
             AkkaKvPersistence.Of(system).StoreFor(settings), settings, new WriteIdSource(), TimeProvider.System, Random.Shared.NextDouble);
         _payloads = new PayloadCodec(system);
-        _events = new LogReader("journal", requests, settings, Guid.NewGuid);
+        _events = new LogReader(EventLog.Kind, requests, settings, Guid.NewGuid);
         _tagIndexes = new LogReader(TagIndex.Kind, requests, settings, Guid.NewGuid);
         _tags = new TagReader(_tagIndexes, _events, requests, settings);
         _ids = new IdReader(requests, settings);

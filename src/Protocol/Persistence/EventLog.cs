@@ -15,6 +15,9 @@ namespace AkkaKv.Protocol;
 /// </remarks>
 internal sealed class EventLog
 {
+    /// <summary>The kind of the rows.</summary>
+    public const string Kind = "journal";
+
     private readonly PersistenceRequests _requests;
     private readonly PersistenceSettings _settings;
     private readonly RowRegister _register;
@@ -35,7 +38,7 @@ internal sealed class EventLog
         _requests = requests;
         _settings = settings;
         _register = new RowRegister(requests, newWriter);
-        _rows = new LogRows("journal", requests, settings);
+        _rows = new LogRows(Kind, requests, settings);
         _tags = new TagIndex(requests, settings, newWriter);
         _allEvents = settings.AllEvents ? new AllEventsIndex(requests, settings, newWriter) : null;
         _ends = new LogEnds(settings.Claims);

@@ -23,7 +23,7 @@ internal sealed class AllEventsIndex(PersistenceRequests requests, PersistenceSe
     public const string BackfillKind = "indexed";
 
     private readonly TagIndex _index = new(requests, settings, newWriter, Kind);
-    private readonly LogReader _events = new("journal", requests, settings, newWriter);
+    private readonly LogReader _events = new(EventLog.Kind, requests, settings, newWriter);
     private readonly RowRegister _register = new(requests, newWriter);
     private readonly LogReader _backfills = new(BackfillKind, requests, settings, newWriter);
 

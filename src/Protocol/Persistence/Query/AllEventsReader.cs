@@ -24,7 +24,7 @@ internal sealed class AllEventsReader
     {
         (_requests, _backfillInterval) = (requests, backfillInterval);
         _index = new AllEventsIndex(requests, settings, newWriter);
-        _events = new LogReader("journal", requests, settings, newWriter);
+        _events = new LogReader(EventLog.Kind, requests, settings, newWriter);
         _indexRows = new LogReader(AllEventsIndex.Kind, requests, settings, newWriter);
         _references = new TagReader(_indexRows, _events, requests, settings);
         _ids = new IdReader(requests, settings);

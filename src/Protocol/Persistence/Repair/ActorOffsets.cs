@@ -22,7 +22,7 @@ internal sealed class ActorOffsets(
     PersistenceRequests requests, PersistenceSettings settings, RepairScope scope, Func<string, string, IndexMap> indexOf,
     Func<Guid> newWriter)
 {
-    private readonly LogRows _rows = new("journal", requests, settings);
+    private readonly LogRows _rows = new(EventLog.Kind, requests, settings);
     private readonly TagIndex _tags = new(requests, settings, newWriter);
 
     private IndexMap AllEvents => indexOf(AllEventsIndex.Kind, AllEventsIndex.Id);

@@ -20,7 +20,7 @@ internal sealed class IndexTrim(PersistenceRequests requests, PersistenceSetting
     private const int CachedHeads = 100_000;
 
     private readonly RepairScope _scope = new(RepairMode.Requested);
-    private readonly LogRows _events = new("journal", requests, settings);
+    private readonly LogRows _events = new(EventLog.Kind, requests, settings);
     private readonly Dictionary<string, long> _purgedTo = new(StringComparer.Ordinal);
 
     public long Indexes { get; private set; }

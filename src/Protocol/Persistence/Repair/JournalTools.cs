@@ -44,6 +44,13 @@ internal sealed class JournalTools(IKeyValueStore store, TimeSpan timeout, TimeP
         return keys;
     }
 
+    /// <summary>Passes the <see cref="LateDeletions"/> of an export's journals to <paramref name="append"/>.</summary>
+    public async Task CompleteExportAsync(ExportedJournals exported, Action<byte[], byte[]> append, CancellationToken cancellationToken)
+    {
+        foreach (var settings in exported.FindJournals().Select(SettingsOf))
+            await new LateDeletions(RequestsOf(settings), settings, exported, append).RunAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Trims the indexes of a journal, and returns the completed trim.</summary>
     public async Task<IndexTrim> TrimAsync(string keyPrefix, CancellationToken cancellationToken)
     {

@@ -11,8 +11,8 @@ namespace AkkaKv.Protocol;
 /// <param name="hasOtherKeys">True if the cluster may have other keys in the same logs, which takes eight bytes per key to tell.</param>
 internal sealed class LoadedKeys(bool hasOtherKeys)
 {
-    private const string Events = "journal/";
-    private const string Snapshots = "snapshot/";
+    private const string Events = $"{EventLog.Kind}/";
+    private const string Snapshots = $"{SnapshotLog.Kind}/";
     private const string Indexes = "tag/";
     private const string AllEvents = "all/events/";
     private const string Backfills = "indexed/";

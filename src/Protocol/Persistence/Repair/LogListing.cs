@@ -40,7 +40,7 @@ internal sealed record ListedActor(ListedLog Events, ListedLog Snapshots, Listed
 /// <param name="others">The key prefixes of other journals, whose keys may begin like this one's.</param>
 internal sealed class LogListing(PersistenceRequests requests, PersistenceSettings settings, RepairScope scope, IEnumerable<string> others)
 {
-    private static readonly string[] ActorKinds = ["journal", SnapshotLog.Kind, AllEventsIndex.BackfillKind];
+    private static readonly string[] ActorKinds = [EventLog.Kind, SnapshotLog.Kind, AllEventsIndex.BackfillKind];
 
     private readonly string[] _nested =
     [
@@ -54,7 +54,7 @@ internal sealed class LogListing(PersistenceRequests requests, PersistenceSettin
     /// <summary>True if any actor has a log of events.</summary>
     public async Task<bool> HasEventsAsync(CancellationToken cancellationToken)
     {
-        var prefix = UnicodeText.ToUtf8($"{settings.KeyPrefix}journal/");
+        var prefix = UnicodeText.ToUtf8($"{settings.KeyPrefix}{EventLog.Kind}/");
         var page = await requests.ListAsync(prefix, default, requests.Begin(cancellationToken)).ConfigureAwait(false);
         while (page.Rows.IsEmpty && !page.Next.IsEmpty)
             page = await requests.ListAsync(prefix, page.Next, requests.Begin(cancellationToken)).ConfigureAwait(false);
@@ -67,6 +67,10 @@ internal sealed class LogListing(PersistenceRequests requests, PersistenceSettin
         await foreach (var log in LogsAsync(TagIndex.Kind, cancellationToken).ConfigureAwait(false)) yield return log;
         await foreach (var log in LogsAsync(AllEventsIndex.Kind, cancellationToken).ConfigureAwait(false)) yield return log;
     }
+
+    /// <summary>The snapshots of each actor that has any.</summary>
+    public IAsyncEnumerable<ListedLog> SnapshotsAsync(CancellationToken cancellationToken) =>
+        LogsAsync(SnapshotLog.Kind, cancellationToken);
 
     /// <summary>Each actor that has any key. Merges the listings of the three kinds, which have the same order.</summary>
     public async IAsyncEnumerable<ListedActor> ActorsAsync([EnumeratorCancellation] CancellationToken cancellationToken)

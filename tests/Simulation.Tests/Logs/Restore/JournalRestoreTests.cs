@@ -25,8 +25,13 @@ public sealed class JournalRestoreTests(ITestOutputHelper output)
         output, Variable, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false).Run(), "FromSnapshot", "Incomplete");
 
     [Fact]
-    public void Actors_that_deleted_events_during_an_export_should_recover_a_prefix() => Seeds.Run(
-        output, Variable, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false) { IsExport = true }.Run(), "FromSnapshot");
+    public void Actors_that_deleted_events_during_an_export_should_recover_every_acknowledged_event() => Seeds.Run(
+        output, Variable, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false) { IsExport = true }.Run(),
+        "FromSnapshot", "late head", "late snapshot");
+
+    [Fact]
+    public void Export_that_omits_late_deletions_should_be_found() => Seeds.Find(
+        output, "no late heads", (7, 60), seed => new RestoreRun(seed, holdsDeletions: false) { IsExport = true, ForgetsLateHeads = true }.Run());
 
     [Fact]
     public void Backup_that_does_not_hold_deletions_should_be_found() =>

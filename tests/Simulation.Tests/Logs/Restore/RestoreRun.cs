@@ -1,3 +1,4 @@
+using System.Text;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
@@ -31,11 +32,14 @@ internal sealed class RestoreRun
     /// <summary>True if some actors delete their events after each snapshot.</summary>
     public bool Deletes { get; init; } = true;
 
-    /// <summary>True to copy the journal as an export does, which reads the snapshots again at its end.</summary>
+    /// <summary>True to copy the journal as an export does, which ends with the <see cref="LateDeletions"/>.</summary>
     public bool IsExport { get; init; }
 
     /// <summary>A planted bug: the backup says that it holds deletions, but does not list itself.</summary>
     public bool ForgetsHold { get; init; }
+
+    /// <summary>A planted bug: the export omits the head rows of its late deletions.</summary>
+    public bool ForgetsLateHeads { get; init; }
 
     public IReadOnlyDictionary<string, int> Run()
     {
@@ -54,7 +58,7 @@ internal sealed class RestoreRun
         foreach (var actor in _actors.Values) actor.BeginBackup();
         var backup = await _world.BackUpAsync(_source, _chance.Between(100, 8_000), _holdsDeletions && !ForgetsHold).ConfigureAwait(false);
         if (ForgetsHold) backup = backup with { Origin = backup.Origin! with { HoldId = 1 } };
-        if (IsExport) backup = WithLateSnapshots(backup);
+        if (IsExport) backup = await CompleteExportAsync(backup).ConfigureAwait(false);
         await _world.PassAsync(_chance.Between(0, 3_000)).ConfigureAwait(false);
         _isStopping = true;
         await application.ConfigureAwait(false);
@@ -69,12 +73,27 @@ internal sealed class RestoreRun
         if (reported.Count == 0) await CheckAsync(target, projected, lastOffset).ConfigureAwait(false);
     }
 
-    private JournalBackup WithLateSnapshots(JournalBackup copy)
+    private async Task<JournalBackup> CompleteExportAsync(JournalBackup copy)
     {
-        var snapshots = _source.CopySince(_world.Events.Now)
-            .Where(key => key.Key.StartsWith("akka-persistence/snapshot/", StringComparison.Ordinal) && char.IsAsciiDigit(key.Key[^1]));
-        foreach (var (key, versions) in snapshots) copy.Keys.TryAdd(key, versions);
+        var exported = new ExportedJournals(exportPrefix: "");
+        foreach (var (key, versions) in copy.Keys)
+        {
+            foreach (var version in versions) exported.Add(Encoding.UTF8.GetBytes(key), version.Value);
+        }
+
+        using var process = _world.NewProcess(_source);
+        var late = _world.NewCluster();
+        await new LateDeletions(process.Requests, process.Settings, exported, Append).RunAsync(default).ConfigureAwait(false);
+        foreach (var key in late.Keys) copy.Keys[key] = late.VersionsOf(key);
         return copy with { Origin = null };
+
+        void Append(byte[] key, byte[] value)
+        {
+            var isHead = LogKey.IsHead(key);
+            if (isHead && ForgetsLateHeads) return;
+            Cover(isHead ? "late head" : "late snapshot");
+            late.Put(Encoding.UTF8.GetString(key), value);
+        }
     }
 
     /// <summary>True if the backup has everything that was acknowledged before it began.</summary>
@@ -107,7 +126,7 @@ internal sealed class RestoreRun
         {
             var state = states[actor.Id] = await process.RecoverAsync(actor.Id).ConfigureAwait(false);
             if (!state.SequenceEqual(actor.State.Take(state.Count))) throw new SimulationFault($"{actor.Id} recovers other events.");
-            if (IsExact && state.Count < actor.AcknowledgedBeforeBackup)
+            if ((IsExact || IsExport) && state.Count < actor.AcknowledgedBeforeBackup)
                 throw new SimulationFault($"{actor.Id} recovers {state.Count} of {actor.AcknowledgedBeforeBackup} acknowledged events.");
             var recovered = state.Count;
             while (state.Count < actor.State.Count + 3) await process.PersistAsync(actor.Id, state).ConfigureAwait(false);
@@ -143,6 +162,8 @@ internal sealed class RestoreRun
     private async Task RunApplicationAsync()
     {
         foreach (var actor in _actors.Values) actor.Deletes = Deletes && _chance.Of(0.5);
+        // The first deletion of some actors then falls into the export.
+        foreach (var actor in _actors.Values.Where(_ => IsExport)) actor.FirstSnapshotAt = _chance.Between(0, 12_000_000);
         while (!_isStopping)
         {
             // A process without the index of all events leaves events to backfill.
@@ -162,7 +183,7 @@ internal sealed class RestoreRun
             await process.PersistAsync(actor.Id, actor.State).ConfigureAwait(false);
             var isFirst = actor.Acknowledged == 0;
             actor.Acknowledged = actor.State.Count;
-            if (!isFirst && !_chance.Of(0.3)) continue;
+            if (_world.Events.Now < actor.FirstSnapshotAt || (!isFirst && !_chance.Of(0.3))) continue;
             await process.SaveSnapshotAsync(actor.Id, actor.State).ConfigureAwait(false);
             if (!actor.Deletes) continue;
             actor.Deleted = actor.State.Count;
@@ -178,6 +199,9 @@ internal sealed class RestoreRun
         public List<string> State { get; } = [];
 
         public bool Deletes { get; set; }
+
+        /// <summary>The simulated time before which the actor saves no snapshot.</summary>
+        public long FirstSnapshotAt { get; set; }
 
         public int Acknowledged { get; set; }
 
