@@ -91,6 +91,9 @@ public enum NodeFeature
     /// <summary>A user can keep its old password during a rotation. The ring requires this feature only while a user does.</summary>
     PasswordRotation = 30,
 
+    /// <summary>A node answers <see cref="MessageKind.RegisterVectorQuery"/>. No ring requires this feature.</summary>
+    VectorReads = 31,
+
     /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.

@@ -274,4 +274,10 @@ public enum MessageKind
 
     /// <summary>The replies to forwarded Redis commands.</summary>
     ForwardedReplies = 187,
+
+    /// <summary>A read of several strong keys from one of their owners.</summary>
+    RegisterVectorQuery = 190,
+
+    /// <summary>The response to <see cref="RegisterVectorQuery"/>.</summary>
+    RegisterVector = 191,
 }

@@ -20,6 +20,8 @@ public static class ProtocolCodec
         ReplicaStore => MessageKind.ReplicaStore,
         ReplicaRecord => MessageKind.ReplicaRecord,
         ReplicaStored => MessageKind.ReplicaStored,
+        RegisterVectorQuery => MessageKind.RegisterVectorQuery,
+        RegisterVector => MessageKind.RegisterVector,
         Delete => MessageKind.Delete,
         Get => MessageKind.Get,
         Scan => MessageKind.Scan,
@@ -208,6 +210,8 @@ public static class ProtocolCodec
                 MessageKind.ReplicaRows => ReplicaCodec.FromWire(Wire.ReplicaRows.Parser.ParseFrom(span)),
                 MessageKind.ReplicaRefusal => ReplicaCodec.FromWire(Wire.ReplicaRefusal.Parser.ParseFrom(span)),
                 MessageKind.RegisterVote => RegisterWire.ReadVote(new WireReader(bytes)),
+                MessageKind.RegisterVectorQuery => VectorWire.ReadQuery(new WireReader(bytes)),
+                MessageKind.RegisterVector => VectorWire.ReadVector(new WireReader(bytes)),
                 MessageKind.LaneHello => LaneCodec.FromWire(Wire.LaneHello.Parser.ParseFrom(span)),
                 MessageKind.LaneWelcome => LaneCodec.FromWire(Wire.LaneWelcome.Parser.ParseFrom(span)),
                 MessageKind.LaneRefused => LaneCodec.FromWire(Wire.LaneRefused.Parser.ParseFrom(span)),
@@ -287,6 +291,12 @@ public static class ProtocolCodec
                 return true;
             case RegisterVote vote:
                 RegisterWire.Write(ref writer, vote);
+                return true;
+            case RegisterVectorQuery query:
+                VectorWire.Write(ref writer, query);
+                return true;
+            case RegisterVector vector:
+                VectorWire.Write(ref writer, vector);
                 return true;
             default:
                 return false;

@@ -23,6 +23,8 @@ internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOn
 
     public bool HasTransactions => Transactions?.IsSupported == true;
 
+    public bool HasVectorReads => HasTransactions && ReadKeys.IsSupported(cluster.Ring, cluster.AllNodesSupport);
+
     /// <summary>True if a connection's commands on different keys keep their order, which needs transactions.</summary>
     public bool OrdersPipelines { get => field && HasTransactions; init; } = true;
 

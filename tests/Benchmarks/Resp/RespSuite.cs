@@ -4,18 +4,21 @@ namespace AkkaKv.Benchmarks;
 internal static class RespSuite
 {
     private const int Connections = 64;
+    private const int PipelineConnections = 16;
     private const int ManyConnections = 5_000;
     private const int BudgetMebibytes = 512;
     private const string AkkaKv = "AkkaKv", Release = "AkkaKv release", Unordered = "AkkaKv unordered", Valkey = "Valkey";
-    private const string Throughput = "64 connections", Pipelines = "Connections x commands in a pipeline", Memory = "5,000 connections";
+    private const string Throughput = "64 connections", Pipelines = "Pipelines on 16 connections", Memory = "5,000 connections";
 
     private sealed record Target(string System, ServerGroup Servers, int Port);
+
+    private sealed record Workload(string Name, string[] Command, string Table = Throughput, int Clients = Connections, int Depth = 1);
 
     public static Task<int> RunAsync(RespOptions options)
     {
         string[] systems = options.ReleaseProgram is null ? [AkkaKv, Unordered, Valkey] : [AkkaKv, Unordered, Release, Valkey];
         var report = new Report(new ReportHead([Throughput, Pipelines, Memory], systems, options.Rounds, options));
-        report.AddNote("Each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
+        report.AddNote("Outside pipelines, each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
         var folder = SuiteRun.FolderIn(options.Directory);
         return SuiteRun.RunAsync(report, folder, options.JsonFile, async stop =>
         {
@@ -31,8 +34,8 @@ internal static class RespSuite
         await using var release = options.ReleaseProgram is null ? null
             : await StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
-        List<Target> targets = [new(Valkey, valkey, valkey.Primary.Port), new(AkkaKv, nodes, nodes.Nodes[0].RedisPort!.Value)];
-        if (release is not null) targets.Add(new Target(Release, release, release.Nodes[0].RedisPort!.Value));
+        List<Target> targets = [new(Valkey, valkey, valkey.Primary.Port), TargetOf(AkkaKv, nodes)];
+        if (release is not null) targets.Add(TargetOf(Release, release));
         foreach (var target in targets)
         {
             await ValkeyBenchmark.LoadAsync(target.Port, stop);
@@ -41,41 +44,50 @@ internal static class RespSuite
                 await ValkeyBenchmark.RunAsync(target.Port, Connections, (options.WarmUpSeconds + 1) / 2, command, stop);
         }
 
-        await MeasureAsync(report, options, targets, [("SET", ValkeyBenchmark.Set), ("GET", ValkeyBenchmark.Get)], stop);
+        await MeasureAsync(report, options, targets, [new("SET", ValkeyBenchmark.Set), new("GET", ValkeyBenchmark.Get)], stop);
         // New keys come last, because they grow the data and evict the other keys from the caches.
         foreach (var target in targets.Where(target => target.System != Valkey))
             await ValkeyBenchmark.RunAsync(target.Port, Connections, (options.WarmUpSeconds + 1) / 2, ValkeyBenchmark.SetNew, stop);
-        await MeasureAsync(report, options, targets, [("SET on new keys", ValkeyBenchmark.SetNew)], stop);
+        await MeasureAsync(report, options, targets, [new("SET on new keys", ValkeyBenchmark.SetNew)], stop);
     }
 
     private static async Task ComparePipelinesAsync(Report report, RespOptions options, string folder, CancellationToken stop)
     {
         await using var ordered = await StartNodesAsync(new NodeLaunch(null, ""), folder, stop);
         await using var unordered = await StartNodesAsync(new NodeLaunch(null, "redis.ordered-pipelines = off"), Path.Combine(folder, "off"), stop);
-        List<Target> targets = [new(AkkaKv, ordered, ordered.Nodes[0].RedisPort!.Value), new(Unordered, unordered, unordered.Nodes[0].RedisPort!.Value)];
-        string[][] commands = [ValkeyBenchmark.Set, ValkeyBenchmark.Get];
+        await using var release = options.ReleaseProgram is null ? null
+            : await StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
+        await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
+        List<Target> targets = [new(Valkey, valkey, valkey.Primary.Port), TargetOf(AkkaKv, ordered), TargetOf(Unordered, unordered)];
+        if (release is not null) targets.Add(TargetOf(Release, release));
+        Workload[] workloads =
+        [
+            new("SET, 16 in a pipeline", ValkeyBenchmark.Set, Pipelines, PipelineConnections, Depth: 16),
+            new("GET, 16 in a pipeline", ValkeyBenchmark.Get, Pipelines, PipelineConnections, Depth: 16),
+            new("MGET of 20 keys", ValkeyBenchmark.GetTwenty, Pipelines, PipelineConnections),
+        ];
         foreach (var target in targets)
         {
             await ValkeyBenchmark.LoadAsync(target.Port, stop);
-            foreach (var command in commands) await ValkeyBenchmark.RunAsync(target.Port, 4, (options.WarmUpSeconds + 1) / 2, command, stop, depth: 16);
+            if (target.System == Valkey) continue;
+            foreach (var (_, command, _, connections, depth) in workloads)
+                await ValkeyBenchmark.RunAsync(target.Port, connections, (options.WarmUpSeconds + 2) / 3, command, stop, depth);
         }
 
-        foreach (var (connections, depth) in new[] { (1, 64), (4, 16), (Connections, 16) })
-            await MeasureAsync(report, options, targets, [.. commands.Select(command => ($"{command[0]}, {connections} x {depth}", command))], stop, connections, depth);
+        await MeasureAsync(report, options, targets, workloads, stop);
     }
 
-    private static async Task MeasureAsync(
-        Report report, RespOptions options, List<Target> targets, (string Name, string[] Command)[] workloads, CancellationToken stop,
-        int connections = Connections, int depth = 1)
+    private static Target TargetOf(string system, AkkaKvServers nodes) => new(system, nodes, nodes.Nodes[0].RedisPort!.Value);
+
+    private static async Task MeasureAsync(Report report, RespOptions options, List<Target> targets, Workload[] workloads, CancellationToken stop)
     {
-        var table = depth == 1 ? Throughput : Pipelines;
         var runs = targets.SelectMany(target => workloads.Select(workload => (target, workload))).ToList();
         for (var round = 0; round < options.Rounds; round++)
         {
-            foreach (var (target, (name, command)) in runs.Skip(round % runs.Count).Concat(runs.Take(round % runs.Count)))
+            foreach (var (target, (name, command, table, connections, depth)) in runs.Skip(round % runs.Count).Concat(runs.Take(round % runs.Count)))
             {
                 var (system, servers, port) = target;
-                var commands = system == Valkey && command[0] == "SET" ? ValkeyBenchmark.Durable(command) : command;
+                var commands = system == Valkey && command[0] == "SET" && depth == 1 ? ValkeyBenchmark.Durable(command) : command;
                 var cpuBefore = servers.CpuSeconds;
                 var rate = await ValkeyBenchmark.RunAsync(port, connections, options.Seconds, commands, stop, depth);
                 var cpu = 1e6 * (servers.CpuSeconds - cpuBefore) / (rate * options.Seconds);

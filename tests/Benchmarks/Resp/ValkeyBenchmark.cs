@@ -13,6 +13,8 @@ internal static class ValkeyBenchmark
 
     public static string[] Get => ["GET", "key:__rand_int__"];
 
+    public static string[] GetTwenty => ["MGET", .. Enumerable.Repeat("key:__rand_int__", 20)];
+
     /// <summary>Writes a key that does not exist yet: the two random numbers allow 40 billion keys.</summary>
     public static string[] SetNew => ["SET", "new:__rand_int__:__rand_int__", "__data__"];
 

@@ -225,6 +225,39 @@ internal static class GeneratedRegisters
     public static RegisterVote FromWire(Wire.RegisterVote wire) =>
         new(wire.IsGranted, FromWire(wire.Promised)) { Record = wire.Record.Memory, IsNewKey = wire.IsNewKey };
 
+    public static Wire.RegisterVectorQuery ToWire(RegisterVectorQuery query) => new()
+    {
+        Keys = { query.Keys.Select(UnsafeByteOperations.UnsafeWrap) },
+        WantsRecords = query.WantsRecords,
+        IsAtomic = query.IsAtomic,
+    };
+
+    public static RegisterVectorQuery FromWire(Wire.RegisterVectorQuery wire) =>
+        new([.. wire.Keys.Select(key => key.Memory)]) { WantsRecords = wire.WantsRecords, IsAtomic = wire.IsAtomic };
+
+    public static Wire.RegisterVector ToWire(RegisterVector vector) => new() { Entries = { vector.Entries.Select(ToWire) } };
+
+    public static RegisterVector FromWire(Wire.RegisterVector wire) => new([.. wire.Entries.Select(FromWire)]);
+
+    private static Wire.RegisterEntry ToWire(RegisterEntry entry) => new()
+    {
+        Round = entry.Accepted.Round,
+        Proposer = entry.Accepted.Proposer,
+        Record = UnsafeByteOperations.UnsafeWrap(entry.Record),
+        IsMissing = entry.IsMissing,
+        PurgeNumber = entry.PurgeNumber,
+        FloorRevision = entry.FloorRevision,
+    };
+
+    private static RegisterEntry FromWire(Wire.RegisterEntry wire) => new()
+    {
+        Accepted = new Ballot(wire.Round, wire.Proposer),
+        Record = wire.Record.Memory,
+        IsMissing = wire.IsMissing,
+        PurgeNumber = wire.PurgeNumber,
+        FloorRevision = wire.FloorRevision,
+    };
+
     private static Wire.Ballot ToWire(Ballot ballot) => new() { Round = ballot.Round, Proposer = ballot.Proposer };
 
     private static Ballot FromWire(Wire.Ballot? wire) => wire is null ? default : new Ballot(wire.Round, wire.Proposer);

@@ -24,6 +24,8 @@ public class HandWrittenCodecTests
         (typeof(RegisterQuery), m => GeneratedRegisters.ToWire((RegisterQuery)m), b => new RegisterQuery(Wire.RegisterRequest.Parser.ParseFrom(b).Key.Memory)),
         (typeof(RegisterAccept), m => GeneratedRegisters.ToWire((RegisterAccept)m), b => GeneratedRegisters.AcceptOf(Wire.RegisterRequest.Parser.ParseFrom(b))),
         (typeof(RegisterVote), m => GeneratedRegisters.ToWire((RegisterVote)m), b => GeneratedRegisters.FromWire(Wire.RegisterVote.Parser.ParseFrom(b))),
+        (typeof(RegisterVectorQuery), m => GeneratedRegisters.ToWire((RegisterVectorQuery)m), b => GeneratedRegisters.FromWire(Wire.RegisterVectorQuery.Parser.ParseFrom(b))),
+        (typeof(RegisterVector), m => GeneratedRegisters.ToWire((RegisterVector)m), b => GeneratedRegisters.FromWire(Wire.RegisterVector.Parser.ParseFrom(b))),
         (typeof(Put), m => ClientCodec.ToWire((Put)m), b => ClientCodec.FromWire(Wire.Put.Parser.ParseFrom(b))),
         (typeof(Delete), m => ClientCodec.ToWire((Delete)m), b => ClientCodec.FromWire(Wire.Delete.Parser.ParseFrom(b))),
         (typeof(Written), m => ClientCodec.ToWire((Written)m), b => ClientCodec.WrittenFromWire(Wire.WriteDone.Parser.ParseFrom(b))),

@@ -203,6 +203,13 @@ internal static class Samples
         ["replica-refusal-v1"] = new ReplicaRefusal(RefusalReason.StaleRing, "epoch 6"),
         ["register-prepare-v1"] = new RegisterPrepare(Bytes("name"), new Ballot(7, 0x1122)),
         ["partition-prepare-v1"] = new PartitionPrepare(1UL << 56, (2UL << 56) - 1, 7),
+        ["register-vector-query-v1"] = new RegisterVectorQuery([Bytes("name"), Bytes("other")]) { WantsRecords = true, IsAtomic = true },
+        ["register-vector-v1"] = new RegisterVector(
+        [
+            new RegisterEntry { Accepted = new Ballot(7, 9), Record = Bytes("record") },
+            new RegisterEntry { IsMissing = true, PurgeNumber = 3, FloorRevision = 12 },
+            default,
+        ]),
         ["register-query-v1"] = new RegisterQuery(Bytes("name")),
         ["register-accept-v1"] = new RegisterAccept(Bytes("name"), Bytes("record")),
         ["register-vote-v1"] = new RegisterVote(true, new Ballot(7, 0x1122)) { Record = Bytes("record") },

@@ -145,6 +145,8 @@ internal sealed class LoadProcess : IStorePort, IRecordWriter, IDisposable
 
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) => throw new NotSupportedException();
 
+    bool IStorePort.TryReadInBackground(Func<ReplicaReply> read, Action<ReplicaReply> completed) => throw new NotSupportedException();
+
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) => throw new NotSupportedException();
 
     void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan) => throw new NotSupportedException();

@@ -57,7 +57,12 @@ internal sealed class SimRedisServer : IClusterClient
 
     public ClockOff? ClockFault { get; set; }
 
-    public bool AllNodesSupport(NodeFeature feature) => feature != NodeFeature.Reservations || HasReservations;
+    public bool AllNodesSupport(NodeFeature feature) => feature switch
+    {
+        NodeFeature.Reservations => HasReservations,
+        NodeFeature.VectorReads => _node.Simulation.HasVectorReads,
+        _ => true,
+    };
 
     public ValueTask DelayAsync(int milliseconds)
     {
@@ -68,6 +73,7 @@ internal sealed class SimRedisServer : IClusterClient
 
     public ValueTask<ClientReply> SendAsync(IProtocolMessage message)
     {
+        if (message is ReadKeys) return _node.Transactions.SendAsync(message);
         var (request, response) = (ChangeRequest((ClientRequest)message), new TaskCompletionSource<ClientReply>());
         Requests.Add(request);
         _node.Later(10, () =>
@@ -142,6 +148,18 @@ internal sealed class SimRedisClient : IRedisConnection
 
     /// <summary>Pipelines commands that are separated by semicolons, and runs the simulation until they have been answered.</summary>
     public string Run(string lines) => string.Join("; ", Wait(Task.WhenAll([.. lines.Split("; ").Select(SendAsync)])));
+
+    /// <summary>Sends commands as if they had arrived in one packet.</summary>
+    public T Together<T>(Func<T> send)
+    {
+        _session.Pipeline.Gather();
+        var sent = send();
+        _session.Pipeline.Dispatch();
+        return sent;
+    }
+
+    /// <summary>Like <see cref="Run"/>, for commands that arrive in one packet.</summary>
+    public string RunTogether(string lines) => string.Join("; ", Wait(Together(() => Task.WhenAll([.. lines.Split("; ").Select(SendAsync)]))));
 
     public T Wait<T>(Task<T> task)
     {

@@ -24,6 +24,13 @@ internal sealed class PipelineClients(TransactionRun run)
         ? Enumerable.Range(0, Chance.OneOf([1, 1, 1, 2, 4])).Select(_ => run.Collections.Draw(mayWrite: ++_unanswered <= UnansweredLimit))
         : Enumerable.Range(0, Chance.Between(2, 6)).Select(_ => Draw()));
 
+    /// <summary>Reads all keys, with one command or with a pipeline.</summary>
+    public Task ReadAllAsync()
+    {
+        if (Chance.Of(0.5)) return SendAsync([new($"MGET {string.Join(' ', run.Keys)}", values => $"Array [{string.Join(", ", values.Select(Bulk))}]")]);
+        return SendAsync(run.Keys.Select((key, index) => new ModeledCommand($"GET {key}", values => Bulk(values[index]))));
+    }
+
     /// <summary>Returns true if at least one command has a known result.</summary>
     public async Task<bool> SendAsync(IEnumerable<ModeledCommand> pipeline)
     {
@@ -32,7 +39,7 @@ internal sealed class PipelineClients(TransactionRun run)
         var server = ServerOf(node);
         var (client, invoked) = (server.Connect(), run.Simulation.Events.Now);
         var commands = pipeline.ToList();
-        var replies = commands.ConvertAll(command => command.Lines.Split("; ").Select(line => SendLineAsync(client, line)).ToList()[^1]);
+        var replies = run.Simulation.HasVectorReads && Chance.Of(0.7) ? client.Together(SendAll) : SendAll();
         while (server.IsAlive && !replies.TrueForAll(reply => reply.IsCompleted)) await run.DelayAsync(1);
 
         ObservedCall? previous = null;
@@ -51,6 +58,9 @@ internal sealed class PipelineClients(TransactionRun run)
         }
 
         return previous is not null;
+
+        List<Task<string>> SendAll() =>
+            commands.ConvertAll(command => command.Lines.Split("; ").Select(line => SendLineAsync(client, line)).ToList()[^1]);
     }
 
     private static Task<string> SendLineAsync(SimRedisClient client, string line) =>

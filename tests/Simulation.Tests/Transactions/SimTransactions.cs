@@ -43,7 +43,12 @@ internal sealed class SimTransactions : IClusterClient
 
     private Simulation Simulation => _node.Simulation;
 
-    public bool AllNodesSupport(NodeFeature feature) => IsSupported || feature != NodeFeature.Transactions;
+    public bool AllNodesSupport(NodeFeature feature) => feature switch
+    {
+        NodeFeature.Transactions => IsSupported,
+        NodeFeature.VectorReads => Simulation.HasVectorReads,
+        _ => true,
+    };
 
     public ValueTask DelayAsync(int milliseconds)
     {

@@ -36,6 +36,8 @@ public enum TransactionBug
     TrimLeavesNoAnchor,
     ForwardedRequestIsNotSettled,
     SettlingLeavesNoReceipt,
+    VectorTrustsOneReplica,
+    VectorPassesIntent,
 }
 
 /// <summary>Plants a bug by changing the requests and responses of the shipped code.</summary>
@@ -45,6 +47,9 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
     private readonly Dictionary<(SimNode, Token), Found> _listed = [];
 
     public TransactionBug Bug => bug;
+
+    /// <summary>The other bugs are planted in requests for single keys, which vectored reads would bypass.</summary>
+    public bool IsInVectorReads => bug is TransactionBug.VectorTrustsOneReplica or TransactionBug.VectorPassesIntent;
 
     public WriteId WriteIdOf(WriteId id) => (bug, id.IsRetry) switch
     {
@@ -90,6 +95,22 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
             (TransactionBug.SweepOverlooksRename, Get, _) when CollectionKeys.Contains(step.Key.Span) => _listed.GetValueOrDefault((node, Token.Of(step.Key.Span))) ?? reply,
             _ => reply,
         };
+    }
+
+    public async Task<ClientReply> ReadTogetherAsync(SimNode node, ReadKeys read, Func<IProtocolMessage, Task<ClientReply>> send)
+    {
+        var reply = await send(read);
+        if (reply is not KeysRead keys) return reply;
+        foreach (var (index, key) in read.Keys.Index())
+        {
+            if (bug == TransactionBug.VectorPassesIntent && Stored(key) is { Intent: not null } staged)
+                keys.Registers[index] ??= staged with { Intent = null };
+            if (bug == TransactionBug.VectorTrustsOneReplica && node.Disk.RowOf(RowKey.Of(key.Span)) is { } row
+                && RegisterCodec.Decode(row.Value).Register is { Intent: null } local)
+                keys.Registers[index] ??= local;
+        }
+
+        return keys;
     }
 
     /// <summary>A response that replaces a step; null to send the step.</summary>

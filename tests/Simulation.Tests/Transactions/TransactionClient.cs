@@ -74,6 +74,7 @@ internal sealed class TransactionClient(TransactionRun run)
             CallKind.Delete => SendAsync(new Delete(one)),
             CallKind.Add => SendAsync(new Add(one, bit)),
             CallKind.Pipeline => run.Pipelines.SendAsync(),
+            CallKind.ReadAll => run.Pipelines.ReadAllAsync(),
             CallKind.List => ListAsync(),
             CallKind.ReadTwo => SendAsync(new Transact([], [new Get(one), new Get(other)])),
             CallKind.PutTwo => SendAsync(new Transact([], [new Put(one, value), new Put(other, value)])),

@@ -36,12 +36,19 @@ internal sealed class TransactionRun
         (Workload, Keys) = (workload, [.. Enumerable.Range(0, workload.Keys).Select(number => $"key{seed % 7}/{number}")]);
         (History, Acknowledged, _clientFaults) = (new SerialHistory(Keys.Length), new long[Keys.Length], shape.OneOf([0, 0, 0.2]));
         (Bugs, _upkeep) = (new TransactionBugs(this, bug), new TransactionUpkeep(this));
+        // Some runs have a member of an earlier release, and read key by key.
+        Simulation.HasVectorReads = bug == TransactionBug.None ? shape.Of(0.75) : Bugs.IsInVectorReads;
         var steps = new StepFaults(this, Chance);
         Simulation.InterceptStep = async (node, request, send) =>
         {
-            var reply = request is ClientRequest step
-                ? Bugs.Shortcut(step) is { } shortcut ? await Later(node, shortcut) : await Bugs.SendStepAsync(node, step, sent => steps.SendAsync(node, sent, send))
-                : await send(request);
+            var reply = request switch
+            {
+                ClientRequest step when Bugs.Shortcut(step) is { } shortcut => await Later(node, shortcut),
+                ClientRequest step => await Bugs.SendStepAsync(node, step, sent => steps.SendAsync(node, sent, send)),
+                ReadKeys vector => await Bugs.ReadTogetherAsync(node, vector, send),
+                _ => await send(request),
+            };
+            if (reply is KeysRead keys) Cover(keys.Registers.Contains(null) ? "vector: unsettled" : "vector: settled");
             if (reply is KeyPage page) Bugs.OnListed(node, page);
             if (request is StageIntent stage && reply is KeyRead read) Cover($"{(stage.Intent.Changes == 0 ? "lock" : "stage")}: {read.Status}");
             if (request is StageIntent { Intent.Value: null } swept && swept.Key.Span.StartsWith(CollectionKeys.AnchorPrefix))
@@ -157,6 +164,7 @@ internal sealed class TransactionRun
         CheckGarbage();
         CheckHistory();
         _coverage["partition pulled"] = Simulation.Checker.Coverage.GetValueOrDefault("partition pulled");
+        _coverage["vector read from disk"] = Simulation.Checker.Coverage.GetValueOrDefault("vector read from disk");
     }
 
     private async Task MakeOrdinaryAsync()

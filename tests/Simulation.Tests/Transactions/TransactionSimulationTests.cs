@@ -9,7 +9,8 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     public void Every_history_should_be_strictly_serializable_and_leave_no_garbage() => Seeds.Run(
         output, "AKKAKV_TRANSACTION_SEED", 90, (seed, trace) => TransactionRun.Run(seed, trace),
         "Transact: Transacted", "Transact: ConditionFailed", "body: Transacted", "stage: Conflict", "lock: Done", "lock: Conflict", "lock: Blocked",
-        "retried", "listed", "backed up", "drained", "purged", "partition pulled", "pipelined: answered");
+        "retried", "listed", "backed up", "drained", "purged", "partition pulled", "pipelined: answered",
+        "vector: settled", "vector: unsettled", "vector read from disk");
 
     [Fact]
     public void Collections_should_be_strictly_serializable_and_leave_no_orphaned_page() => Seeds.Run(
@@ -47,6 +48,8 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.TrimLeavesNoAnchor, "collections", 16)]
     [InlineData(TransactionBug.ForwardedRequestIsNotSettled, "collections", 15)]
     [InlineData(TransactionBug.SettlingLeavesNoReceipt, "collections", 15)]
+    [InlineData(TransactionBug.VectorTrustsOneReplica, "snapshots", 3)]
+    [InlineData(TransactionBug.VectorPassesIntent, "snapshots", 5)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

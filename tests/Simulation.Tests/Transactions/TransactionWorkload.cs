@@ -32,6 +32,9 @@ internal enum CallKind
 
     /// <summary>Sends Redis commands on one connection without waiting for their replies.</summary>
     Pipeline,
+
+    /// <summary>Reads all keys with Redis commands.</summary>
+    ReadAll,
 }
 
 /// <summary>What a run does. Narrow workloads reach rare interleavings much sooner than the mixed one.</summary>
@@ -39,7 +42,7 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 {
     public static IReadOnlyList<TransactionWorkload> All { get; } =
     [
-        new("mixed", [.. Enum.GetValues<CallKind>().Except([CallKind.List, CallKind.Add, CallKind.AddTwo, CallKind.Pipeline])]) { IsBusy = true },
+        new("mixed", [.. Enum.GetValues<CallKind>().Except([CallKind.List, CallKind.Add, CallKind.AddTwo, CallKind.Pipeline, CallKind.ReadAll])]) { IsBusy = true },
         new("skew", CallKind.Get, CallKind.ReadAndPut, CallKind.ReadAndPut, CallKind.Follow),
         new("flip", CallKind.Put, CallKind.Delete, CallKind.ReadTwo) { Keys = 2, CallsPerClient = 14 },
         new("overwrite", CallKind.Get, CallKind.Put, CallKind.BlindPutTwo, CallKind.ReadTwo),
@@ -49,6 +52,10 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
         new("backup", CallKind.PutTwo, CallKind.Move, CallKind.ReadAndPut, CallKind.BlindPutTwo) { BacksUp = true },
         new("rule", CallKind.AddTwo, CallKind.AddTwo, CallKind.ReadTwo) { ChangesRule = true },
         new("pipelines", CallKind.Pipeline, CallKind.Pipeline, CallKind.ReadTwo) { CallsPerClient = 3, IsBusy = true },
+        new("snapshots", CallKind.Put, CallKind.Put, CallKind.Delete, CallKind.BlindPutTwo, CallKind.ReadAll, CallKind.ReadAll, CallKind.Get)
+        {
+            CallsPerClient = 10,
+        },
     ];
 
     public static TransactionWorkload Collections { get; } = new("collections", CallKind.Pipeline) { CallsPerClient = 4, BacksUp = true, HasCollections = true };

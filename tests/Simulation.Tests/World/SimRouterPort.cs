@@ -47,9 +47,9 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
         var (call, number, target, epoch) = (routed.Client.Call, routed.Number, routed.Target, routed.RingEpoch);
         var remaining = routed.Deadline - Monotonic.Milliseconds(_node.Time);
         _node.Sweep();
-        if (routed.Request is ListKeys list)
+        if (routed.Request is (ListKeys or ReadKeys) and var local)
         {
-            _node.Later(10, () => _node.Coordinate(list, remaining, reply => _node.Later(10, () => _router.OnResponse(number, reply))));
+            _node.Later(10, () => _node.Coordinate(local, remaining, reply => _node.Later(10, () => _router.OnResponse(number, reply))));
             return true;
         }
 

@@ -227,6 +227,17 @@ internal class SimStorage : IStorePort, IStoreObserver
         return true;
     }
 
+    bool IStorePort.TryReadInBackground(Func<ReplicaReply> read, Action<ReplicaReply> completed)
+    {
+        AfterReading(() =>
+        {
+            Simulation.Checker.Cover("vector read from disk");
+            var reply = read();
+            Node.Later(Simulation.Chance.Between(10, 500), () => Step(() => completed(reply)));
+        });
+        return true;
+    }
+
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) =>
         ((IStorePort)this).Respond(caller, new WorkResponse(number, StoreScan.Page([Engine], scan)));
 

@@ -132,6 +132,9 @@ internal sealed class Simulation
     /// <summary>Drives ring changes and partition moves.</summary>
     public SimMoves Moves { get; }
 
+    /// <summary>False to act as if a member ran a release without vectored reads.</summary>
+    public bool HasVectorReads { get; set; } = true;
+
     public StepInterceptor InterceptStep { get; set; } = (_, request, send) => send(request);
 
     /// <summary>The ring without its conflict rules, for <see cref="PlantedBug.PolicyForgotten"/>.</summary>

@@ -17,11 +17,12 @@ namespace AkkaKv.Node;
 /// Drain                            batches the writes of this event loop iteration
 /// RetryReads                       looks up the rows that missed the page cache in the previous iteration
 /// Committed, Fetched, ScanDone     a disk operation has finished
+/// ReadDone                         a vectored read from disk has finished
 /// Ingested                         a table was added to the store, or rejected
 /// MetadataWritten                  a write of the purge table or the dot epochs has finished
 /// </code>
 /// <para>Responses that become ready together are sent to each caller as one <see cref="Batch{T}"/>.</para>
-/// <para>Bounds: <see cref="ReadLimit"/> pending disk reads and <see cref="ScanLimit"/> scans; more are rejected.</para>
+/// <para>Bounds: <see cref="ReadLimit"/> pending disk reads and <see cref="ScanLimit"/> scans and vectored reads; more are rejected.</para>
 /// </remarks>
 #pragma warning disable CA1001 // Akka does not dispose this actor. It disposes its fields when it stops.
 internal sealed class StorageActor : ActorBase, IStorePort
@@ -82,7 +83,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         _tellCommitted = failure => _self.Tell(new Committed(this, failure), _self);
         _cacheMemory = new NativeBuffer(cacheBytes);
         _published = published;
-        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, !_keyIndexes.IsEmpty, new RowCache(_cacheMemory.Memory))
+        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, !_keyIndexes.IsEmpty, new RowCache(_cacheMemory.Memory), stores)
         {
             Hints = hints,
             Gate = gate,
@@ -113,6 +114,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private sealed record Ingested(Exception? Failure);
 
     private sealed record MetadataWritten(StorageActor Owner, Action<Exception?> Completed, Exception? Failure);
+
+    private sealed record ReadDone(StorageActor Owner, Action<ReplicaReply> Completed, ReplicaReply Reply);
 
     private sealed record Fetched(IReadOnlyList<FetchedRow> Rows);
 
@@ -176,6 +179,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
             case ScanDone:
                 _scans--;
                 break;
+            case ReadDone done when done.Owner == this:
+                _scans--;
+                done.Completed(done.Reply);
+                break;
+            // A read of the instance that ran before a restart. Its sender asks another replica.
+            case ReadDone:
+                break;
             case RingChanged changed:
                 _replica.SetRing(changed.Ring);
                 break;
@@ -213,6 +223,14 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) =>
         _readers.TryAdd(rowKey, ((IActorRef)caller, number, read, purgeNumber));
+
+    bool IStorePort.TryReadInBackground(Func<ReplicaReply> read, Action<ReplicaReply> completed)
+    {
+        if (_scans >= ScanLimit) return false;
+        _scans++;
+        Task.Run(() => _self.Tell(new ReadDone(this, completed, read()), _self));
+        return true;
+    }
 
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) => RunScan((IActorRef)caller, number, () =>
     {

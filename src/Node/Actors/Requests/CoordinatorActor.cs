@@ -123,7 +123,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         if (_clients.Remove(ticket, out var client))
         {
             _toClients.Add(client.Sender, new WorkResponse(client.Number, reply));
-            if (reply is not ContendedRead) Measure(client.Kind, client.StartedAt, reply);
+            for (var count = RequestsAnsweredBy(reply); count > 0; count--) Measure(client.Kind, client.StartedAt, reply);
         }
 
         if (reply is not PlainReply) Warn(reply);
@@ -197,6 +197,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             var work = requests[next];
             var ticket = ++_lastTicket;
             if (ticket % HotKeys.SampledOneIn == 0 && work.Request is ClientRequest request) _traffic.HotKeys.Note(request.Key);
+            if (work.Request is ReadKeys vector) SampleKeys(vector);
             _clients.Add(ticket, (sender, work.Number, KindOf(work.Request), now));
             _coordinator.Start(ticket, work.Request, work.Deadline);
         }
@@ -204,13 +205,28 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
 
     private static RequestKind KindOf(IProtocolMessage request) => request switch
     {
-        Get or Reserve or ReadKey or AgreedRead => RequestKind.Get,
+        Get or Reserve or ReadKey or ReadKeys or AgreedRead => RequestKind.Get,
         Put or StageIntent or ResolveIntent => RequestKind.Put,
         Delete => RequestKind.Delete,
         Add => RequestKind.Add,
         Acquire or Release => RequestKind.Lease,
         _ => RequestKind.Scan,
     };
+
+    /// <summary>A read that must be repeated counts only when it is answered.</summary>
+    private static int RequestsAnsweredBy(ClientReply reply) => reply switch
+    {
+        ContendedRead => 0,
+        KeysRead keys => keys.Registers.Count(static register => register is not null),
+        _ => 1,
+    };
+
+    /// <summary>Samples at a varying offset, because a fixed one would always hit the same position of equal pipelines.</summary>
+    private void SampleKeys(ReadKeys vector)
+    {
+        for (var index = (int)(_lastTicket % HotKeys.SampledOneIn); index < vector.Keys.Count; index += HotKeys.SampledOneIn)
+            _traffic.HotKeys.Note(vector.Keys[index]);
+    }
 
     /// <summary>Overlaps the CPU cache misses of several reads in the row cache.</summary>
     private void PrefetchRows(ReadOnlySpan<CoordinatorWork> requests)

@@ -6,13 +6,14 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// <c>/user/kv/multi</c>: splits a multi-key request into one request per key, sends them to the router, and responds when every key has a
-/// result.
+/// result. Reads of strong keys are first tried together, as one <see cref="ReadKeys"/>.
 /// </summary>
 /// <remarks>
 /// <code>
 /// MultiGet, MultiPut   from any actor                 -> MultiReply to its sender
 /// RouterRequest        containing either              -> WorkResponse(MultiReply) to its sender
 /// WorkResponse         from the router, for one key   -> the reply; a key that was rejected as overloaded waits
+/// WorkResponse         for several strong keys        -> the replies; an unsettled key is sent on its own
 /// Retry                resends waiting keys, even if no response has freed capacity
 /// </code>
 /// <para>An overloaded node rejects the whole request immediately. Once a request is accepted, no key fails from overload before its
@@ -33,15 +34,18 @@ internal sealed class MultiRequestActor : ReceiveActor
     private readonly IActorRef _router;
     private readonly NodeContext _node;
     private readonly Traffic _traffic;
+    private readonly Func<NodeFeature, bool> _allNodesSupport;
     private readonly Dictionary<ulong, Key> _keys = [];
+    private readonly Dictionary<ulong, Key[]> _vectors = [];
     private readonly Queue<Key> _waiting = new();
     private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly Sweeper<Retry> _sweeper = new(TimeSpan.FromMilliseconds(20));
     private ulong _last;
 
-    public MultiRequestActor(IActorRef router, NodeContext node, Traffic traffic)
+    public MultiRequestActor(IActorRef router, NodeContext node, PeerTable peers, Traffic traffic)
     {
         (_router, _node, _traffic) = (router, node, traffic);
+        _allNodesSupport = peers.Features.AllKnow;
         Receive<MultiRequest>(request => Accept(request, new PendingRequest(Sender, null, new MultiResponses(request)), request.Timeout));
         Receive<RouterRequest>(routed =>
         {
@@ -75,8 +79,8 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(IActorRef router, NodeContext node, Traffic traffic) =>
-        Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, traffic));
+    public static Props Props(IActorRef router, NodeContext node, PeerTable peers, Traffic traffic) =>
+        Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, peers, traffic));
 
     private void Accept(MultiRequest request, PendingRequest pending, TimeSpan? remaining)
     {
@@ -100,14 +104,42 @@ internal sealed class MultiRequestActor : ReceiveActor
         }
 
         var now = Now;
+        var ring = _node.Ring!;
+        var usesVectors = request is MultiGet { Gets.Length: > 1 } && ReadKeys.IsSupported(ring, _allNodesSupport);
+        var together = new List<Key>();
         for (var index = 0; index < request.Requests.Count; index++)
         {
             var one = request.Requests[index];
             var time = Shorter(one.Timeout, remaining) ?? _node.Settings.RequestTimeout;
-            Send(new Key(pending, index, one, now + (long)time.TotalMilliseconds), now);
+            var key = new Key(pending, index, one, now + (long)time.TotalMilliseconds);
+            if (usesVectors && VectorGets.CanServe(one, ring, _node.Self)) together.Add(key);
+            else Send(key, now);
         }
 
+        foreach (var keys in together.Chunk(ReadKeys.MaximumKeys)) SendTogether(keys, now);
         _toRouter.Flush(Self);
+    }
+
+    /// <summary>The vector gets half of the time, which leaves the rest for keys that must be read on their own.</summary>
+    private void SendTogether(Key[] keys, long now)
+    {
+        var read = new ReadKeys(Array.ConvertAll(keys, key => key.Request.Key));
+        _vectors.Add(++_last, keys);
+        _toRouter.Add(_router, new RouterRequest(_last, read, TimeSpan.FromMilliseconds((keys.Min(key => key.Deadline) - now) / 2)));
+    }
+
+    /// <param name="keys">The keys of the vector.</param>
+    /// <param name="read">Null if the vector has failed.</param>
+    private void OnVectorResponse(Key[] keys, KeysRead? read)
+    {
+        var now = Now;
+        for (var index = 0; index < keys.Length; index++)
+        {
+            var key = keys[index];
+            var reply = read is null ? null : VectorGets.ReplyTo((Get)key.Request, read.Registers[index], read.Now, _node.Ring!);
+            if (reply is null) Send(key, now);
+            else Answered(key, reply);
+        }
     }
 
     private void Send(Key key, long now)
@@ -118,6 +150,7 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     private void OnResponse(WorkResponse response)
     {
+        if (_vectors.Remove(response.Number, out var keys)) OnVectorResponse(keys, response.Message as KeysRead);
         if (!_keys.Remove(response.Number, out var key)) return;
         if (response.Message is Overloaded && Now < key.Deadline)
         {

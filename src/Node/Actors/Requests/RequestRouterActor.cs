@@ -67,7 +67,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         {
             Ring = node.Ring,
         };
-        _multi = Context.ActorOf(MultiRequestActor.Props(Self, node, traffic), "multi");
+        _multi = Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi");
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
         Receive<RouterRequest>(OnRouterRequest);

@@ -43,5 +43,5 @@ internal static class TransactionKeys
     /// their intents may have filled it. Their senders limit them instead.
     /// </summary>
     public static bool IsStep(IProtocolMessage request) =>
-        request is ClientRequest client && (client is ReadKey or StageIntent or ResolveIntent || Contains(client.Key.Span));
+        request is ITransactionStep or ReadKeys { IsStep: true } || (request is ClientRequest client && Contains(client.Key.Span));
 }

@@ -33,7 +33,7 @@ internal static class KeyAccessRules
         options is null or { Condition: SetCondition.None, ReturnsOldValue: false, KeepsExpiry: false };
 
     /// <summary>Checks a stored key's length and the user's right to it. Returns the error, if any.</summary>
-    public static RespValue? Check(RedisSession session, int database, byte[] key, KeyAccess access)
+    public static RespValue? Check(RedisSession session, int database, ReadOnlySpan<byte> key, KeyAccess access)
     {
         if (key.Length > KeyLimits.MaximumBytes)
         {

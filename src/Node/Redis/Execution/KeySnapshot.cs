@@ -34,6 +34,11 @@ internal readonly record struct KeySnapshot(bool Exists, ReadOnlyMemory<byte> Va
 
     public static KeySnapshot Of(KeyState state) => new(state.Exists, state.Value, state.ContentType, state.ExpiresAt);
 
+    /// <param name="register">A strong key's register, without an intent.</param>
+    /// <param name="now">Unix time in milliseconds.</param>
+    public static KeySnapshot Of(Register register, long now) =>
+        RegisterIntents.ValueOf(register, now) is { } value ? new(Exists: true, value.Bytes, value.ContentType, value.ExpiresAt) : default;
+
     /// <summary>Converts the response to a read. If the key has siblings, the last write wins.</summary>
     public static KeySnapshot Of(ClientReply read)
     {

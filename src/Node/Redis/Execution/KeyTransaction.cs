@@ -78,7 +78,7 @@ internal sealed class KeyTransaction(
             _ when !command.AcceptsCount(arguments.Count) => _wrongArity,
             KeyCommand or MultiKeyCommand when IsReadOnly && (command.Traits & CommandTraits.Write) != 0 => _readOnly,
             KeyCommand or MultiKeyCommand => RunWithPages(command, arguments),
-            SessionCommand { Name: "ping" or "echo" or "time" } keyless => ResultOf(keyless.Run(Session, arguments)),
+            SessionCommand { Name: "ping" or "echo" or "time" } keyless => DataCall.ResultOf(keyless.Run(Session, arguments)),
             SessionCommand { Name: "select" } => Select(arguments),
             SessionCommand { Name: "publish" or "spublish" } publish => IsReadOnly ? _readOnly : Publish(publish, arguments),
             _ => ScriptCallErrors.NotAllowed(command),
@@ -91,7 +91,7 @@ internal sealed class KeyTransaction(
     /// <summary>Runs a <see cref="KeyCommand"/> or a <see cref="MultiKeyCommand"/>.</summary>
     public RespValue Run(RedisCommand command, CommandArguments arguments) => command is KeyCommand single
         ? Run(Database, arguments[single.Keys.First].Span, KeyAccessRules.Of(single, arguments), single.Apply, arguments)
-        : ResultOf(((MultiKeyCommand)command).Run(this, arguments));
+        : DataCall.ResultOf(((MultiKeyCommand)command).Run(this, arguments));
 
     /// <summary>Runs a script. The database that it selects does not outlast it.</summary>
     public async ValueTask<RespValue> RunScriptAsync(ScriptCommand script, CommandArguments arguments)
@@ -142,13 +142,6 @@ internal sealed class KeyTransaction(
     ValueTask<RespValue> IKeyScope.RunAsync(
         int database, ReadOnlyMemory<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,
         CommandArguments arguments) => new(Run(database, key.Span, access, apply, arguments));
-
-    /// <summary>Commands do not wait for anything once their key is loaded.</summary>
-    private static RespValue ResultOf(ValueTask<RespValue> command)
-    {
-        Invariant.Assert(command.IsCompleted);
-        return command.Result;
-    }
 
     /// <summary>
     /// A script that is correct for Redis does not expect an unsupported command to fail, so its other changes would be only a part of its

@@ -86,22 +86,35 @@ internal sealed class MultiKeyTransaction(RedisServices services) : ICallBatch
     private async ValueTask<RequestFailure?> CommitAsync(TransactionEngine engine)
     {
         var transaction = CommandKeys.Declare(RunBodyAsync, _uses) with { IsBrief = !_plans.Exists(plan => plan.HasScript) };
-        while (true)
+        // A snapshot is not validated, so it must not precede the settling of one of its keys.
+        _unsettled = UncertainAmong(transaction.Reads);
+        while (await TrySettleAsync().ConfigureAwait(false))
         {
             var failure = await engine.RunAsync(transaction, services.Cluster.RequestTimeout).ConfigureAwait(false);
             services.Keys.ReleaseReply(ref _replyBytes);
             if (failure is not null || _unsettled.Count == 0) return failure;
-
-            // A queue settles its key's uncertain write before any operation.
-            foreach (var key in _unsettled)
-            {
-                var settled = await services.Keys.RunAsync(key, new VersionOperation(ReadLevel.Value)).ConfigureAwait(false);
-                if (!settled.IsError) continue;
-                Fail(_ => settled);
-                return null;
-            }
         }
+
+        return null;
     }
+
+    /// <summary>Returns false if a key could not be settled. Every call then has that error as its reply.</summary>
+    private async ValueTask<bool> TrySettleAsync()
+    {
+        foreach (var key in _unsettled)
+        {
+            // A queue settles its key's uncertain write before any operation.
+            var settled = await services.Keys.RunAsync(key, new VersionOperation(ReadLevel.Value)).ConfigureAwait(false);
+            if (!settled.IsError) continue;
+            Fail(_ => settled);
+            return false;
+        }
+
+        return true;
+    }
+
+    private List<byte[]> UncertainAmong(IEnumerable<ReadOnlyMemory<byte>> keys) =>
+        [.. keys.Where(services.Keys.Uncertain.Contains).Select(key => key.ToArray())];
 
     private async ValueTask RunBodyAsync(TransactionView view)
     {
@@ -119,7 +132,7 @@ internal sealed class MultiKeyTransaction(RedisServices services) : ICallBatch
         }
 
         _hasOrdinaryKey = view.Failure is BadRequest or NotReady;
-        _unsettled = [.. view.Keys.Where(services.Keys.Uncertain.Contains).Select(key => key.ToArray())];
+        _unsettled = UncertainAmong(view.Keys);
         if (_unsettled.Count > 0) view.DiscardWrites();
     }
 

@@ -30,6 +30,8 @@ internal sealed class UncertainKeys(KeyQueues queues)
 
     public bool Contains(ReadOnlyMemory<byte> key) => _keys.Count > 0 && _keys.Contains(key);
 
+    public bool ContainsAny(IEnumerable<ReadOnlyMemory<byte>> keys) => _keys.Count > 0 && _keys.Overlaps(keys);
+
     public void Add(byte[] key)
     {
         if (_keys.Add(key)) _bytes += EntryBytes + key.Length;

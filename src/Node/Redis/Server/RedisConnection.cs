@@ -92,6 +92,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private bool IsOutputFull =>
         UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _group.OutputBytesPerClient || _group.Output.IsScarce || Session.NeedsLogin);
 
+    private bool CanTakeCommand => !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull;
+
     public void Start() => _socket.Start();
 
     public RequestFailure? CheckKey(ReadOnlySpan<byte> key, AccessRight right) => Access.CheckKey(Session.Caller, key, right, Source);
@@ -182,7 +184,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     int IRedisSocketHandler.OnReceived(ReadOnlySpan<byte> input)
     {
         var rest = input;
-        while (!_isEnding && TryStartNext() && !rest.IsEmpty && !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull && TakeTurn())
+        while (!_isEnding && TryStartNext(hasMoreInput: !rest.IsEmpty) && !rest.IsEmpty && CanTakeCommand && TakeTurn())
         {
             LogInWithCertificate();
             var result = _parser.Parse(ref rest, Session.NeedsLogin, out var parsed);
@@ -192,6 +194,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             else if (result == ParseResult.Blocked) EndTurn(BlockedRetryMilliseconds);
         }
 
+        Session.Pipeline.Dispatch();
         _receivedBytes += input.Length - rest.Length;
         _group.Statistics.InputBytes += input.Length - rest.Length;
         if (rest.IsEmpty) ForgetFailureIfDrained();
@@ -254,7 +257,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     }
 
     /// <summary>Starts the waiting command, if there is one. Returns false if it must go on waiting.</summary>
-    private bool TryStartNext()
+    private bool TryStartNext(bool hasMoreInput)
     {
         if (_next is not var (command, parsed)) return true;
         var overlap = CommandExecutor.CanOverlap(Session, command, parsed.Arguments)
@@ -266,6 +269,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         _group.CountCommand(Session.Client, command);
         var isQueued = IsQueued(command);
         if (isQueued) _transactionBytes += parsed.Bytes;
+        if (hasMoreInput) Session.Pipeline.Gather();
         _replies.Start(command, isQueued ? parsed with { Bytes = 0 } : parsed, overlap);
         if (Session.Transaction.Count == 0) ReleaseTransaction();
         return !_isEnding;

@@ -53,7 +53,7 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     public ReplicaRefusal? WhyNot(ReplicaRequest request)
     {
         if (!identity.IsConfirmed) return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {identity.WaitingFor}");
-        if (request is not (ReplicaRead or ReplicaScan or ReplicaKeyScan) && MetadataFailure() is { } failure)
+        if (request is not (ReplicaRead or RegisterVectorQuery or ReplicaScan or ReplicaKeyScan) && MetadataFailure() is { } failure)
             return new ReplicaRefusal(RefusalReason.ReadOnly, failure);
         return WhyUnverified(request) ?? (HasLosses ? WhyLost(request) : null);
     }
@@ -63,7 +63,7 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     {
         var isRefused = !identity.IsVerified && request switch
         {
-            RegisterRequest or PartitionPrepare => true,
+            RegisterRequest or RegisterVectorQuery or PartitionPrepare => true,
             ReplicaRead read => Ring()?.Conflicts.IsStrong(read.Key.Span) == true,
             // A new replica settles only the strong keys that its source holds, and a stale source could be missing some.
             TransferQuery => Ring()?.Conflicts.HasStrong == true,
@@ -92,6 +92,7 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
             ReplicaRead read => IsLost(read.Key.Span),
             AssignDotRequest dotRequest => IsLost(dotRequest.Key.Span),
             RegisterRequest register => IsLost(register.Key.Span),
+            RegisterVectorQuery query => query.Keys.Any(key => IsLost(key.Span)),
             ReplicaScan { TakesPartial: false } scan => IsLost(scan.From.Span, scan.Until.Span, isStrong: false),
             _ => false,
         };

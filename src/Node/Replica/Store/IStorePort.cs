@@ -38,6 +38,11 @@ internal interface IStorePort
     /// </summary>
     bool TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber);
 
+    /// <summary>Runs a read that may wait for the disk. False if too many are running.</summary>
+    /// <param name="read">Runs on another thread, and does not throw.</param>
+    /// <param name="completed">Runs on the replica's thread.</param>
+    bool TryReadInBackground(Func<ReplicaReply> read, Action<ReplicaReply> completed);
+
     void Scan(object caller, ulong number, ReplicaScan scan);
 
     /// <summary>Responds with the result of a <see cref="KeyScan"/>.</summary>

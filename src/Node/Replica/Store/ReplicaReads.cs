@@ -83,6 +83,16 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
         return isCached;
     }
 
+    /// <summary>Finds a row without waiting for the disk. The record is valid only until the next call to the replica.</summary>
+    public RowLookup LookUp(RowId row)
+    {
+        var isStable = !IsCommitting(row) && !cache.IsSuspended;
+        if (isStable && cache.TryGet(row, out var cached)) return new RowLookup(MemoryLookup.Found, cached, isStable);
+        var lookup = engine.TryGetFromMemory(row.ToRowKey(), out var record);
+        if (lookup == MemoryLookup.Found) Cache(row, record);
+        return new RowLookup(lookup, record, isStable);
+    }
+
     private static ReplicaRecord RecordFor(ReplicaRead read, ulong hash, ReadOnlyMemory<byte> record, ulong purgeNumber) =>
         new(hash, hash == read.KnownHash ? ReadOnlyMemory<byte>.Empty : record) { PurgeNumber = purgeNumber };
 

@@ -55,7 +55,7 @@ internal sealed class RingFence
         PartitionPrepare prepare => new TokenRange(new Token(prepare.FirstToken), new Token(prepare.LastToken)),
         IngestRequest ingest => ingest.Tokens,
         ReplicaScan { From.Length: >= RowKey.TokenBytes } scan => new TokenRange(RowKey.TokenOf(scan.From.Span), LastOf(scan)),
-        ReplicaKeyScan => new TokenRange(default, new Token(ulong.MaxValue)),
+        ReplicaKeyScan or RegisterVectorQuery => new TokenRange(default, new Token(ulong.MaxValue)),
         _ => null,
     };
 

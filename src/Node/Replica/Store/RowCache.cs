@@ -100,6 +100,14 @@ internal sealed class RowCache
         return true;
     }
 
+    /// <summary>Finds a row. The record is valid only until the next change to the cache.</summary>
+    public bool TryGet(RowId row, out ReadOnlyMemory<byte> record)
+    {
+        var isCached = TryGet(row, out var bytes, out _);
+        record = _memory.Span.Overlaps(bytes, out var offset) ? _memory.Slice(offset, bytes.Length) : default;
+        return isCached;
+    }
+
     /// <summary>Adds or replaces a row. If the record is too large to cache, the row is removed instead.</summary>
     public void Put(RowId row, ReadOnlySpan<byte> record, RowDigest digest)
     {

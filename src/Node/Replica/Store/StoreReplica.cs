@@ -18,6 +18,7 @@ namespace AkkaKv.Node;
 /// AssignDotRequest                     -> DotAssigned when applied, then ReplicaStored when durable
 /// ReplicaStore                         -> ReplicaStored when durable
 /// RegisterRequest                      -> RegisterVote; a grant waits until it is durable
+/// RegisterVectorQuery                  -> RegisterVector, immediately from memory or after disk reads
 /// PartitionPrepare                     -> RegisterVote when the floor is durable
 /// StoreChosenRegister                  -> RegisterVote when durable
 /// StoreHintsRequest, StoreRegisterHint -> ReplicaStored when durable
@@ -55,6 +56,7 @@ internal sealed class StoreReplica
     private readonly PendingWrites _pending = new();
     private readonly RoundWriter _writer;
     private readonly ReplicaReads _reads;
+    private readonly VectorReads _vectors;
     private readonly RowCache _cache;
     private readonly RingFence _fence = new();
     private readonly RangeWriteTracker _watch = new();
@@ -86,9 +88,10 @@ internal sealed class StoreReplica
     /// <param name="keepsLeaves">True if each batch also carries its changes to the store's Merkle tree.</param>
     /// <param name="keepsKeys">True if each batch also carries its changes to the store's key index.</param>
     /// <param name="cache">An empty row cache; null for none.</param>
+    /// <param name="stores">All stores of the node, in the order of <see cref="StoreIndex"/>; null if it has only this one.</param>
     public StoreReplica(
         IStorePort port, IStorageEngine engine, RecordMerge merge, TimeProvider time, bool keepsLeaves = false, bool keepsKeys = false,
-        RowCache? cache = null)
+        RowCache? cache = null, IReadOnlyList<IStorageEngine>? stores = null)
     {
         _cache = cache ?? new RowCache(Memory<byte>.Empty);
         _port = port;
@@ -98,6 +101,7 @@ internal sealed class StoreReplica
         _next = new CommitRound(keepsLeaves, keepsKeys);
         _current = new CommitRound(keepsLeaves, keepsKeys);
         _reads = new ReplicaReads(port, engine, _cache, merge.Purges);
+        _vectors = new VectorReads(port, stores ?? [engine], engine, _reads, merge.Purges);
         _writer = new RoundWriter(engine, _cache, merge, _pending, port, time, _fence, _watch, WriteMetadataFor);
     }
 
@@ -295,7 +299,7 @@ internal sealed class StoreReplica
         }
 
         // Writes are checked against the ring when they are applied.
-        if (work.Request is ReplicaRead or ReplicaScan or ReplicaKeyScan or PartitionPrepare
+        if (work.Request is ReplicaRead or RegisterVectorQuery or ReplicaScan or ReplicaKeyScan or PartitionPrepare
             && _fence.Refusal(work.Request, work.RingEpoch) is { } refusal)
         {
             _port.Respond(caller, new WorkResponse(work.Number, refusal));
@@ -310,6 +314,10 @@ internal sealed class StoreReplica
                     ReadAfterAdopting(caller, work, row.Token, read.PurgeNumber);
                 else
                     _reads.Add(caller, work.Number, read, row);
+                break;
+            case RegisterVectorQuery query:
+                if (_vectors.TryReadFromMemory(query) is { } vector) RespondToVector(caller, work, _lossVersion, vector);
+                else ReadVectorFromDisk(caller, work, query);
                 break;
             case ReplicaScan scan:
                 _port.Scan(caller, work.Number, scan);
@@ -380,6 +388,21 @@ internal sealed class StoreReplica
             if (failure is null) Handle(caller, work);
             else Reject(caller, work.Number, RefusalReason.Unreadable, failure.Message);
         });
+    }
+
+    private void ReadVectorFromDisk(object caller, ReplicaWork work, RegisterVectorQuery query)
+    {
+        var lossVersion = _lossVersion;
+        _vectors.ReadFromDisk(query, vector => RespondToVector(caller, work, lossVersion, vector));
+    }
+
+    /// <summary>Checks again after the rows were read, because a snapshot relies on the replica's state at that instant.</summary>
+    private void RespondToVector(object caller, in ReplicaWork work, int lossVersion, ReplicaReply vector)
+    {
+        if (Gate is { } gate && gate.LossVersion != lossVersion)
+            Reject(caller, work.Number, RefusalReason.Rebuilding, "it lost rows during the read");
+        else
+            _port.Respond(caller, new WorkResponse(work.Number, _fence.Refusal(work.Request, work.RingEpoch) ?? vector));
     }
 
     private void PromisePartition(object caller, ReplicaWork work, PartitionPrepare prepare)

@@ -152,6 +152,14 @@ internal sealed class RegisterBroadcaster
         }
     }
 
+    /// <summary>True if a replica is a good choice for a read: it is reachable, up to date, and has not been slow recently.</summary>
+    public bool IsResponsive(ReplicaId owner, long now) =>
+        _environment.IsReachable(owner) && !_environment.IsBehind(owner)
+        && !(_avoidedUntil.TryGetValue(owner, out var until) && now < until);
+
+    /// <summary>Makes reads prefer other replicas for a while.</summary>
+    public void Avoid(ReplicaId owner) => _avoidedUntil[owner] = Now + AvoidMilliseconds;
+
     private RegisterBroadcast Begin(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
     {
         var broadcast = Rent();
@@ -178,10 +186,6 @@ internal sealed class RegisterBroadcaster
 
         return count == chosen.Length;
     }
-
-    private bool IsResponsive(ReplicaId owner, long now) =>
-        _environment.IsReachable(owner) && !_environment.IsBehind(owner)
-        && !(_avoidedUntil.TryGetValue(owner, out var until) && now < until);
 
     private bool TryWaitForOthers(RegisterBroadcast broadcast)
     {
@@ -223,7 +227,7 @@ internal sealed class RegisterBroadcaster
         for (var i = 0; i < broadcast.FirstAttempts; i++)
         {
             var owner = broadcast.Attempts[i].Owner;
-            if (!broadcast.Tally.IsGrantedBy(owner)) _avoidedUntil[owner] = Now + AvoidMilliseconds;
+            if (!broadcast.Tally.IsGrantedBy(owner)) Avoid(owner);
         }
     }
 

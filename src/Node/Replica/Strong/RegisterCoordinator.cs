@@ -262,13 +262,22 @@ internal sealed class RegisterCoordinator
     internal void OnRead(RegisterCall call, RegisterTally tally)
     {
         var (newest, now) = (tally.Newest, Environment.Clocks.PhysicalMilliseconds);
-        var floor = (ulong)Ring.Document.RevisionFloor;
-        if (newest.IsDeleted && newest.Revision < floor) newest = newest with { Revision = floor };
         if (newest.ExpiresAtUnixMilliseconds is not null && ClockFault is { } off) call.Respond(off);
         else if (newest.Intent is { } intent && !call.WaitsFor(intent)) call.Respond(KeyRead.Conflict);
-        else if (newest.Intent is not null || newest.Revision < floor) Propose(call);
-        else if (tally.IsAgreed && ReferenceEquals(newest.At(now), newest)) call.Respond(call.Apply(newest, now).Answer);
+        else if (ShownWithoutRound(newest, now) is { } shown && tally.IsAgreed) call.Respond(call.Apply(shown, now).Answer);
         else Propose(call);
+    }
+
+    /// <summary>A chosen register as a read returns it; null if the read must wait for an intent, run a round, or fail.</summary>
+    /// <param name="chosen">The register that a majority has accepted.</param>
+    /// <param name="now">Unix time in milliseconds.</param>
+    internal Register? ShownWithoutRound(Register chosen, long now)
+    {
+        if (chosen.Intent is not null) return null;
+        if (chosen.ExpiresAtUnixMilliseconds is { } end && (end <= now || !Environment.Clocks.CanCheckExpiry)) return null;
+        var floor = (ulong)Ring.Document.RevisionFloor;
+        if (chosen.Revision >= floor) return chosen;
+        return chosen.IsDeleted ? chosen with { Revision = floor } : null;
     }
 
     private void Broadcast(ReplicaRequest request, long deadline, Action<RegisterTally> then, Action<RegisterTally> otherwise) =>

@@ -20,7 +20,8 @@ internal static class RegisterIntents
         _ => throw new NotSupportedException($"Strong keys do not support {step.GetType().Name}."),
     };
 
-    private static KeyRead Read(Register held, long now, bool omitsValue) => new(held.Revision)
+    /// <summary>The response to a read of a register that has no intent.</summary>
+    public static KeyRead Read(Register held, long now, bool omitsValue) => new(held.Revision)
     {
         Value = omitsValue ? null : ValueOf(held, now),
         IsUnwritten = held.IsUnwritten,
@@ -29,7 +30,8 @@ internal static class RegisterIntents
         ImageSnapshot = held.Image?.Snapshot ?? 0,
     };
 
-    private static StoredValue? ValueOf(Register held, long now)
+    /// <summary>The register's value; the latest one if it still has several from before the key became strong.</summary>
+    public static StoredValue? ValueOf(Register held, long now)
     {
         if (held.IsDeleted) return null;
         if (held.Before is not { } before) return new StoredValue(held.Value, held.ContentType, held.ExpiresAtUnixMilliseconds);

@@ -47,7 +47,7 @@ internal static class MessageRules
             or MessageKind.ReplicaRecord or MessageKind.ReplicaStored or MessageKind.ReplicaRows or MessageKind.ReplicaKeys
             or MessageKind.ReplicaRefusal or MessageKind.HintSettled or MessageKind.HintReport or MessageKind.RegisterPrepare
             or MessageKind.RegisterQuery or MessageKind.RegisterAccept or MessageKind.RegisterVote or MessageKind.PartitionPrepare
-            or MessageKind.SignOfLife => MessageRule.NodesOnly,
+            or MessageKind.RegisterVectorQuery or MessageKind.RegisterVector or MessageKind.SignOfLife => MessageRule.NodesOnly,
 
         // The change feed
         MessageKind.ChangeSubscribe or MessageKind.ChangeSubscribed or MessageKind.ChangePoll or MessageKind.ChangeBatch

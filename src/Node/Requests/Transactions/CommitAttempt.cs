@@ -13,6 +13,7 @@ namespace AkkaKv.Node;
 /// </code>
 /// <para>The batch is serialized between Stage and Validate. An optimistic attempt never waits while it has intents. A locking attempt
 /// reads each key by staging a lock, so it needs no validation, and waits as <see cref="Intent.WaitsFor"/> allows.</para>
+/// <para>Other reads and the validation take all keys at once (<see cref="ReadKeys"/>), and then each unsettled key on its own.</para>
 /// </remarks>
 internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<SubmittedTransaction> batch, bool isLocking)
 {
@@ -27,6 +28,9 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private readonly long _deadline = batch.Min(member => member.Deadline);
     private readonly ulong _startedAt = isLocking ? batch.Min(member => member.StartedAt) : 0;
     private DecisionKey? _decision;
+
+    /// <summary>The number of loaded keys that were read at one instant.</summary>
+    private int _snapshotKeys;
     private long _readBytes;
     private long _pageBytes;
     private long _writeBytes;
@@ -82,15 +86,17 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     {
         if (isLocking) await RentDecisionAsync().ConfigureAwait(false);
         if (isLocking && !FirstLock.IsEmpty) await LoadAsync(FirstLock).ConfigureAwait(false);
-        await StepSender.ForEachAsync(reads, LoadAsync).ConfigureAwait(false);
+        var isReadOnly = batch.All(static member => member.Transaction.Writes.Count == 0);
+        await LoadAllAsync(reads, isSnapshot: isReadOnly).ConfigureAwait(false);
         while (Failure is null && Run?.HasGuessedRight != true) await RunBodiesAsync().ConfigureAwait(false);
         if (Failure is not null) return false;
 
         var (run, snapshot) = (Run!, services.Snapshot.LastSeen);
         if (run.Writes.Count == 0)
         {
-            // One read is consistent by itself.
-            if (run.Reads.Count > 1 || run.HasMismatchedPage) await ValidateReadsAsync(run).ConfigureAwait(false);
+            // One read is consistent by itself, and so is one snapshot.
+            var isConsistent = run.Reads.Count <= 1 || _loaded.Count == _snapshotKeys;
+            if (!isConsistent || run.HasMismatchedPage) await ValidateReadsAsync(run).ConfigureAwait(false);
             return Failure is null;
         }
 
@@ -125,7 +131,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         }
 
         var pages = StepSender.ForEachAsync([.. Run.RequestedPages], LoadPageAsync);
-        await StepSender.ForEachAsync([.. Run.Guessed.Keys], LoadAsync).ConfigureAwait(false);
+        await LoadAllAsync([.. Run.Guessed.Keys], isSnapshot: false).ConfigureAwait(false);
         foreach (var key in Run.Guessed.Keys) services.Recent.Update(key, _loaded.GetValueOrDefault(key)?.Value);
         await pages.ConfigureAwait(false);
     }
@@ -138,13 +144,41 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         if (_pageBytes > Transaction.MaximumLoadedPageBytes) Fail(new RequestTooLarge(_pageBytes, Transaction.MaximumLoadedPageBytes));
     }
 
+    private async ValueTask LoadAllAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, bool isSnapshot)
+    {
+        if (!isLocking && await TryReadTogetherAsync(keys, isSnapshot).ConfigureAwait(false) is { } together)
+        {
+            Invariant.Assert(!isSnapshot || _loaded.Count == 0);
+            for (var index = 0; index < keys.Count && Failure is null; index++)
+            {
+                if (together.Registers[index] is { } register)
+                    Keep(keys[index], RegisterIntents.Read(register, together.Now, omitsValue: false));
+            }
+
+            if (isSnapshot) _snapshotKeys = _loaded.Count;
+            keys = Unsettled(keys, together);
+        }
+
+        await StepSender.ForEachAsync(keys, LoadAsync).ConfigureAwait(false);
+    }
+
+    private static List<ReadOnlyMemory<byte>> Unsettled(IReadOnlyList<ReadOnlyMemory<byte>> keys, KeysRead together) =>
+        [.. keys.Where((_, index) => together.Registers[index] is null)];
+
+    private ValueTask<KeysRead?> TryReadTogetherAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, bool isSnapshot) =>
+        Failure is null ? services.Steps.TryReadTogetherAsync(keys, isSnapshot, _deadline) : default;
+
     private async ValueTask LoadAsync(ReadOnlyMemory<byte> key)
     {
         if (Failure is not null || _loaded.ContainsKey(key)) return;
         ClientRequest step = isLocking
             ? new StageIntent(key, new Intent(_decision!.Attempt) { StartedAt = _startedAt }) { IsFirstLock = key.Equals(FirstLock) }
             : new ReadKey(key);
-        if (await SendAsync(step).ConfigureAwait(false) is not { } read || Failure is not null) return;
+        if (await SendAsync(step).ConfigureAwait(false) is { } read && Failure is null) Keep(key, read);
+    }
+
+    private void Keep(ReadOnlyMemory<byte> key, KeyRead read)
+    {
         _loaded[key] = read;
         Hold(ref _readBytes, key.Length + (read.Value?.Bytes.Length ?? 0));
         if (_readBytes > Transaction.MaximumReadBytes) Fail(new RequestTooLarge(_readBytes, Transaction.MaximumReadBytes));
@@ -159,12 +193,31 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         await SendAsync(stage).ConfigureAwait(false);
     }
 
-    private ValueTask ValidateReadsAsync(BatchRun run) =>
-        StepSender.ForEachAsync([.. run.Reads.Where(key => !_staged.Contains(key))], async key =>
+    private async ValueTask ValidateReadsAsync(BatchRun run)
+    {
+        List<ReadOnlyMemory<byte>> keys = [.. run.Reads.Where(key => !_staged.Contains(key))];
+        if (await TryReadTogetherAsync(keys, isSnapshot: false).ConfigureAwait(false) is { } together)
         {
-            var read = await SendAsync(new ReadKey(key) { IsValidation = true }).ConfigureAwait(false);
-            if (read is not null && read.Tag != _loaded[key].Tag) Fail(Contended, key);
-        });
+            for (var index = 0; index < keys.Count; index++)
+            {
+                if (together.Registers[index] is { } register) Compare(keys[index], register.Tag);
+            }
+
+            keys = Unsettled(keys, together);
+        }
+
+        await StepSender.ForEachAsync(keys, ValidateAsync).ConfigureAwait(false);
+    }
+
+    private async ValueTask ValidateAsync(ReadOnlyMemory<byte> key)
+    {
+        if (await SendAsync(new ReadKey(key) { IsValidation = true }).ConfigureAwait(false) is { } read) Compare(key, read.Tag);
+    }
+
+    private void Compare(ReadOnlyMemory<byte> key, ulong currentTag)
+    {
+        if (currentTag != _loaded[key].Tag) Fail(Contended, key);
+    }
 
     /// <summary>A locking attempt decides even if it writes nothing, because only that proves that it has kept its locks.</summary>
     private async ValueTask DecideAsync(BatchRun run)

@@ -43,7 +43,7 @@ internal sealed class StepSender(TransactionEnvironment environment)
         var id = request is WriteRequest ? _writer.Next() : default;
         for (var failures = 0; ; failures++)
         {
-            var timeout = TimeSpan.FromMilliseconds(Math.Clamp(deadline - environment.Now, 1, cluster.RequestTimeout.TotalMilliseconds));
+            var timeout = TimeoutUntil(deadline);
             var attempt = request is WriteRequest write
                 ? write with { WriteId = id, Timeout = timeout, IsFromNode = true }
                 : request with { Timeout = timeout, IsFromNode = true };
@@ -72,6 +72,15 @@ internal sealed class StepSender(TransactionEnvironment environment)
         return null;
     }
 
+    /// <summary>Sends one <see cref="ReadKeys"/>. Returns null if that fails, or if it would be no faster than separate reads.</summary>
+    public async ValueTask<KeysRead?> TryReadTogetherAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, bool isSnapshot, long deadline)
+    {
+        var cluster = environment.Cluster;
+        if (keys.Count is < 2 or > ReadKeys.MaximumKeys || !ReadKeys.IsSupported(cluster.Ring, cluster.AllNodesSupport)) return null;
+        var read = new ReadKeys(keys) { IsSnapshot = isSnapshot, IsStep = true, Timeout = TimeoutUntil(deadline) };
+        return await cluster.SendAsync(read).ConfigureAwait(false) as KeysRead;
+    }
+
     /// <summary>Returns true once none of the keys has the attempt's intent.</summary>
     public async ValueTask<bool> ResolveAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, AttemptId attempt, bool isCommitted, long deadline)
     {
@@ -84,6 +93,9 @@ internal sealed class StepSender(TransactionEnvironment environment)
         }).ConfigureAwait(false);
         return isResolved;
     }
+
+    private TimeSpan TimeoutUntil(long deadline) =>
+        TimeSpan.FromMilliseconds(Math.Clamp(deadline - environment.Now, 1, environment.Cluster.RequestTimeout.TotalMilliseconds));
 
     private static bool MayWait(ClientRequest request) => request is StageIntent { Intent.StartedAt: not 0 }
         || (request is ReadKey { IsValidation: false } && !request.Key.Span.SequenceEqual(TransactionKeys.Snapshot.Span));

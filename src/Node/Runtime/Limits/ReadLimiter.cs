@@ -95,6 +95,9 @@ internal sealed class ReadLimiter
             case KeyRead read:
                 bytes = read.Value?.Bytes.Length ?? 0;
                 break;
+            case KeysRead keys:
+                foreach (var register in keys.Registers) bytes += register?.Value.Length ?? 0;
+                break;
             case Transacted done:
                 foreach (var result in done.Results) bytes += result.Value.Length;
                 break;

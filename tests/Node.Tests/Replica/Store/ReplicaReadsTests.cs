@@ -165,6 +165,8 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
 
     bool IStorePort.TryRead(object caller, ulong number, ReplicaRead read, byte[] rowKey, ulong purgeNumber) => false;
 
+    bool IStorePort.TryReadInBackground(Func<ReplicaReply> read, Action<ReplicaReply> completed) => false;
+
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) => throw new NotSupportedException();
 
     void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan) => throw new NotSupportedException();

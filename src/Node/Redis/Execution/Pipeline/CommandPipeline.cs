@@ -5,8 +5,9 @@ namespace AkkaKv.Node;
 /// <summary>Makes a connection's calls take effect in the order in which they were sent. Used only on its event loop.</summary>
 /// <remarks>
 /// A call starts at once if none is running, or if all running calls are in the queue of its only key. Otherwise it waits. When the running
-/// calls have finished, those that wait commit together as one transaction. The connection bounds their number. A call that
-/// writes a contended key always waits, and its batch goes to the <see cref="CommandForwarder"/>.
+/// calls have finished, those that wait commit together as one transaction, or as a <see cref="ReadBatch"/> if they only read. The
+/// connection bounds their number. A call that writes a contended key always waits, and its batch goes to the
+/// <see cref="CommandForwarder"/>.
 /// </remarks>
 internal sealed class CommandPipeline(RedisSession session)
 {
@@ -14,6 +15,9 @@ internal sealed class CommandPipeline(RedisSession session)
     private const int SmallestBatch = 3;
 
     private const int LargestBatch = 256;
+
+    /// <summary>After a <see cref="ReadBatch"/> has answered nothing, this many batches do not try one.</summary>
+    private const int BatchesAfterFailedRead = 4;
 
     private readonly Queue<WaitingCall> _waiting = new();
     private int _running;
@@ -24,6 +28,12 @@ internal sealed class CommandPipeline(RedisSession session)
     /// <summary>True while calls on different keys may be running.</summary>
     private bool _isUnordered;
     private bool _isAdvancing;
+
+    /// <summary>True while the connection has further input to parse, for which reads wait.</summary>
+    private bool _isGathering;
+
+    /// <summary>The number of batches that must start before the next <see cref="ReadBatch"/>.</summary>
+    private int _batchesUntilRead;
 
     /// <summary>Shrinks after a batch that did not fit, and grows again with each call that finishes.</summary>
     private int _batchLimit = LargestBatch;
@@ -46,11 +56,22 @@ internal sealed class CommandPipeline(RedisSession session)
         }
 
         var isRemote = Services.Forwarder?.RouteOf(call) is not null;
-        if (_waiting.Count == 0 && !isRemote && TryAdmit(call)) return RunAloneAsync(call);
+        var prefersBatch = isRemote || (call.IsPlainRead && (_isGathering || call.OnlyKey is null));
+        if (_waiting.Count == 0 && !prefersBatch && TryAdmit(call)) return RunAloneAsync(call);
         var waiting = new WaitingCall(call) { IsRemote = isRemote };
         _waiting.Enqueue(waiting);
-        if (_running == 0) Advance();
+        if (!_isGathering) Advance();
         return new(waiting.Task);
+    }
+
+    /// <summary>Lets reads wait for the calls that follow them in the same input. <see cref="Dispatch"/> must follow.</summary>
+    public void Gather() => _isGathering = true;
+
+    /// <summary>Starts the calls that have waited for further input.</summary>
+    public void Dispatch()
+    {
+        _isGathering = false;
+        Advance();
     }
 
     private static bool HaveSameKey(DataCall call, DataCall? other) =>
@@ -95,15 +116,45 @@ internal sealed class CommandPipeline(RedisSession session)
     private void Advance()
     {
         if (_isAdvancing) return;
-        for (_isAdvancing = true; _waiting.TryPeek(out var next);)
+        _isAdvancing = true;
+        while (_waiting.TryPeek(out var next))
         {
-            if (_running == 0 && ((ICallBatch?)CollectRemoteBatch() ?? CollectBatch()) is { } batch) _ = RunBatchAsync(batch);
+            if (_running == 0 && CollectBatch() is { } batch) _ = RunBatchAsync(batch);
             else if (_running > 0 && next.IsRemote) break;
             else if (TryAdmit(next.Call)) _ = _waiting.Dequeue().CompleteAsync(RunAloneAsync(next.Call));
             else break;
         }
 
         _isAdvancing = false;
+    }
+
+    /// <summary>Returns the batch at the front of the queue; null if the first call should run alone.</summary>
+    private ICallBatch? CollectBatch()
+    {
+        if (CollectRemoteBatch() is { } remote) return remote;
+        if (CollectReads() is { } reads) return reads;
+        return CollectTransaction();
+    }
+
+    /// <summary>Returns the reads at the front of the queue, if they have several keys and are most of the waiting calls.</summary>
+    private ReadBatch? CollectReads()
+    {
+        if (!_waiting.Peek().Call.IsPlainRead || !Services.HasVectorReads) return null;
+        if (_batchesUntilRead > 0)
+        {
+            _batchesUntilRead--;
+            return null;
+        }
+
+        var batch = new ReadBatch(session, Math.Min(_waiting.Count, LargestBatch));
+        foreach (var waiting in _waiting)
+        {
+            if (batch.KeyCount >= LargestBatch || !batch.TryAdd(waiting.Call)) break;
+        }
+
+        // A transaction for the other calls would include a few reads without another round trip.
+        var isWorthARound = batch.KeyCount >= LargestBatch || 2 * batch.Count >= _waiting.Count;
+        return batch.KeyCount > 1 && isWorthARound ? batch : null;
     }
 
     /// <summary>Returns the longest batch at the front of the queue that another node should run, if any.</summary>
@@ -120,8 +171,8 @@ internal sealed class CommandPipeline(RedisSession session)
         return batch.Route is null ? null : batch;
     }
 
-    /// <summary>Returns the longest batch at the front of the queue; null if the first call should run alone.</summary>
-    private MultiKeyTransaction? CollectBatch()
+    /// <summary>Returns the longest transaction at the front of the queue, if it saves commits.</summary>
+    private MultiKeyTransaction? CollectTransaction()
     {
         var smallest = _waiting.Peek().Call.ExpectsSeveralKeys ? 2 : SmallestBatch;
         if (_waiting.Count < smallest || !Services.HasTransactions || MayReorder(_waiting.Peek().Call)) return null;
@@ -146,11 +197,7 @@ internal sealed class CommandPipeline(RedisSession session)
         try
         {
             var answered = await batch.CommitAsync().ConfigureAwait(false) ? batch.AnsweredCount : 0;
-            if (answered == 0) _waiting.Peek().WasDeclined = true;
-            _batchLimit = batch is ForwardedBatch ? _batchLimit
-                : answered == 0 ? batch.Count / 4
-                : answered < batch.Count ? answered
-                : Math.Min(_batchLimit + answered, LargestBatch);
+            AdaptTo(batch, answered);
             while (replied < answered)
             {
                 var reply = await batch.ReplyAsync(replied).ConfigureAwait(false);
@@ -166,6 +213,26 @@ internal sealed class CommandPipeline(RedisSession session)
         }
 
         OnFinished(hasFailed: false);
+    }
+
+    /// <summary>Chooses the kind and the size of the next batches from what a batch has achieved.</summary>
+    private void AdaptTo(ICallBatch batch, int answered)
+    {
+        if (batch is ReadBatch)
+        {
+            if (answered == 0) _batchesUntilRead = BatchesAfterFailedRead;
+            return;
+        }
+
+        if (answered == 0) _waiting.Peek().WasDeclined = true;
+        if (batch is MultiKeyTransaction) _batchLimit = NextBatchLimit(batch.Count, answered);
+    }
+
+    private int NextBatchLimit(int count, int answered)
+    {
+        if (answered == 0) return count / 4;
+        if (answered < count) return answered;
+        return Math.Min(_batchLimit + answered, LargestBatch);
     }
 
     private sealed class WaitingCall(DataCall call) : TaskCompletionSource<RespValue>

@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>A command, script or <c>EXEC</c> that uses keys. It can run alone, or as a part of a batch.</summary>
@@ -17,6 +19,9 @@ internal abstract class DataCall
     /// <summary>True if the call will probably be a transaction even if it runs alone.</summary>
     public virtual bool ExpectsSeveralKeys => false;
 
+    /// <summary>True if the call only reads the keys that it names, so that it can join a <see cref="ReadBatch"/>.</summary>
+    public virtual bool IsPlainRead => false;
+
     /// <summary>The stored keys that the call names. A script may use others.</summary>
     public abstract IEnumerable<KeyUse> Keys { get; }
 
@@ -27,11 +32,23 @@ internal abstract class DataCall
 
     /// <summary>Runs the call alone.</summary>
     public abstract ValueTask<RespValue> RunAsync();
+
+    /// <summary>Runs a plain read on keys that have been loaded.</summary>
+    public virtual RespValue Read(IKeyScope keys) => throw new InvalidOperationException("The call is not a plain read.");
+
+    /// <summary>Commands do not wait for anything once their keys are loaded.</summary>
+    public static RespValue ResultOf(ValueTask<RespValue> command)
+    {
+        Invariant.Assert(command.IsCompleted);
+        return command.Result;
+    }
 }
 
 internal sealed class KeyCall(RedisSession session, KeyCommand command, CommandArguments arguments) : DataCall
 {
     public override ReadOnlyMemory<byte>? OnlyKey => arguments[command.Keys.First];
+
+    public override bool IsPlainRead => !command.MayWrite;
 
     public override IEnumerable<KeyUse> Keys => CommandKeys.Of(session, command, arguments);
 
@@ -41,6 +58,9 @@ internal sealed class KeyCall(RedisSession session, KeyCommand command, CommandA
 
     public override ValueTask<RespValue> RunAsync() => new ClusterScope(session).RunAsync(
         session.Database, arguments[command.Keys.First], KeyAccessRules.Of(command, arguments), command.Apply, arguments);
+
+    public override RespValue Read(IKeyScope keys) =>
+        ResultOf(keys.RunAsync(keys.Database, arguments[command.Keys.First], KeyAccess.Read, command.Apply, arguments));
 }
 
 /// <summary>Runs as a transaction if its keys allow that, and otherwise key by key.</summary>
@@ -57,6 +77,8 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
 
     private bool IsAtomic => OnlyKey is null && session.Services.HasTransactions;
 
+    public override bool IsPlainRead => command is { Traits: CommandTraits.Concurrent, IsAtomic: false, Subcommands: null };
+
     public override bool NeedsClient => command.MayWrite && command.Blocking?.TimeoutOf(arguments) is not null;
 
     public override TransactionPlan ToPlan() => new(session, session.Database, command.MayWrite, RunBodyAsync);
@@ -68,6 +90,8 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
         var transaction = new MultiKeyTransaction(session.Services);
         return transaction.TryAdd(this) ? transaction.RunAsync(fallback: RunKeyByKeyAsync) : RunKeyByKeyAsync();
     }
+
+    public override RespValue Read(IKeyScope keys) => ResultOf(command.Run(keys, arguments));
 
     /// <summary>The client is checked after the keys were read, so it never takes an element that arrived after it had left.</summary>
     private async ValueTask<RespValue> RunBodyAsync(KeyTransaction run)

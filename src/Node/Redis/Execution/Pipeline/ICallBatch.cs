@@ -9,7 +9,7 @@ internal interface ICallBatch
     /// <summary>The number of calls, from the first, that have a reply. The others have not run.</summary>
     int AnsweredCount { get; }
 
-    /// <summary>Returns false if the calls exceed a limit or use an ordinary key. They have then changed nothing.</summary>
+    /// <summary>Returns false if the calls must run in another way, for example beyond a limit. They have then changed nothing.</summary>
     ValueTask<bool> CommitAsync();
 
     /// <summary>Runs a call's deferred commands, and returns its reply. Call it once for each answered call, in order.</summary>

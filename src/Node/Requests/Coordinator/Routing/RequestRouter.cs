@@ -149,7 +149,7 @@ internal sealed class RequestRouter<TClient>
     }
 
     /// <summary>Accepts a client request.</summary>
-    /// <param name="request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
+    /// <param name="request">A <see cref="ClientRequest"/>, <see cref="ReadKeys"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
     /// <param name="client">Identifies the client to respond to.</param>
     /// <param name="remaining">The client's remaining timeout; null for the node's default.</param>
     public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining)
@@ -337,8 +337,8 @@ internal sealed class RequestRouter<TClient>
     private ReplicaId? SelectCoordinator(RoutedRequest<TClient> routed)
     {
         // A listing reads from all nodes, so forwarding it would gain nothing. This node coordinates it even if its own stores are down.
-        // A local reservation and a condition on a tag cannot be sent to another node.
-        if (routed.Request is ListKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
+        // A vectored read, a local reservation and a condition on a tag cannot be sent to another node.
+        if (routed.Request is ListKeys or ReadKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
             return routed.Tried is { Count: > 0 } ? null : _environment.Self;
         _routing = routed;
         var selected = Routing.SelectCoordinator(

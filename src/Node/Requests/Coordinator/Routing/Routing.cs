@@ -55,13 +55,14 @@ internal static class Routing
     }
 
     /// <summary>
-    /// The token that determines a request's owners; null for a scan with an invalid cursor. For a listing in key order, it only selects
-    /// the event loop.
+    /// The token that determines a request's owners; null for a scan with an invalid cursor. For a listing in key order and for
+    /// several keys, it only selects the event loop.
     /// </summary>
     public static Token? TokenOf(IProtocolMessage request) => request switch
     {
         ClientRequest client => Token.Of(client.Key.Span),
         ListKeys list => Token.Of(list.Prefix.Span),
+        ReadKeys keys => Token.Of(keys.Keys[0].Span),
         AgreedRead read => Token.Of(read.Key.Span),
         ListCandidates list => Token.Of(list.Prefix.Span),
         Scan scan => ScanOperation.TokenOf(scan.Cursor),

@@ -1,0 +1,103 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+public sealed class ReadBatchTests : RedisScenario
+{
+    private readonly List<string> _steps = [];
+
+    public ReadBatchTests()
+        : base(hasTransactions: true)
+    {
+        Client.Run("SET a 1; SET b 2; HSET h f 3");
+        Sleep(50);
+        Server.Requests.Clear();
+        Cluster.Simulation.InterceptStep = async (_, request, send) =>
+        {
+            _steps.Add(request is ReadKeys read ? $"ReadKeys({read.Keys.Count})" : request.GetType().Name);
+            var reply = await send(request);
+            return reply is KeysRead keys ? ChangeVector(keys) : reply;
+        };
+    }
+
+    private Func<KeysRead, ClientReply> ChangeVector { get; set; } = keys => keys;
+
+    private string Steps => string.Join(' ', _steps);
+
+    [Theory]
+    [InlineData("GET a; GET missing; HGET h f; STRLEN b", "Bulk 1; Null; Bulk 3; Integer 1", "ReadKeys(4)")]
+    [InlineData("MGET b h missing b a", "Array [Bulk 2, Null, Null, Bulk 2, Bulk 1]", "ReadKeys(5)")]
+    [InlineData("EXISTS a missing a; GET b", "Integer 2; Bulk 2", "ReadKeys(4)")]
+    [InlineData("MULTI; GET a; GET b; EXEC", "Status OK; Status QUEUED; Status QUEUED; Array [Bulk 1, Bulk 2]", "ReadKeys(2)")]
+    public void Reads_should_take_one_vectored_read_and_no_validation(string commands, string replies, string steps)
+    {
+        Assert.Equal(replies, Client.RunTogether(commands));
+        Assert.Equal((steps, ""), (Steps, Server.Sent));
+    }
+
+    [Fact]
+    public void Single_read_should_go_to_its_queue()
+    {
+        Assert.Equal("Bulk 1", Client.RunTogether("GET a"));
+        Assert.Equal(("", "Get"), (Steps, Server.Sent));
+    }
+
+    [Fact]
+    public void Reads_from_the_first_unsettled_key_on_should_be_repeated()
+    {
+        ChangeVector = keys =>
+        {
+            if (keys.Registers.Length == 4) keys.Registers[1] = null;
+            return keys;
+        };
+
+        Assert.Equal("Bulk 1; Bulk 2; Bulk 1; Bulk 2", Client.RunTogether("GET a; GET b; GET a; GET b"));
+        Assert.Equal("ReadKeys(4) ReadKeys(3)", Steps);
+    }
+
+    [Fact]
+    public void Reads_should_succeed_if_every_vector_fails()
+    {
+        ChangeVector = _ => new Overloaded(TimeSpan.Zero);
+
+        Assert.Equal("Bulk 1; Bulk 2; Bulk 3; Array [Bulk 1, Bulk 2]", Client.RunTogether("GET a; GET b; HGET h f; MGET a b"));
+    }
+
+    [Fact]
+    public void Reads_of_a_collection_with_pages_should_run_as_a_transaction()
+    {
+        Client.Run($"RPUSH list {string.Join(' ', Enumerable.Range(0, 200))}");
+
+        Assert.Equal("Bulk 1; Bulk 150; Bulk 2; Integer 200", Client.RunTogether("GET a; LINDEX list 150; GET b; LLEN list"));
+    }
+
+    [Fact]
+    public void Denied_read_should_fail_alone()
+    {
+        Client.Rights = key => key == "redis/0/b" ? AccessRight.None : AccessRight.Read;
+
+        Assert.Equal("Bulk 1; Error NOPERM denied; Error NOPERM denied; Bulk 1", Client.RunTogether("GET a; GET b; MGET a b; GET a"));
+    }
+
+    [Fact]
+    public void Reads_should_not_overtake_the_writes_between_them()
+    {
+        Assert.Equal("Bulk 1; Bulk 2; Status OK; Bulk 9; Bulk 2", Client.RunTogether("GET a; GET b; SET a 9; GET a; GET b"));
+    }
+
+    [Theory]
+    [InlineData("GET b; GET a")]
+    [InlineData("MGET b a")]
+    public void Uncertain_write_should_be_settled_before_its_key_is_read(string commands)
+    {
+        Server.Refuse = request => request is Put ? new RequestTimeout(0, 0) : null;
+        Assert.StartsWith("Error UNCERTAIN", Client.Run("SET a 9"), StringComparison.Ordinal);
+        var delayed = Server.Requests.OfType<Put>().First();
+        Server.Refuse = _ => null;
+
+        Assert.Contains("Bulk 1", Client.RunTogether(commands), StringComparison.Ordinal);
+
+        Client.Wait(Server.SendAsync(delayed).AsTask());
+        Assert.Equal("Bulk 1", Other.Run("GET a"));
+    }
+}
