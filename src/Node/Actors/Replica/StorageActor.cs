@@ -83,7 +83,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
         _tellCommitted = failure => _self.Tell(new Committed(this, failure), _self);
         _cacheMemory = new NativeBuffer(cacheBytes);
         _published = published;
-        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, !_keyIndexes.IsEmpty, new RowCache(_cacheMemory.Memory), stores)
+        var cache = new RowCache(_cacheMemory.Memory);
+        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, !_keyIndexes.IsEmpty, cache, stores)
         {
             Hints = hints,
             Gate = gate,

@@ -37,11 +37,4 @@ internal static class TransactionKeys
 
     /// <summary>The ID in the value of <see cref="Snapshot"/>; 0 if no backup runs.</summary>
     public static ulong SnapshotOf(StoredValue? value) => value is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(value.Bytes.Span);
-
-    /// <summary>
-    /// True for the requests of a transaction that has been admitted. They bypass admission control, because the requests that wait for
-    /// their intents may have filled it. Their senders limit them instead.
-    /// </summary>
-    public static bool IsStep(IProtocolMessage request) =>
-        request is ITransactionStep or ReadKeys { IsStep: true } || (request is ClientRequest client && Contains(client.Key.Span));
 }

@@ -113,7 +113,7 @@ internal sealed class Coordinator : IRegisterPort
 
         // Reject expired requests too, or an overloaded node would work on nothing else. Overloaded tells the client that nothing was
         // written.
-        if ((Count >= Environment.RequestLimit && !TransactionKeys.IsStep(request)) || Now >= deadline)
+        if ((Count >= Environment.RequestLimit && !Admission.IsExempt(request)) || Now >= deadline)
         {
             _port.Reply(ticket, new Overloaded(TimeSpan.FromMilliseconds(100)));
             return;

@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>Admission control: rejects client requests immediately when the node has more in flight than it can serve promptly.</summary>
@@ -46,6 +48,17 @@ internal sealed class Admission
 
     /// <summary>True if the next request would be rejected.</summary>
     public bool IsFull => Count >= Limit || Bytes >= _large.Limit;
+
+    /// <summary>
+    /// True for the requests of a transaction that has been admitted. They bypass admission control, because the requests that wait for
+    /// their intents may have filled it. Their senders limit them instead.
+    /// </summary>
+    public static bool IsExempt(IProtocolMessage request) => request switch
+    {
+        ITransactionStep or ReadKeys { IsStep: true } => true,
+        ClientRequest client => TransactionKeys.Contains(client.Key.Span),
+        _ => false,
+    };
 
     /// <summary>Admits a request, or returns false.</summary>
     /// <param name="isExempt">True for a request that counts toward the limit, but is never rejected.</param>

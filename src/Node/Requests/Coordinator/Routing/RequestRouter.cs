@@ -161,7 +161,7 @@ internal sealed class RequestRouter<TClient>
             ?? RequestCheck.ValidateFeatures(request, _environment.AllNodesSupport)
             ?? RequestCheck.ValidateRetry(request, _ring!)
             ?? _writers.Validate(request, _ring!);
-        if (failure is null && !_environment.Admission.TryEnter(isExempt: TransactionKeys.IsStep(request)))
+        if (failure is null && !_environment.Admission.TryEnter(isExempt: Admission.IsExempt(request)))
         {
             _environment.Meters.Overloads.Add(1);
             failure = new Overloaded(TimeSpan.FromMilliseconds(100));

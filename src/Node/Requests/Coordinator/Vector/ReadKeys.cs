@@ -22,7 +22,7 @@ internal sealed record ReadKeys : IClientRequest
     /// <summary>True to read all keys at one instant. Otherwise each key is a linearizable read of its own.</summary>
     public bool IsSnapshot { get; init; }
 
-    /// <summary>True if it belongs to a transaction that has been admitted (<see cref="TransactionKeys.IsStep"/>).</summary>
+    /// <summary>True if it belongs to a transaction that has been admitted (<see cref="Admission.IsExempt"/>).</summary>
     public bool IsStep { get; init; }
 
     public TimeSpan? Timeout { get; init; }

@@ -24,7 +24,7 @@ internal sealed class VectorPart(ReplicaId replica, bool suppliesRecords, int ca
     public RegisterVector? SecondLook { get; set; }
 }
 
-/// <summary>Chooses a majority for each key of a <see cref="ReadKeys"/>, using few replicas in all, and orders their queries. Pure.</summary>
+/// <summary>Chooses a majority for each key of a <see cref="ReadKeys"/> from few replicas, and orders their queries. Pure.</summary>
 internal sealed class VectorPlan
 {
     private readonly List<VectorPart> _parts = new(2);
