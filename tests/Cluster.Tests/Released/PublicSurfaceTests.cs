@@ -31,24 +31,39 @@ public sealed partial class PublicSurfaceTests
         Assert.Equal(File.ReadAllText(file), surface);
     }
 
+    /// <summary>The latest release recorded its API, so this needs no build of it.</summary>
     [ReleaseFact]
-    [Trait("Category", "Slow")]
-    public Task Public_api_of_the_latest_release_should_still_exist() => AssertApiExistsAsync(ReleasedBuild.Latest);
+    public async Task Recorded_api_of_the_latest_release_should_still_exist()
+    {
+        var surfaces = new List<string>();
+        foreach (var package in Packages)
+            surfaces.Add(await Command.RunAsync(Command.Repository, "git", "show", $"{ReleasedBuild.Latest}:api/{package.GetName().Name}.txt"));
+        AssertMembersExist(surfaces);
+    }
 
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
     [InlineData(ReleasedBuild.Third)]
+    [InlineData(ReleasedBuild.Fourth)]
     [Trait("Category", "Slow")]
     [Trait("Category", "Soak")]
-    public Task Public_api_of_earlier_releases_should_still_exist(string release) => AssertApiExistsAsync(release);
-
-    private static async Task AssertApiExistsAsync(string release)
+    public async Task Public_api_of_each_release_should_still_exist(string release)
     {
         var released = await ReleasedBuild.FolderAsync(release);
         var context = new AssemblyLoadContext("released");
         var assemblies = Directory.GetFiles(released, "AkkaKv.*.dll").Select(context.LoadFromAssemblyPath).ToList();
-        var before = assemblies.SelectMany(assembly => MembersOf(SurfaceOf(assembly))).ToList();
+        AssertMembersExist(assemblies.Select(SurfaceOf));
+
+        // Compiled programs look for each type in the assembly that had it, so a moved type must be forwarded.
+        var unresolved = assemblies.SelectMany(assembly => assembly.GetExportedTypes()).Where(type => type.FullName != "Program")
+            .Where(type => Assembly.Load(type.Assembly.GetName().Name!).GetType(type.FullName!) is null);
+        Assert.Empty(unresolved);
+    }
+
+    private static void AssertMembersExist(IEnumerable<string> releasedSurfaces)
+    {
+        var before = releasedSurfaces.SelectMany(MembersOf).ToList();
         Assert.Contains(" namespace AkkaKv.Protocol class Found: public bool IsSloppy { get; init; }", before);
         // The web SDK exported the node's empty Program class, which conflicted with the one of an embedding application.
         var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))))
@@ -56,11 +71,6 @@ public sealed partial class PublicSurfaceTests
             // Removing a constraint breaks no caller.
             .Except([" namespace AkkaKv class AkkaKvUpdateExtensions: where T : AkkaKv.IMergeable<T>"]);
         Assert.True(!gone.Any(), string.Join('\n', gone));
-
-        // Compiled programs look for each type in the assembly that had it, so a moved type must be forwarded.
-        var unresolved = assemblies.SelectMany(assembly => assembly.GetExportedTypes()).Where(type => type.FullName != "Program")
-            .Where(type => Assembly.Load(type.Assembly.GetName().Name!).GetType(type.FullName!) is null);
-        Assert.Empty(unresolved);
     }
 
     private static string SurfaceOf(Assembly package) =>

@@ -20,7 +20,6 @@ internal static class ReleasedBuild
     /// <summary>The release that added transactions, Redis collections, client certificates and encrypted backups.</summary>
     public const string Fourth = "e99ae6e8a2e0f23584435ff7164833ec1988d8ae";
 
-    /// <summary>The only release that CI builds. The soak tests run the earlier ones.</summary>
     public const string Latest = Fourth;
 
     public static readonly string[] All = [First, Second, Third, Fourth];
