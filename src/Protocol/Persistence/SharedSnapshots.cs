@@ -30,7 +30,8 @@ internal sealed class SharedSnapshots
         _requests = requestsFor(settings);
         _log = new SnapshotLog(_requests, settings);
         _ownJournals = [.. journals.Select(journal => new LogRows(EventLog.Kind, requestsFor(journal), journal))];
-        if (journals.All(journal => journal.KeyPrefix != settings.KeyPrefix)) _otherJournal = new LogRows(EventLog.Kind, _requests, settings);
+        if (journals.All(journal => journal.KeyPrefix != settings.KeyPrefix))
+            _otherJournal = new LogRows(EventLog.Kind, _requests, settings);
     }
 
     /// <summary>The settings of an actor system's AkkaKv journals, the default one first. Empty if the default is another plugin.</summary>

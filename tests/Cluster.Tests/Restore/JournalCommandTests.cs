@@ -1,3 +1,6 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
 using Akka.Actor;
 using Akka.Configuration;
 using AkkaKv.Cli;
@@ -72,8 +75,56 @@ public sealed class JournalCommandTests : IDisposable
         Assert.Equal(12, await CountAsync(shop, increments: 9));
     }
 
+    [Fact]
+    public async Task Export_should_keep_the_state_of_an_actor_that_deletes_its_events_meanwhile()
+    {
+        await using var source = await InProcessCluster.StartAsync(1);
+        await CountAsync(source.Client, increments: 3);
+        using var client = new KvClient(new ServerSet([new Uri(source.Address)], TimeProvider.System), RetryPolicy.Default, TimeProvider.System);
+        using var stop = new StopSignals();
+        var terminal = new Terminal { Input = Stream.Null, Output = Stream.Null, Error = TextWriter.Null, Stop = stop };
+        var tail = new JournalTail(new JournalConnection(client, Eventually.Limit, terminal, isJson: true), prefix: "");
+
+        // The export has passed the head row and the first event when the actor saves a snapshot and removes the other events.
+        var rows = await new Exporter(client, pageRows: 100, Eventually.Limit).ReadAllAsync(default)
+            .Where(row => Encoding.UTF8.GetString(row.Key) is not (Rows + "2" or Rows + "3"))
+            .ToListAsync();
+        rows.ForEach(tail.Note);
+        await CountAsync(source.Client, increments: 1, untilDeleted: Rows + "3");
+        await tail.AppendAsync(rows.Add, default);
+
+        await using var target = await InProcessCluster.StartAsync(1);
+        var imported = await target.JsonAsync("import", _folder.Write("export.jsonl", string.Join('\n', rows.Select(JsonOf))));
+        Assert.Equal(0, imported.GetProperty("duplicates").GetInt32());
+        Assert.Equal(5, await CountAsync(target.Client, increments: 1));
+    }
+
+    [Fact]
+    public async Task Import_with_a_failed_record_should_say_that_it_has_not_checked_the_journal()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1);
+        await CountAsync(cluster.Client, increments: 2);
+        await cluster.JsonAsync("export", _folder["export.jsonl"]);
+        await File.AppendAllTextAsync(_folder["export.jsonl"], "{\"key\":\"\",\"value\":\"1\"}\n");
+
+        var run = await cluster.RunAsync("import", _folder["export.jsonl"]);
+
+        Assert.Equal(ExitCode.Failed, run.ExitCode);
+        Assert.Contains("journal was not checked for gaps", run.Error, StringComparison.Ordinal);
+    }
+
+    private static string JsonOf(KvRow row)
+    {
+        var json = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(json)) row.WriteTo(writer);
+        return Encoding.UTF8.GetString(json.WrittenSpan);
+    }
+
     /// <summary>Starts the application, and returns its actor's count after the increments.</summary>
-    private static async Task<long> CountAsync(IAkkaKvClient client, int increments)
+    /// <param name="client">The cluster.</param>
+    /// <param name="increments">The number of events to persist.</param>
+    /// <param name="untilDeleted">If set, the actor deletes its events after a snapshot, and runs until this key is gone.</param>
+    private static async Task<long> CountAsync(IAkkaKvClient client, int increments, string? untilDeleted = null)
     {
         var config = ConfigurationFactory.ParseString("""
             akka { loglevel = OFF, stdout-loglevel = OFF }
@@ -81,7 +132,7 @@ public sealed class JournalCommandTests : IDisposable
             """).WithFallback(AkkaKvPersistence.ConfigFor());
         using var system = ActorSystem.Create("shop", BootstrapSetup.Create().WithConfig(config).And(new AkkaKvPersistenceSetup(client)));
         var failure = new TaskCompletionSource<Exception>();
-        var actor = system.ActorOf(Props.Create<CountingActor>("cart", false, failure));
+        var actor = system.ActorOf(Props.Create<CountingActor>("cart", untilDeleted is not null, failure));
         var count = 0L;
         for (var increment = 0; increment < increments; increment++)
         {
@@ -90,6 +141,8 @@ public sealed class JournalCommandTests : IDisposable
             count = await reply;
         }
 
+        if (untilDeleted is not null)
+            await Eventually.HoldsAsync(async () => await client.SendAsync(new Get(untilDeleted)) is NotFound, "the events are removed");
         await system.Terminate();
         return count;
     }
