@@ -78,8 +78,8 @@ internal sealed class PeerProgressFile
     }
 
     /// <summary>
-    /// Sets the current ring's generation. Restoring the whole cluster from a backup starts a new generation, which invalidates everything
-    /// recorded so far.
+    /// Sets the current ring's generation. Restoring the whole cluster from a backup starts a new generation, which invalidates the
+    /// recorded progress. The peers' features remain, because they describe the software and not the data.
     /// </summary>
     public void Use(int generation)
     {
@@ -87,7 +87,7 @@ internal sealed class PeerProgressFile
         {
             if (generation <= _generation) return;
             _generation = generation;
-            _peers.Clear();
+            foreach (var (peer, memory) in _peers.ToList()) _peers[peer] = new PeerMemory(0, 0, [], []) { Features = memory.Features };
             _isChanged = true;
         }
     }

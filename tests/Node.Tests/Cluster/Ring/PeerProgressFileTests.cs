@@ -134,6 +134,17 @@ public sealed class PeerProgressFileTests
         Assert.Equal(LaneVerdict.Outdated, again.Judge(Hello(starts: 2, process: 9, (11, 0)), out _));
     }
 
+    [Fact]
+    public void New_generation_of_the_ring_should_keep_the_features_of_peers()
+    {
+        var peerProgress = Progress();
+        peerProgress.Note(Hello(starts: 3, process: 7, (11, 500)) with { Features = [NodeFeature.Channels] });
+
+        peerProgress.Use(1);
+
+        Assert.Equal(NodeFeature.Channels, Assert.Single(peerProgress.Of(LoneNode.Second)?.Features ?? []));
+    }
+
     private PeerProgressFile Progress() => new(_files, Path, _time);
 
     private static LaneHello Hello(ulong starts, ulong process, params (ulong Store, ulong Synced)[] stores) =>
