@@ -1,4 +1,3 @@
-using AkkaKv.Protocol;
 using Google.Protobuf;
 using Wire = AkkaKv.Protocol.Wire;
 
