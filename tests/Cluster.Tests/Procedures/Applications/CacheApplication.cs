@@ -37,8 +37,21 @@ internal sealed class CacheApplication : Application
     {
         foreach (var (key, options) in Entries)
         {
-            await Cache.SetStringAsync(key, $"{_values[key] + 1}", options);
+            await SetAsync(key, $"{_values[key] + 1}", options);
             _values[key]++;
+        }
+    }
+
+    private async Task SetAsync(string key, string value, DistributedCacheEntryOptions options)
+    {
+        try
+        {
+            await Cache.SetStringAsync(key, value, options);
+        }
+        catch (AkkaKvTimeoutException)
+        {
+            // A write that is in flight when its key's rule changes may time out.
+            await Cache.SetStringAsync(key, value, options);
         }
     }
 }

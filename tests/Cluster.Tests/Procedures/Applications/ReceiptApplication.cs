@@ -11,6 +11,7 @@ internal sealed class ReceiptApplication : Application
     /// <summary>The transactions since the latest check, and the total after each.</summary>
     private readonly List<(Transact Request, long Total)> _payments = [];
     private long _total;
+    private bool _wasRestored;
 
     public override string Prefix => "payments/";
 
@@ -32,6 +33,7 @@ internal sealed class ReceiptApplication : Application
     {
         foreach (var (request, total) in _payments.Take(1).Concat(_payments.TakeLast(1))) await RetryAsync(request, total, effect);
         _payments.Clear();
+        _wasRestored |= effect is not (ProcedureEffect.Kept or ProcedureEffect.Deleted);
     }
 
     private static string SumOf(Transacted result) => Encoding.UTF8.GetString(result.Results[0].Value.Span);
@@ -45,6 +47,8 @@ internal sealed class ReceiptApplication : Application
         if (effect is ProcedureEffect.Kept or ProcedureEffect.Deleted)
         {
             Assert.True(added == 0, description);
+            // Clocks may differ, so the cluster cannot tell whether a payment right after a restore preceded it.
+            if (_wasRestored && reply is RequestTimeout timeout && timeout.Message.Contains("a restore", StringComparison.Ordinal)) return;
             Assert.Equal($"{originalTotal}", SumOf(Assert.IsType<Transacted>(reply)));
         }
         else if (reply is not Transacted)
