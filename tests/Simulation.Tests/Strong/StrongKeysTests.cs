@@ -34,8 +34,7 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
         [StrongBug.UnverifiedDiskQueried] = 271,
     };
 
-    public static TheoryData<string> Bugs =>
-        [.. Enum.GetNames<StrongBug>().Except([nameof(StrongBug.None), nameof(StrongBug.PulledBeforeFence)])];
+    public static TheoryData<string> Bugs => [.. Enum.GetNames<StrongBug>().Except([nameof(StrongBug.None)])];
 
     [Fact]
     public void Every_history_should_be_linearizable() => Seeds.Run(
@@ -47,15 +46,10 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Bugs))]
     [Trait("Category", "Slow")]
-    public void Planted_bug_should_be_found(string name) => Find(Enum.Parse<StrongBug>(name));
-
-    [Fact]
-    [Trait("Category", "Slow")]
     [Trait("Category", "Soak")]
-    public void Rare_planted_bug_should_be_found() => Find(StrongBug.PulledBeforeFence);
-
-    private void Find(StrongBug bug)
+    public void Planted_bug_should_be_found(string name)
     {
+        var bug = Enum.Parse<StrongBug>(name);
         var first = LikelySeeds.GetValueOrDefault(bug, 1);
         var count = Seeds.Number("AKKAKV_STRONG_SEEDS") ?? SeedsForBugs;
         Seeds.Find(output, bug.ToString(), (first, first + count - 1), seed => StrongRun.Run(seed, bug));
