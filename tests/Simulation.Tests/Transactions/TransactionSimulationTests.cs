@@ -50,8 +50,6 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.SettlingLeavesNoReceipt, "collections", 15)]
     [InlineData(TransactionBug.VectorTrustsOneReplica, "snapshots", 3)]
     [InlineData(TransactionBug.VectorPassesIntent, "snapshots", 5)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;
