@@ -17,11 +17,14 @@ public sealed class RuleTests(ITestOutputHelper output)
         "Found", "Written", "RequestTimeout", "given up", "given", "partition pulled", "asked by an older ring", "answered strongly",
         "retried");
 
-    [Theory]
-    [InlineData(nameof(RuleBug.RetryGetsNewId))]
-    [InlineData(nameof(RuleBug.StrongAtOnce))]
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Planted_bug_should_be_found() => Find(RuleBug.RetryGetsNewId);
+
+    [Fact]
     [Trait("Category", "Slow")]
     [Trait("Category", "Soak")]
-    public void Planted_bug_should_be_found(string bug) =>
-        Seeds.Find(output, bug, (1, SeedsForBugs), seed => RuleRun.Run(seed, Enum.Parse<RuleBug>(bug)));
+    public void Rare_planted_bug_should_be_found() => Find(RuleBug.StrongAtOnce);
+
+    private void Find(RuleBug bug) => Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => RuleRun.Run(seed, bug));
 }

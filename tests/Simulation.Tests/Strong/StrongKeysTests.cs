@@ -27,14 +27,15 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
         [StrongBug.ReadJoinsEarlierOne] = 192,
         [StrongBug.RecoveredWithoutGathering] = 799,
         [StrongBug.RecoveredWithoutRevisionFloor] = 69,
-        [StrongBug.RepairIgnoresPromises] = 253,
+        [StrongBug.RepairIgnoresPromises] = 872,
         [StrongBug.RestoredCopyKeepsRows] = 265,
         [StrongBug.ShorterListNotPulled] = 539,
         [StrongBug.ShownBeforeSync] = 299,
         [StrongBug.UnverifiedDiskQueried] = 271,
     };
 
-    public static TheoryData<string> Bugs => [.. Enum.GetNames<StrongBug>().Except([nameof(StrongBug.None)])];
+    public static TheoryData<string> Bugs =>
+        [.. Enum.GetNames<StrongBug>().Except([nameof(StrongBug.None), nameof(StrongBug.PulledBeforeFence)])];
 
     [Fact]
     public void Every_history_should_be_linearizable() => Seeds.Run(
@@ -46,10 +47,15 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Bugs))]
     [Trait("Category", "Slow")]
+    public void Planted_bug_should_be_found(string name) => Find(Enum.Parse<StrongBug>(name));
+
+    [Fact]
+    [Trait("Category", "Slow")]
     [Trait("Category", "Soak")]
-    public void Planted_bug_should_be_found(string name)
+    public void Rare_planted_bug_should_be_found() => Find(StrongBug.PulledBeforeFence);
+
+    private void Find(StrongBug bug)
     {
-        var bug = Enum.Parse<StrongBug>(name);
         var first = LikelySeeds.GetValueOrDefault(bug, 1);
         var count = Seeds.Number("AKKAKV_STRONG_SEEDS") ?? SeedsForBugs;
         Seeds.Find(output, bug.ToString(), (first, first + count - 1), seed => StrongRun.Run(seed, bug));
