@@ -13,6 +13,7 @@ namespace AkkaKv.Cluster.Tests;
 /// and <c>AKKAKV_SEED=n</c> the random choices.
 /// </summary>
 [Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
 public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
 {
     private const int Nodes = 3;

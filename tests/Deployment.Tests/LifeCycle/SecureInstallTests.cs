@@ -33,6 +33,7 @@ public sealed class SecureInstallTests(ITestOutputHelper output) : IDisposable
     }
 
     [KubernetesFact]
+    [Trait("Category", "Soak")]
     public async Task First_start_should_form_a_cluster_that_requires_a_login()
     {
         await using var cluster = await TestCluster.StartAsync(output);

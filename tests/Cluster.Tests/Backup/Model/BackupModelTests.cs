@@ -21,6 +21,7 @@ public sealed class BackupModelTests(BackupClusters clusters, ITestOutputHelper 
     [InlineData(BackupBug.TrustsFiles, 6, "cannot be restored|was not kept")]
     [InlineData(BackupBug.TakesLatest, 4, "several clusters")]
     [InlineData(BackupBug.IgnoresTime, 7, "another backup than")]
+    [Trait("Category", "Soak")]
     public async Task Planted_bug_should_be_found(BackupBug bug, int firstSeed, string violation)
     {
         // The first seed usually finds the bug, but runs are not deterministic, so the search continues if it does not.
