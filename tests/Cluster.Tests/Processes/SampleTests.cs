@@ -161,6 +161,17 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
                 await kv.PutAsync(key, "value");
                 await kv.GetAsync<string>(key);
             }
+
+            // Transactions run other code, on a node that depends on their keys. Concurrent ones also run the code for conflicts.
+            for (var round = 0; round < 8; round++)
+            {
+                var key = $"counter/warm-up/{round}";
+                await Task.WhenAll(Enumerable.Range(1, 3).Select(number => kv.TransactAsync(async tx =>
+                {
+                    tx.Put(key, await tx.GetAsync<int>(key) + 1);
+                    tx.Put($"{key}/{number}", number);
+                })));
+            }
         }
 
         public async Task DisposeAsync() => await _cluster!.DisposeAsync();
