@@ -67,6 +67,17 @@ public sealed class CommandPipelineTests() : RedisScenario(hasTransactions: true
         Assert.Equal("Bulk held", Client.Run("GET lock"));
     }
 
+    [Theory]
+    [InlineData("TRYAGAIN later")]
+    [InlineData("UNCERTAIN result")]
+    public void Error_text_that_a_script_chooses_should_not_stop_its_pipeline(string text)
+    {
+        var failed = Client.SendAsync(Script(_ => new(RespValue.Error(text))), "eval", "", "1", "a");
+
+        Assert.Equal("Status OK", Client.Run("SET b 1"));
+        Assert.Equal($"Error {text}", Client.Wait(failed));
+    }
+
     [Fact]
     public void Transaction_with_a_command_beyond_a_limit_should_change_nothing()
     {

@@ -56,7 +56,7 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
             var reply = await RepeatAsync(waiter).ConfigureAwait(false);
             var isServed = !IsNil(reply) && !reply.IsError;
             if (!isServed && session.Connection.HasClientLeft) session.Connection.Close();
-            return RedisFailures.IsTransient(reply) ? ReportOutage(reply) : reply;
+            return reply.IsClusterFailure ? ReportOutage(reply) : reply;
         }
         finally
         {
@@ -68,7 +68,7 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
     private RespValue ReportOutage(RespValue error)
     {
         var text = error.Bytes.Span;
-        if (!RedisFailures.IsUncertain(error)) return RespValue.Error((byte[])[.. "LOADING"u8, .. text[text.IndexOf((byte)' ')..]]);
+        if (error.Cause == ErrorCause.Unavailable) return RespValue.Error((byte[])[.. "LOADING"u8, .. text[text.IndexOf((byte)' ')..]]);
         session.Connection.Close();
         return RespValue.Sequence();
     }

@@ -50,7 +50,7 @@ internal readonly record struct KeyByKey(IKeyScope Scope, CommandArguments Argum
         foreach (var reply in replies)
         {
             if (reply.IsError) error ??= reply;
-            mayHaveWritten |= access != KeyAccess.Read && (!reply.IsError || RedisFailures.IsUncertain(reply));
+            mayHaveWritten |= access != KeyAccess.Read && (!reply.IsError || reply.Cause == ErrorCause.Uncertain);
         }
 
         return error is { } first && mayHaveWritten && replies.Length > 1 ? RedisFailures.PartlyApplied(first) : error;

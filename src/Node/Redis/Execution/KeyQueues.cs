@@ -13,7 +13,7 @@ internal sealed class KeyQueues(IClusterClient cluster)
     private const int SmallReplyBytes = 4 * 1024;
 
     private static readonly RespValue _full =
-        RespValue.Error("TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
+        RespValue.Unavailable("TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
 
     private readonly Dictionary<byte[], KeyQueue> _queues = new(KeyComparer.Instance);
     private readonly NodeWriter _writer = new(cluster.Time, Guid.NewGuid);

@@ -126,7 +126,7 @@ internal sealed class MultiKeyTransaction(RedisServices services) : ICallBatch
         foreach (var plan in _plans)
         {
             _results.Add(await RunCallAsync(plan, view, keys).ConfigureAwait(false));
-            if (view.Failure is not null || RedisFailures.IsTransient(_results[^1].Reply)) break;
+            if (view.Failure is not null || _results[^1].Reply.IsClusterFailure) break;
             await pacer.YieldIfDueAsync().ConfigureAwait(false);
             if (_replyBytes >= BatchReplyBytes || time.GetElapsedTime(startedAt) >= BatchTimeLimit) break;
         }

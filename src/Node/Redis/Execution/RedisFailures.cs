@@ -15,47 +15,45 @@ internal static class RedisFailures
         + "and no command on a whole database. Hash tags do not help. Nothing was changed.");
 
     public static RespValue TooManyReplies { get; } =
-        RespValue.Error("TRYAGAIN Too many large replies are waiting on this node. Nothing was changed. Try again.");
+        RespValue.Unavailable("TRYAGAIN Too many large replies are waiting on this node. Nothing was changed. Try again.");
 
-    public static RespValue Skipped { get; } =
-        RespValue.Error("TRYAGAIN An earlier command of this connection failed, so this one did not run. Nothing was changed. Try again.");
+    public static RespValue Skipped { get; } = RespValue.Unavailable(
+        "TRYAGAIN An earlier command of this connection failed, so this one did not run. Nothing was changed. Try again.");
 
     public static RespValue ClientLeft { get; } = RespValue.Error(
         "ERR The client has closed its side of the connection, so this blocking command and the commands after it did not run. "
         + "Keep the connection open until the reply arrives, or use a command that does not block.");
 
-    public static RespValue Unsettled { get; } = RespValue.Error(
+    public static RespValue Unsettled { get; } = RespValue.Unavailable(
         "TRYAGAIN An earlier write of the key is still unconfirmed. Nothing was changed. "
         + "Use another node, or run `akkakv status` to check the nodes.");
 
     /// <param name="failure">The failure.</param>
     /// <param name="isWrite">True if the request was a write, which may take effect despite a timeout.</param>
-    public static RespValue ToError(RequestFailure failure, bool isWrite) => RespValue.Error(failure switch
+    public static RespValue ToError(RequestFailure failure, bool isWrite) => failure switch
     {
-        RequestTimeout when isWrite =>
-            "UNCERTAIN The write was not confirmed in time, and may or may not take effect. Read the key before you repeat the command.",
-        RequestTimeout => "TRYAGAIN The replicas did not respond in time. Try again, or run `akkakv status` to check the nodes.",
-        NotEnoughReplicas { Cause: RegisterTally.ReadOnlyCause } => $"NOREPLICAS {failure.Message} Nothing was changed.",
-        NotEnoughReplicas few =>
+        RequestTimeout when isWrite => RespValue.Uncertain(
+            "UNCERTAIN The write was not confirmed in time, and may or may not take effect. Read the key before you repeat the command."),
+        RequestTimeout => RespValue.Unavailable(
+            "TRYAGAIN The replicas did not respond in time. Try again, or run `akkakv status` to check the nodes."),
+        NotEnoughReplicas { Cause: RegisterTally.ReadOnlyCause } =>
+            RespValue.Unavailable($"NOREPLICAS {failure.Message} Nothing was changed."),
+        NotEnoughReplicas few => RespValue.Unavailable(
             $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. Nothing was changed. "
-            + "Use another node, or run `akkakv status` to check the nodes.",
-        PreconditionFailed or StaleWrite => "TRYAGAIN Other clients kept changing the key. Nothing was changed. Try again.",
-        IndexNotReady index => $"ERR Keys cannot be listed yet: {index.Reason}. Run `akkakv status` to check the nodes' key indexes.",
-        Forbidden => $"NOPERM {failure.Message}",
-        Unauthorized => $"NOAUTH {failure.Message}",
-        { IsTransient: true } => $"TRYAGAIN {failure.Message}",
-        _ => $"ERR {failure.Message}",
-    });
+            + "Use another node, or run `akkakv status` to check the nodes."),
+        PreconditionFailed or StaleWrite =>
+            RespValue.Unavailable("TRYAGAIN Other clients kept changing the key. Nothing was changed. Try again."),
+        IndexNotReady index =>
+            RespValue.Error($"ERR Keys cannot be listed yet: {index.Reason}. Run `akkakv status` to check the nodes' key indexes."),
+        Forbidden => RespValue.Error($"NOPERM {failure.Message}"),
+        Unauthorized => RespValue.Error($"NOAUTH {failure.Message}"),
+        { IsTransient: true } => RespValue.Unavailable($"TRYAGAIN {failure.Message}"),
+        _ => RespValue.Error($"ERR {failure.Message}"),
+    };
 
     /// <summary>The error of a command that changed some of its keys before another one failed.</summary>
-    public static RespValue PartlyApplied(RespValue cause) => RespValue.Error(
+    public static RespValue PartlyApplied(RespValue cause) => RespValue.Uncertain(
         $"UNCERTAIN The command may have changed only some of its keys. One key failed with: {Encoding.UTF8.GetString(cause.Bytes.Span)}");
-
-    public static bool IsUncertain(RespValue reply) => reply.IsError && reply.Bytes.Span.StartsWith("UNCERTAIN "u8);
-
-    /// <summary>True if a valid command failed because of the state of the cluster.</summary>
-    public static bool IsTransient(in RespValue reply) => reply.IsError
-        && (IsUncertain(reply) || reply.Bytes.Span.StartsWith("TRYAGAIN "u8) || reply.Bytes.Span.StartsWith("NOREPLICAS "u8));
 
     /// <summary>The error for a read-modify-write operation on an ordinary key. It names the prefix whose rule must change.</summary>
     public static RespValue NeedsStrongKey(Ring ring, ReadOnlySpan<byte> key, ReadOnlySpan<byte> databasePrefix)

@@ -115,7 +115,7 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
         // The later calls still run, so that their pages are loaded together.
         if (keys.Pages.SubmitRequests()) return (ForwardingCodec.ToWire(CollectionCommand.MissingPage, []), false);
         size.TryAdd(reply);
-        if (run.IsAborted || connection.WasDenied || RedisFailures.IsTransient(reply) || size.Bytes > ForwardedSize.BytesLimit) return null;
+        if (run.IsAborted || connection.WasDenied || reply.IsClusterFailure || size.Bytes > ForwardedSize.BytesLimit) return null;
         var wire = ForwardingCodec.ToWire(reply, run.Deferred);
         return wire.CalculateSize() <= ForwardedSize.BytesLimit ? (wire, true) : null;
     }

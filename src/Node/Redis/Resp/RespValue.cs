@@ -43,6 +43,22 @@ internal enum RespKind : byte
     Sequence,
 }
 
+/// <summary>Why a command has failed. The node decides by this, because a script can return an error with any text.</summary>
+internal enum ErrorCause : byte
+{
+    /// <summary>The command is invalid, or a script has returned the error. This is also the value of every other reply.</summary>
+    Command,
+
+    /// <summary>Redis would have run the command, but AkkaKv lacks a feature or has a lower limit.</summary>
+    Unsupported,
+
+    /// <summary>The state of the cluster prevented the command, which has changed nothing.</summary>
+    Unavailable,
+
+    /// <summary>The command may have changed some or all of its keys, or may still do so.</summary>
+    Uncertain,
+}
+
 /// <summary>A reply, independent of the protocol version. The default is <see cref="Null"/>. Immutable.</summary>
 internal readonly struct RespValue
 {
@@ -67,8 +83,13 @@ internal readonly struct RespValue
 
     public bool IsError => Kind == RespKind.Error;
 
-    /// <summary>True for the error of a command that Redis would have run. Clients do not see this flag.</summary>
-    public bool IsUnsupported { get; private init; }
+    /// <summary>Clients do not see this.</summary>
+    public ErrorCause Cause { get; private init; }
+
+    public bool IsUnsupported => Cause == ErrorCause.Unsupported;
+
+    /// <summary>True if a valid command has failed because of the state of the cluster.</summary>
+    public bool IsClusterFailure => Cause is ErrorCause.Unavailable or ErrorCause.Uncertain;
 
     public static RespValue Status(string text) => Status(Encoding.UTF8.GetBytes(text));
 
@@ -81,8 +102,14 @@ internal readonly struct RespValue
     /// <summary>Line breaks in the text are written as spaces.</summary>
     public static RespValue Error(ReadOnlyMemory<byte> text) => new(RespKind.Error, bytes: text);
 
-    /// <summary>An error that is caused by a missing feature or a limit of AkkaKv, and not by a mistake in the command.</summary>
-    public static RespValue Unsupported(string text) => Error(text) with { IsUnsupported = true };
+    /// <inheritdoc cref="ErrorCause.Unsupported"/>
+    public static RespValue Unsupported(string text) => Error(text) with { Cause = ErrorCause.Unsupported };
+
+    /// <inheritdoc cref="ErrorCause.Unavailable"/>
+    public static RespValue Unavailable(string text) => Error(text) with { Cause = ErrorCause.Unavailable };
+
+    /// <inheritdoc cref="ErrorCause.Uncertain"/>
+    public static RespValue Uncertain(string text) => Error(text) with { Cause = ErrorCause.Uncertain };
 
     public static RespValue Integer(long number) => new(RespKind.Integer, number);
 

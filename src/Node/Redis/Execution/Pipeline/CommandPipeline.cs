@@ -95,7 +95,7 @@ internal sealed class CommandPipeline(RedisSession session)
         try
         {
             var reply = await call.RunAsync().ConfigureAwait(false);
-            hasFailed = RedisFailures.IsTransient(reply);
+            hasFailed = reply.IsClusterFailure;
             if (_batchLimit < LargestBatch) _batchLimit++;
             return reply;
         }
@@ -202,7 +202,7 @@ internal sealed class CommandPipeline(RedisSession session)
             {
                 var reply = await batch.ReplyAsync(replied).ConfigureAwait(false);
                 replied++;
-                HasFailed |= RedisFailures.IsTransient(reply) && Services.OrdersPipelines;
+                HasFailed |= reply.IsClusterFailure && Services.OrdersPipelines;
                 _waiting.Dequeue().SetResult(reply);
             }
         }
