@@ -96,9 +96,9 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
     /// <summary>The stored form of a key in the selected database.</summary>
     public byte[] StoredKey(ReadOnlySpan<byte> key) => [.. Prefix.Span, .. key];
 
-    /// <summary>Queues an operation behind the others on its stored key, and completes on the connection's loop.</summary>
-    public ValueTask<RespValue> RunInQueueAsync(byte[] key, KeyOperation operation) =>
-        KeyLink is { } link ? link.RunAsync(key, operation) : services.Keys.RunAsync(key, operation);
+    /// <summary>Queues an operation behind the others on its key, and completes on the connection's loop.</summary>
+    public ValueTask<RespValue> RunInQueueAsync(KeyOperation operation) =>
+        KeyLink is { } link ? link.RunAsync(operation) : services.Keys.RunAsync(operation);
 
     /// <summary>Returns to the state of a new connection.</summary>
     public void Reset()

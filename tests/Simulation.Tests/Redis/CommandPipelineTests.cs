@@ -47,6 +47,50 @@ public sealed class CommandPipelineTests() : RedisScenario(hasTransactions: true
     }
 
     [Fact]
+    public void Exception_in_a_batch_should_fail_only_its_call_and_the_later_ones()
+    {
+        var faulty = new KeyCommand("faulty", 2, CommandTraits.Write, (key, _) =>
+        {
+            key.Set("x"u8.ToArray(), "", expiresAt: null);
+            throw new InvalidOperationException();
+        });
+        var earlier = Task.WhenAll(Client.SendAsync("SET first 1"), Client.SendAsync("SET a 1"), Client.SendAsync("SET b 1"));
+        var failed = Client.SendAsync(faulty, "faulty", "c");
+        var later = Client.SendAsync("SET d 1");
+
+        Assert.Throws<InvalidOperationException>(() => Client.Wait(later));
+
+        Assert.IsType<InvalidOperationException>(failed.Exception?.InnerException);
+        Assert.All(Client.Wait(earlier), reply => Assert.Equal("Status OK", reply));
+        Assert.Equal(("Put", "Array [Bulk 1, Bulk 1, Null, Null]"), (Server.Sent, Other.Run("MGET a b c d")));
+    }
+
+    [Fact]
+    public void Watch_should_read_its_keys_in_parallel_and_each_once()
+    {
+        var watched = Client.SendAsync("WATCH a b a c");
+
+        Assert.Equal("Get Get Get", Server.Sent);
+        Assert.Equal("Status OK", Client.Wait(watched));
+        Other.Run("SET c 1");
+        Assert.EndsWith("NullArray", Client.Run("MULTI; SET a 1; EXEC"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("GET a", 1, 0)]
+    [InlineData("MGET a missing", 1, 1)]
+    [InlineData("MULTI; GET a; INCR a; GET a; EXEC", 2, 0)]
+    [InlineData("WATCH a missing", 0, 0)]
+    public void Each_read_of_a_command_should_count_as_a_hit_or_a_miss(string commands, long hits, long misses)
+    {
+        Other.Run("SET a 1");
+
+        Client.Run(commands);
+
+        Assert.Equal((hits, misses), (Server.Services.Keys.Lookups.Hits, Server.Services.Keys.Lookups.Misses));
+    }
+
+    [Fact]
     public void Commands_behind_an_uncertain_write_should_not_run()
     {
         Client.Run("SET lock held");

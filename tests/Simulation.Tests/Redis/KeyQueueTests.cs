@@ -149,6 +149,30 @@ public sealed class KeyQueueTests : RedisScenario
     }
 
     [Fact]
+    public void Read_and_write_of_a_command_should_share_one_deadline()
+    {
+        Server.RequestTimeout = TimeSpan.FromSeconds(5);
+        Server.Latency = request => request is Get ? TimeSpan.FromSeconds(4) : request.Timeout ?? Server.RequestTimeout;
+        Server.Refuse = request => request is Put ? new RequestTimeout(0, 0) : null;
+
+        Assert.StartsWith("Error UNCERTAIN", Client.Run("INCR k"), StringComparison.Ordinal);
+
+        Assert.Equal("Get Put", Server.Sent);
+        Assert.InRange(Server.Requests[1].Timeout!.Value.TotalMilliseconds, 900, 1_000);
+    }
+
+    [Fact]
+    public void Write_after_a_very_slow_read_should_still_have_time_to_finish()
+    {
+        Server.RequestTimeout = TimeSpan.FromSeconds(5);
+        Server.Latency = request => request is Get ? Server.RequestTimeout : TimeSpan.Zero;
+
+        Assert.Equal("Integer 1", Client.Run("INCR k"));
+
+        Assert.Equal(TimeSpan.FromMilliseconds(500), Server.Requests[1].Timeout);
+    }
+
+    [Fact]
     public void Node_with_a_wrong_clock_should_not_set_expiry_times()
     {
         Server.ClockFault = new ClockOff("B", -60_000);

@@ -31,7 +31,7 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
         var runs = 0;
         var script = Script(async run =>
         {
-            if (run.View is not null) runs++;
+            if (run.HasAllKeys) runs++;
             await CallAsync(run, "INCR queue");
             var seen = RespValue.Array(await CallAsync(run, "GET job"), await CallAsync(run, "EXPIRETIME job"));
             await CallAsync(run, "SET job 1");

@@ -38,6 +38,9 @@ internal sealed class SimRedisServer : IClusterClient
     /// <summary>Returns a response instead of sending the request; null to send it.</summary>
     public Func<ClientRequest, ClientReply?> Refuse { get; set; } = _ => null;
 
+    /// <summary>How long a request takes to reach the router, or to be refused.</summary>
+    public Func<ClientRequest, TimeSpan> Latency { get; set; } = _ => TimeSpan.FromMicroseconds(10);
+
     /// <summary>Changes the response to a request that has been executed.</summary>
     public Func<ClientRequest, ClientReply, ClientReply> ChangeResponse { get; set; } = (_, response) => response;
 
@@ -49,7 +52,7 @@ internal sealed class SimRedisServer : IClusterClient
     public int ValueBytesLimit { get; set; } = 1 << 20;
 
     /// <summary>Longer than the timeout of one request in the simulation, which leaves time for retries.</summary>
-    public TimeSpan RequestTimeout => TimeSpan.FromMilliseconds(600);
+    public TimeSpan RequestTimeout { get; set; } = TimeSpan.FromMilliseconds(600);
 
     public TimeProvider Time => _node.Time;
 
@@ -76,7 +79,7 @@ internal sealed class SimRedisServer : IClusterClient
         if (message is ReadKeys) return _node.Transactions.SendAsync(message);
         var (request, response) = (ChangeRequest((ClientRequest)message), new TaskCompletionSource<ClientReply>());
         Requests.Add(request);
-        _node.Later(10, () =>
+        _node.Later((long)Latency(request).TotalMicroseconds, () =>
         {
             if (Refuse(request) is { } refusal) Respond(refusal);
             else _node.Router.Accept(request, new SimCaller(new Call { Request = request }, Respond), request.Timeout);

@@ -36,11 +36,18 @@ internal struct ReplyBudget
 
     public long Bytes { get; private set; }
 
+    /// <summary>The memory that a reply takes.</summary>
+    public static long SizeOf(in RespValue reply)
+    {
+        long bytes = reply.Bytes.Length + ItemOverheadBytes;
+        foreach (ref readonly var item in reply.Items) bytes += SizeOf(item);
+        return bytes;
+    }
+
     /// <summary>Counts a reply. Returns false if the limit has been exceeded.</summary>
     public bool TryAdd(RespValue reply)
     {
-        Bytes += reply.Bytes.Length + ItemOverheadBytes;
-        foreach (var item in reply.Items) TryAdd(item);
+        Bytes += SizeOf(reply);
         return Bytes <= BytesLimit;
     }
 }

@@ -34,7 +34,7 @@ internal readonly struct ClusterScope(RedisSession session) : IKeyScope
         byte[] stored = [.. session.Services.Prefixes[database].Span, .. key.Span];
         return CheckStored(database, stored, access) is { } error
             ? new(error)
-            : session.RunInQueueAsync(stored, new CommandOperation(access, apply, arguments));
+            : session.RunInQueueAsync(new CommandOperation(stored, access, apply, arguments));
     }
 
     private RespValue? CheckStored(int database, byte[] key, KeyAccess access) => KeyAccessRules.Check(session, database, key, access)

@@ -34,10 +34,8 @@ internal readonly record struct KeySnapshot(bool Exists, ReadOnlyMemory<byte> Va
 
     public static KeySnapshot Of(KeyState state) => new(state.Exists, state.Value, state.ContentType, state.ExpiresAt);
 
-    /// <param name="register">A strong key's register, without an intent.</param>
-    /// <param name="now">Unix time in milliseconds.</param>
-    public static KeySnapshot Of(Register register, long now) =>
-        RegisterIntents.ValueOf(register, now) is { } value ? new(Exists: true, value.Bytes, value.ContentType, value.ExpiresAt) : default;
+    public static KeySnapshot Of(StoredValue? value) =>
+        value is null ? default : new(Exists: true, value.Bytes, value.ContentType, value.ExpiresAt);
 
     /// <summary>Converts the response to a read. If the key has siblings, the last write wins.</summary>
     public static KeySnapshot Of(ClientReply read)
@@ -61,7 +59,7 @@ internal readonly record struct KeySnapshot(bool Exists, ReadOnlyMemory<byte> Va
         : new KeyState(now, valueBytesLimit);
 
     /// <summary>Creates the request that gives a key this value.</summary>
-    public WriteRequest ToWrite(byte[] key, WriteCondition condition, WriteId? id, long now) => Exists
+    public WriteRequest ToWrite(byte[] key, WriteCondition condition, WriteId? id, long now, TimeSpan? timeout) => Exists
         ? new Put(key, Value)
         {
             ContentType = ContentType,
@@ -69,8 +67,9 @@ internal readonly record struct KeySnapshot(bool Exists, ReadOnlyMemory<byte> Va
             TimeToLive = ExpiresAt is { } end ? TimeSpan.FromMilliseconds(Math.Clamp(end - now, 1, LongestTimeToLiveMilliseconds)) : null,
             Condition = condition,
             WriteId = id,
+            Timeout = timeout,
             OmitsMetadata = true,
             IsFromNode = CollectionTypes.IsReserved(ContentType),
         }
-        : new Delete(key) { Condition = condition, WriteId = id, OmitsMetadata = true };
+        : new Delete(key) { Condition = condition, WriteId = id, Timeout = timeout, OmitsMetadata = true };
 }

@@ -3,16 +3,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// One run of a transaction or script, against a copy of one key or a view of many. Nothing leaves it until the commit, so a run
-/// can be dropped and repeated. Not thread-safe, but <see cref="Call"/> may be used away from the event loop.
-/// </summary>
-/// <param name="plan">The transaction.</param>
-/// <param name="loaded">The key that has been read; null if the transaction's key is not known yet.</param>
-/// <param name="state">The copy of that key.</param>
-/// <param name="writeError">Why that key cannot be changed atomically; null if it can.</param>
-internal sealed class KeyTransaction(
-    TransactionPlan plan, TransactionKey? loaded = null, KeyState? state = null, RespValue? writeError = null) : IKeyScope
+/// <summary>One run of a <see cref="DataCall"/>. It checks each use of a key, and defers the commands with other effects.</summary>
+/// <remarks>
+/// Nothing leaves the run until the commit, so it can be dropped and repeated. Not thread-safe, but <see cref="Call"/> may be used away
+/// from the event loop.
+/// </remarks>
+/// <param name="call">The call.</param>
+/// <param name="view">The keys.</param>
+/// <param name="writeError">Why the keys cannot be changed atomically; null if they can.</param>
+internal sealed class KeyTransaction(DataCall call, KeyView view, RespValue? writeError) : IKeyScope
 {
     private static readonly RespValue _wrongArity = RespValue.Error("ERR Wrong number of args calling Redis command from script");
     private static readonly RespValue _readOnly = RespValue.Error("ERR Write commands are not allowed from read-only scripts.");
@@ -28,44 +27,35 @@ internal sealed class KeyTransaction(
     /// <summary>True once a command may have changed the key, or has been deferred.</summary>
     private bool _hasEffects;
 
-    public RedisSession Session => plan.Session;
+    /// <summary>Why the run has been aborted; null while it may commit.</summary>
+    private CallResult? _abort;
 
-    public IReadOnlyList<DeferredCommand> Deferred => _deferred is null ? Array.Empty<DeferredCommand>() : _deferred;
+    public RedisSession Session => call.Session;
 
-    public int Database { get; private set; } = plan.Database;
+    public int Database { get; private set; } = call.Database;
 
     /// <summary>True while a script that may only read is running.</summary>
     public bool IsReadOnly { get; set; }
 
-    /// <summary>True if the transaction watches its key or a command has used it.</summary>
-    public bool HasKey { get; private set; } = plan.Watched is not null;
+    /// <summary>True if the call watches a key or a command has used one.</summary>
+    public bool HasKey { get; private set; } = call.Watched is not null;
+
+    /// <inheritdoc cref="KeyView.HasAllKeys"/>
+    public bool HasAllKeys => view.HasAllKeys;
+
+    /// <summary>True if nothing will be committed. The body should stop, because its reply is ignored.</summary>
+    public bool IsAborted => _abort is not null;
 
     /// <summary>The reply of an aborted run.</summary>
-    public RespValue? Error { get; private set; }
+    private RespValue? Error => _abort?.Reply;
 
-    /// <summary>True if nothing will be committed. The body should stop, because its result is ignored.</summary>
-    public bool IsAborted => Error is not null;
+    /// <summary>The result of the run, given the reply of its body.</summary>
+    public CallResult ToResult(RespValue reply) => _abort ?? (CallResult.Done(reply) with { Deferred = _deferred });
 
-    /// <summary>The first key that a command used, if it was not loaded. The transaction must then run again with that key.</summary>
-    public TransactionKey? WantedKey { get; private set; }
+    public RespValue AbortForSeveralKeys() => Abort(CallResult.NeedsSeveralKeys);
 
-    /// <summary>Gives access to any key; null if the run is limited to one.</summary>
-    public ViewKeys? View { get; init; }
-
-    /// <summary>Finds the pages of the keys; null on a node without transactions.</summary>
-    public PageFinder? Pages { get; init; }
-
-    /// <summary>True if the run was aborted because it is limited to one key.</summary>
-    public bool NeedsSeveralKeys { get; private set; }
-
-    public RespValue AbortForSeveralKeys()
-    {
-        NeedsSeveralKeys |= !IsAborted;
-        return Abort(RedisFailures.CrossSlot);
-    }
-
-    /// <summary>Discards all changes. The client gets the error of the first call.</summary>
-    public RespValue Abort(RespValue error) => Error ??= error;
+    /// <summary>Discards all changes. If the run is aborted several times, the client gets the first error.</summary>
+    public RespValue Abort(RespValue error) => Abort(CallResult.Aborted(error));
 
     /// <summary>Runs a script's command, whose name is at index 0.</summary>
     public RespValue Call(CommandArguments arguments)
@@ -96,10 +86,12 @@ internal sealed class KeyTransaction(
     /// <summary>Runs a script. The database that it selects does not outlast it.</summary>
     public async ValueTask<RespValue> RunScriptAsync(ScriptCommand script, CommandArguments arguments)
     {
-        var (database, deferred) = (Database, _deferred?.Count ?? 0);
+        var database = Database;
+        var deferred = _deferred?.Count ?? 0;
         IsReadOnly = (script.Traits & CommandTraits.Write) == 0;
         var reply = await script.Run(this, arguments).ConfigureAwait(false);
-        (Database, IsReadOnly) = (database, false);
+        Database = database;
+        IsReadOnly = false;
 
         for (; deferred < _deferred?.Count && !IsAborted; deferred++)
         {
@@ -134,14 +126,27 @@ internal sealed class KeyTransaction(
         return RespValue.Integer(0);
     }
 
-    /// <inheritdoc cref="DeferredCommand.RunAsync"/>
-    public ValueTask<RespValue> RunDeferredAsync(RespValue reply) => DeferredCommand.RunAsync(Deferred, Session, reply);
+    /// <summary>Applies a function to a key, unless the run may not use it.</summary>
+    public RespValue Run(
+        int database, ReadOnlySpan<byte> name, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,
+        CommandArguments arguments)
+    {
+        if (Touch(database, name, access, out var key) is { } error) return error;
+        var reply = view.Apply(key, access, apply, arguments);
+        return view.Failure is { } failure ? Abort(RedisFailures.ToError(failure, isWrite: false)) : reply;
+    }
 
-    RespValue? IKeyScope.Check(int database, ReadOnlyMemory<byte> key, KeyAccess access) => Touch(database, key.Span, access);
+    RespValue? IKeyScope.Check(int database, ReadOnlyMemory<byte> key, KeyAccess access) => Touch(database, key.Span, access, out _);
 
     ValueTask<RespValue> IKeyScope.RunAsync(
         int database, ReadOnlyMemory<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,
         CommandArguments arguments) => new(Run(database, key.Span, access, apply, arguments));
+
+    private RespValue Abort(CallResult result)
+    {
+        _abort ??= result;
+        return _abort.Value.Reply;
+    }
 
     /// <summary>
     /// A script that is correct for Redis does not expect an unsupported command to fail, so its other changes would be only a part of its
@@ -162,44 +167,28 @@ internal sealed class KeyTransaction(
     private RespValue RunWithPages(RedisCommand command, CommandArguments arguments)
     {
         // An earlier command of the same EXEC lacked a page, so the whole run must be repeated.
-        if (Pages is { HasRequests: true }) return Abort(CollectionCommand.MissingPage);
+        if (view.Pages is { HasRequests: true }) return Abort(CallResult.NeedsPages);
         while (true)
         {
             var reply = Run(command, arguments);
-            if (Pages is not { HasRequests: true }) return reply;
-            if (!ScriptWorkers.IsCurrentThread || !Pages.TryLoadRequests()) return Abort(CollectionCommand.MissingPage);
+            if (view.Pages is not { HasRequests: true } pages) return reply;
+            if (!ScriptWorkers.IsCurrentThread || !pages.TryLoadRequests()) return Abort(CallResult.NeedsPages);
         }
     }
 
-    public RespValue Run(
-        int database, ReadOnlySpan<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply,
-        CommandArguments arguments)
+    /// <summary>Finds a key's stored form. Returns the error with which the run is aborted if it may not use the key.</summary>
+    private RespValue? Touch(int database, ReadOnlySpan<byte> name, KeyAccess access, out ReadOnlyMemory<byte> key)
     {
-        if (Touch(database, key, access) is { } error) return error;
-        if (View is null) return apply(state!, arguments);
-        var reply = View.Apply([.. Session.Services.Prefixes[database].Span, .. key], access, apply, arguments);
-        return View.Failure is { } failure ? Abort(RedisFailures.ToError(failure, isWrite: false)) : reply;
-    }
-
-    /// <summary>Aborts the run unless it may use a key. The user's right to the loaded key has already been checked.</summary>
-    private RespValue? Touch(int database, ReadOnlySpan<byte> key, KeyAccess access)
-    {
-        if (Error is not null) return Error;
+        key = default;
+        if (IsAborted) return Error;
         var prefix = Session.Services.Prefixes[database].Span;
-        if (View is not null)
-        {
-            if (KeyAccessRules.Check(Session, database, [.. prefix, .. key], access) is { } denied) return Abort(denied);
-        }
-        else if (loaded?.Database != database || !key.SequenceEqual(loaded.Stored.AsSpan(prefix.Length)))
-        {
-            if (HasKey) return AbortForSeveralKeys();
-            WantedKey = new TransactionKey(database, [.. prefix, .. key]);
-            return Abort(RedisFailures.CrossSlot);
-        }
+        if (!view.TryFind(prefix, name, out key))
+            return HasKey ? AbortForSeveralKeys() : Abort(CallResult.NeedsOtherKey(new TransactionKey(database, [.. prefix, .. name])));
+        if (KeyAccessRules.Check(Session, database, key.Span, access) is { } denied) return Abort(denied);
 
         HasKey = true;
-        Invariant.Assert(access == KeyAccess.Read || plan.MayWrite);
         if (access == KeyAccess.Read) return null;
+        Invariant.Assert(call.MayWrite);
         if (writeError is { } error) return Abort(error);
         _hasEffects = true;
         AbortIfIncomplete();

@@ -203,7 +203,7 @@ internal static class MultiKeyCommands
         }).ConfigureAwait(false);
     }
 
-    private static bool IsAtomic(IKeyScope scope) => scope is KeyTransaction { View: not null };
+    private static bool IsAtomic(IKeyScope scope) => scope is KeyTransaction { HasAllKeys: true };
 
     private static RespValue CrossSlot(IKeyScope scope) =>
         (scope as KeyTransaction)?.AbortForSeveralKeys() ?? RedisFailures.CrossSlot;

@@ -11,6 +11,14 @@ internal sealed record WatchedKeys(TransactionKey First, bool WasFirstMissing)
 {
     /// <summary>The <see cref="KeyRead.Tag"/> of every key.</summary>
     public Dictionary<ReadOnlyMemory<byte>, ulong> Tags { get; } = new(KeyComparer.Instance);
+
+    /// <summary>Looks at all of the keys, even after one that has changed, so that a transaction loads them together.</summary>
+    public bool HasChanged(KeyView view)
+    {
+        var hasChanged = false;
+        foreach (var (key, tag) in Tags) hasChanged |= view.TagOf(key) != tag;
+        return hasChanged;
+    }
 }
 
 /// <summary>A connection's watched keys, and the commands that it has queued since <c>MULTI</c>. Used only on its event loop.</summary>

@@ -1,9 +1,8 @@
 using System.Text;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary><c>MULTI</c>, <c>EXEC</c>, <c>DISCARD</c>, <c>WATCH</c> and <c>UNWATCH</c>.</summary>
+/// <summary>The commands that control a connection's transaction.</summary>
 internal static class TransactionCommands
 {
     /// <summary>If <c>MULTI</c> failed just before the node joins its cluster, the commands that follow it would run one by one.</summary>
@@ -14,7 +13,7 @@ internal static class TransactionCommands
         new SessionCommand("multi", 1, Control | CommandTraits.Concurrent, (session, _) => new(Multi(session.Transaction))),
         new SessionCommand("exec", 1, Control, (session, _) => ExecAsync(session)),
         new SessionCommand("discard", 1, Control | CommandTraits.Concurrent, (session, _) => new(Discard(session.Transaction))),
-        new SessionCommand("watch", -2, Control, WatchAsync) { Keys = new KeyPositions(1, -1) },
+        new SessionCommand("watch", -2, Control, WatchKeysCommand.RunAsync) { Keys = new KeyPositions(1, -1) },
         new SessionCommand(
             "unwatch", 1, CommandTraits.Concurrent | CommandTraits.WhileLoading, (session, _) => new(Unwatch(session.Transaction))),
     ];
@@ -57,60 +56,6 @@ internal static class TransactionCommands
     {
         transaction.Unwatch();
         return RespValue.Ok;
-    }
-
-    private static async ValueTask<RespValue> WatchAsync(RedisSession session, CommandArguments arguments)
-    {
-        var transaction = session.Transaction;
-        if (transaction.IsOpen) return RespValue.Error("ERR WATCH inside MULTI is not allowed");
-        var reply = RespValue.Ok;
-        for (var i = 1; i < arguments.Count && !reply.IsError; i++)
-        {
-            var key = new TransactionKey(session.Database, session.StoredKey(arguments[i].Span));
-            reply = transaction.Watched switch
-            {
-                { } watched when watched.Tags.ContainsKey(key.Stored) => reply,
-                not null when !session.Services.HasTransactions => RedisFailures.CrossSlot,
-                { Tags.Count: >= Transaction.MaximumKeys } =>
-                    RespValue.Error($"ERR A connection can watch at most {Transaction.MaximumKeys} keys. Split the transaction."),
-                _ => await WatchKeyAsync(session, key).ConfigureAwait(false),
-            };
-        }
-
-        if (reply.IsError) transaction.WatchError ??= reply;
-        return reply;
-    }
-
-    private static async ValueTask<RespValue> WatchKeyAsync(RedisSession session, TransactionKey key)
-    {
-        if (session.Services.Cluster.Ring is null) return LoginCommands.Loading;
-        var error = KeyAccessRules.Check(session, key.Database, key.Stored, KeyAccess.Read)
-            ?? KeyAccessRules.CheckStrong(session, key.Database, key.Stored);
-        if (error is not null) return error.Value;
-        var read = new VersionOperation(ReadLevel.ETag);
-        var reply = await session.RunInQueueAsync(key.Stored, read).ConfigureAwait(false);
-        if (reply.IsError) return reply;
-
-        var tag = read.Version.Tag ?? await ReadTagAsync(session, key.Stored).ConfigureAwait(false);
-        if (tag is null) return RedisFailures.ToError(new RequestTimeout(0, 0), isWrite: false);
-        var watched = session.Transaction.Watched ??= new WatchedKeys(key, WasFirstMissing: read.Version.Tag is null);
-        watched.Tags[key.Stored] = tag.Value;
-        return reply;
-    }
-
-    /// <summary>A plain read omits the tag of a missing key, which reveals that it was set and deleted. Returns null on failure.</summary>
-    private static async ValueTask<ulong?> ReadTagAsync(RedisSession session, byte[] key)
-    {
-        if (session.Services.HasTransactions)
-        {
-            var step = await session.Services
-                .CallEngineAsync(engine => engine.Steps.ReadAsync(key, engine.Environment.DefaultDeadline)).ConfigureAwait(false);
-            return step?.Tag;
-        }
-
-        var read = new VersionOperation(ReadLevel.Tag);
-        var reply = await session.RunInQueueAsync(key, read).ConfigureAwait(false);
-        return reply.IsError ? null : read.Version.Tag;
     }
 
     private static ValueTask<RespValue> ExecAsync(RedisSession session)

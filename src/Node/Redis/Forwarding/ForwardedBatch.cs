@@ -4,7 +4,7 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>Consecutive calls of one connection that another node runs.</summary>
-internal sealed class ForwardedBatch(RedisSession session) : ICallBatch
+internal sealed class ForwardedBatch(RedisSession session) : IPipelineBatch
 {
     private readonly List<DataCall> _calls = [];
 
@@ -67,7 +67,7 @@ internal sealed class ForwardedBatch(RedisSession session) : ICallBatch
 
     public ValueTask<RespValue> ReplyAsync(int index) => _replies?.Calls[index] is { } reply
         ? DeferredCommand.RunAsync(reply.Deferred.Select(ForwardingCodec.FromWire), session, ForwardingCodec.ReplyOf(reply))
-        : new(RedisFailures.ToError(new RequestTimeout(0, 0), _calls[index].ToPlan().MayWrite));
+        : new(RedisFailures.ToError(new RequestTimeout(0, 0), _calls[index].MayWrite));
 }
 
 /// <summary>The size of a batch or a request. The limits leave room in a transaction for keys that scripts do not declare.</summary>

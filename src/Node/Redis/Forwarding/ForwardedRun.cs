@@ -5,20 +5,14 @@ using Wire = AkkaKv.Protocol.Wire;
 namespace AkkaKv.Node;
 
 /// <summary>Commits a forwarded request and its receipt in one transaction. Used on the router's event loop.</summary>
-/// <remarks>
-/// A pipeline ends before a call that is aborted, denied, or has a large reply. Its own node runs that call, and reports the error.
-/// </remarks>
 internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands request)
 {
     /// <summary>How long after a request was sent its blocked clients are presumed to be connected.</summary>
     private const int ClientPresenceMilliseconds = 200;
 
-    /// <summary>The run takes no further calls after this time.</summary>
-    private static readonly TimeSpan TimeLimit = TimeSpan.FromMilliseconds(100);
-
     private static readonly ReplicaRefusal _unknown = new(RefusalReason.Overloaded, "the commands were not confirmed");
 
-    private readonly List<(DelegatedConnection Connection, List<DataCall> Calls)> _pipelines = [];
+    private readonly List<DelegatedPipeline> _pipelines = [];
     private readonly HashSet<string> _missingScripts = [];
 
     /// <summary>The outcome of the last run; null if the receipt no longer tells.</summary>
@@ -33,12 +27,13 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
     public async Task<ReplicaReply> CommitAsync()
     {
         var engine = services.Transactions!;
+        var batch = new ForwardedCalls(services.Keys, _pipelines);
         try
         {
             if (request.SettingsHash == ForwardingCodec.HashSettings(services)) Decode();
             var uses = _pipelines.SelectMany(pipeline => pipeline.Calls).SelectMany(call => call.Keys)
                 .Append(new KeyUse(TransactionKeys.Receipt(Id.Source), KeyAccess.Update));
-            var transaction = CommandKeys.Declare(RunAsync, [.. uses]);
+            var transaction = CommandKeys.Declare(view => RunAsync(view, batch), [.. uses]);
             var failure = await engine.RunAsync(transaction, services.Cluster.RequestTimeout / 2).ConfigureAwait(false);
             return failure is null && _replies is not null ? new ForwardedReplies(_replies) : _unknown;
         }
@@ -46,6 +41,10 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
         {
             engine.Environment.Report(e);
             return _unknown;
+        }
+        finally
+        {
+            batch.ReleaseReplies();
         }
     }
 
@@ -58,7 +57,7 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
             var session = new RedisSession(services, connection) { Database = (int)pipeline.Database };
             var calls = pipeline.Calls.Select(call => ForwardingCodec.FromWire(call, session))
                 .TakeWhile(call => call?.Commands.All(command => IsPrepared(session, command)) == true);
-            _pipelines.Add((connection, [.. calls.OfType<DataCall>()]));
+            _pipelines.Add(new DelegatedPipeline(connection, [.. calls.OfType<DataCall>()]));
         }
     }
 
@@ -69,7 +68,7 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
         return false;
     }
 
-    private async ValueTask RunAsync(TransactionView view)
+    private async ValueTask RunAsync(TransactionView view, ForwardedCalls batch)
     {
         var receiptKey = TransactionKeys.Receipt(Id.Source);
         var last = view.Read(receiptKey).Value is { } stored ? Wire.ForwardedReplies.Parser.ParseFrom(stored.Bytes.Span) : null;
@@ -80,43 +79,13 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
         var replies = new Wire.ForwardedReplies { Stamp = Id.Number, MissingScripts = { _missingScripts } };
         // The sender of an older request may be about to report it as uncertain.
         var age = view.Now - new HybridTimestamp(Id.Number).UnixMilliseconds;
-        if (age < services.Cluster.RequestTimeout.TotalMilliseconds) await RunPipelinesAsync(view, replies).ConfigureAwait(false);
+        if (age < services.Cluster.RequestTimeout.TotalMilliseconds)
+        {
+            await batch.RunAsync(new TransactionKeyView(services.Keys, view)).ConfigureAwait(false);
+            replies.Pipelines.Add(batch.Replies);
+        }
+
         view.Set(receiptKey, new StoredValue(replies.ToByteArray(), "", ClientTransaction.ReceiptExpiryOf(Id, view.Now)));
         _replies = replies;
-    }
-
-    private async ValueTask RunPipelinesAsync(TransactionView view, Wire.ForwardedReplies replies)
-    {
-        var (keys, pacer, time) = (new ViewKeys(view, services.Keys), new LoopPacer(services.Cluster), services.Cluster.Time);
-        var (startedAt, bytes) = (time.GetTimestamp(), 0);
-        foreach (var (connection, calls) in _pipelines)
-        {
-            replies.Pipelines.Add(new Wire.PipelineReplies());
-            connection.WasDenied = false;
-            foreach (var call in calls)
-            {
-                var reply = await RunCallAsync(call.ToPlan(), keys, connection).ConfigureAwait(false);
-                keys.EndCall(isKept: reply?.IsKept == true);
-                if (reply is not var (wire, _)) break;
-                replies.Pipelines[^1].Calls.Add(wire);
-                await pacer.YieldIfDueAsync().ConfigureAwait(false);
-                var isFull = (bytes += wire.CalculateSize()) >= ForwardedSize.BytesLimit || view.Keys.Count > ForwardedSize.KeyLimit;
-                if (isFull || time.GetElapsedTime(startedAt) >= TimeLimit) return;
-            }
-        }
-    }
-
-    /// <summary>Returns null if the call must run on its own node.</summary>
-    private static async ValueTask<(Wire.CallReply Reply, bool IsKept)?> RunCallAsync(
-        TransactionPlan plan, ViewKeys keys, DelegatedConnection connection)
-    {
-        var (run, size) = (new KeyTransaction(plan) { View = keys, Pages = keys.Pages }, default(ReplyBudget));
-        var reply = await plan.Body(run).ConfigureAwait(false);
-        // The later calls still run, so that their pages are loaded together.
-        if (keys.Pages.SubmitRequests()) return (ForwardingCodec.ToWire(CollectionCommand.MissingPage, []), false);
-        size.TryAdd(reply);
-        if (run.IsAborted || connection.WasDenied || reply.IsClusterFailure || size.Bytes > ForwardedSize.BytesLimit) return null;
-        var wire = ForwardingCodec.ToWire(reply, run.Deferred);
-        return wire.CalculateSize() <= ForwardedSize.BytesLimit ? (wire, true) : null;
     }
 }

@@ -4,8 +4,8 @@ namespace AkkaKv.Node;
 
 /// <summary>A node's scripts and the threads that run them. Thread-safe. Its methods complete on the calling event loop.</summary>
 /// <remarks>
-/// A script runs on a worker against a copy of its key that has already been read (<see cref="KeyTransaction"/>), so its commands never
-/// wait. The transaction then commits the copy, and runs the script again if another writer was faster.
+/// A script runs on a worker against copies of its keys (<see cref="KeyView"/>), so its commands do not wait for reads. Its batch then
+/// commits the copies, and runs the script again if another writer was faster.
 /// </remarks>
 internal sealed class ScriptService(ScriptSettings settings)
 {

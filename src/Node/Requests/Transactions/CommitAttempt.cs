@@ -17,9 +17,6 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<SubmittedTransaction> batch, bool isLocking)
 {
-    /// <summary>The least time for a decision or a rollback, even past the deadline. Cutting either short would leave intents.</summary>
-    private const int FinishMilliseconds = 500;
-
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyRead> _loaded = new(KeyComparer.Instance);
     private readonly Dictionary<ReadOnlyMemory<byte>, StoredValue?> _pages = new(KeyComparer.Instance);
 
@@ -59,7 +56,8 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private TransactionEnvironment Environment => services.Environment;
 
-    private long FinishBy => Math.Max(_deadline, Environment.Now + FinishMilliseconds);
+    /// <summary>The deadline of a decision or a rollback. Cutting either short would leave intents.</summary>
+    private long FinishBy => Environment.Cluster.FinishBy(_deadline);
 
     /// <param name="reads">The keys to read before the first run.</param>
     public async ValueTask RunAsync(IReadOnlyList<ReadOnlyMemory<byte>> reads)

@@ -14,8 +14,6 @@ internal sealed class StepSender(TransactionEnvironment environment)
 
     private const int KeysInFlight = 128;
 
-    private static readonly Backoff _backoff = new(4, 128);
-
     private readonly NodeWriter _writer = new(environment.Cluster.Time, environment.NewId);
 
     /// <summary>Calls a function for each item, with a bounded number in flight.</summary>
@@ -31,33 +29,18 @@ internal sealed class StepSender(TransactionEnvironment environment)
         }
     }
 
-    public ValueTask BackOffAsync(int failures) => environment.Cluster.DelayAsync((int)_backoff.Milliseconds(failures));
-
     /// <summary>Any failure other than <see cref="RequestTimeout"/> means that the request has no effect.</summary>
     /// <param name="request">The request, without a write ID.</param>
     /// <param name="deadline">Monotonic milliseconds.</param>
     /// <param name="tries">The limit on transient failures, other than overload.</param>
-    public async ValueTask<ClientReply> SendAsync(ClientRequest request, long deadline, int tries = FewTries)
+    public ValueTask<ClientReply> SendAsync(ClientRequest request, long deadline, int tries = FewTries)
     {
         var cluster = MayWait(request) ? environment.WaitingCluster : environment.Cluster;
-        var id = request is WriteRequest ? _writer.Next() : default;
-        for (var failures = 0; ; failures++)
-        {
-            var timeout = TimeoutUntil(deadline);
-            var attempt = request is WriteRequest write
-                ? write with { WriteId = id, Timeout = timeout, IsFromNode = true }
-                : request with { Timeout = timeout, IsFromNode = true };
-            var reply = await cluster.SendAsync(attempt).ConfigureAwait(false);
-            if (reply is not RequestFailure { Outcome: not AttemptOutcome.Final } failure) return reply;
-
-            failure = NodeWriter.Interpret(failure);
-            var isRestamped = failure is StaleWrite && !id.IsRetry;
-            if (isRestamped) id = _writer.Next(above: ((StaleWrite)failure).Stamp);
-            else if (failure is RequestTimeout) id = id.AsRetry();
-            var canRetry = isRestamped || failure is Overloaded || (failure.IsTransient && --tries > 0);
-            if (canRetry && (failures > 0 || !isRestamped)) await BackOffAsync(failures).ConfigureAwait(false);
-            if (!canRetry || environment.Now >= deadline) return id.IsRetry || isRestamped ? new RequestTimeout(0, 0) : failure;
-        }
+        var timeout = cluster.TimeoutUntil(deadline);
+        var step = request is WriteRequest write
+            ? write with { WriteId = _writer.Next(), Timeout = timeout, IsFromNode = true }
+            : request with { Timeout = timeout, IsFromNode = true };
+        return cluster.SendWithRetriesAsync(step, deadline, tries, _writer);
     }
 
     /// <summary>Reads a key, and waits for its intent until the deadline. Returns null on failure.</summary>
@@ -77,7 +60,7 @@ internal sealed class StepSender(TransactionEnvironment environment)
     {
         var cluster = environment.Cluster;
         if (keys.Count is < 2 or > ReadKeys.MaximumKeys || !ReadKeys.IsSupported(cluster.Ring, cluster.AllNodesSupport)) return null;
-        var read = new ReadKeys(keys) { IsSnapshot = isSnapshot, IsStep = true, Timeout = TimeoutUntil(deadline) };
+        var read = new ReadKeys(keys) { IsSnapshot = isSnapshot, IsStep = true, Timeout = cluster.TimeoutUntil(deadline) };
         return await cluster.SendAsync(read).ConfigureAwait(false) as KeysRead;
     }
 
@@ -93,9 +76,6 @@ internal sealed class StepSender(TransactionEnvironment environment)
         }).ConfigureAwait(false);
         return isResolved;
     }
-
-    private TimeSpan TimeoutUntil(long deadline) =>
-        TimeSpan.FromMilliseconds(Math.Clamp(deadline - environment.Now, 1, environment.Cluster.RequestTimeout.TotalMilliseconds));
 
     private static bool MayWait(ClientRequest request) => request is StageIntent { Intent.StartedAt: not 0 }
         || (request is ReadKey { IsValidation: false } && !request.Key.Span.SequenceEqual(TransactionKeys.Snapshot.Span));

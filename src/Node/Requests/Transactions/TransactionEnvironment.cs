@@ -22,10 +22,10 @@ internal sealed record TransactionEnvironment(
     public required Action<Exception> Report { get; init; }
 
     /// <summary>Monotonic milliseconds.</summary>
-    public long Now => Monotonic.Milliseconds(Cluster.Time);
+    public long Now => Cluster.Now;
 
     /// <summary>The deadline of work that starts now, and for which no client waits.</summary>
-    public long DefaultDeadline => Now + (long)Cluster.RequestTimeout.TotalMilliseconds;
+    public long DefaultDeadline => Cluster.DefaultDeadline;
 
     /// <summary>Lets a task run without waiting for it.</summary>
     public void Detach(Task task) => _ = ObserveAsync(task);

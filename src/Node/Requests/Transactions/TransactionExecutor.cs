@@ -100,7 +100,7 @@ internal sealed class TransactionExecutor(CommitServices services)
             }
             else if (cause.IsTransient)
             {
-                await services.Steps.BackOffAsync(failures++).ConfigureAwait(false);
+                await services.Environment.Cluster.BackOffAsync(failures++).ConfigureAwait(false);
             }
             else
             {

@@ -52,7 +52,7 @@ public sealed class BatchLimitTests : IClusterClient, IDisposable
     [Fact]
     public async Task Batch_should_end_at_its_time_limit_within_one_work_item()
     {
-        await RunAsync(count: 6, keys: 1, KeyAccess.Read, _ => Work(TimeSpan.FromMilliseconds(30)));
+        await RunAsync(count: 6, keys: 1, KeyAccess.Read, _ => Work(CallBatch.TimeLimit));
 
         // The first read serves only the command that caused it. The others run in batches of two.
         Assert.Equal(4, _reads);
@@ -105,6 +105,6 @@ public sealed class BatchLimitTests : IClusterClient, IDisposable
         return started.Task.Unwrap().WaitAsync(Eventually.Limit);
 
         Task StartAsync(int number) =>
-            _queues.RunAsync([(byte)(number % keys)], new CommandOperation(access, (key, _) => apply(key), default)).AsTask();
+            _queues.RunAsync(new CommandOperation([(byte)(number % keys)], access, (key, _) => apply(key), default)).AsTask();
     }
 }

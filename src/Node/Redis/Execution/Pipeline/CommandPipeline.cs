@@ -94,7 +94,7 @@ internal sealed class CommandPipeline(RedisSession session)
         var hasFailed = true;
         try
         {
-            var reply = await call.RunAsync().ConfigureAwait(false);
+            var reply = await call.RunAloneAsync().ConfigureAwait(false);
             hasFailed = reply.IsClusterFailure;
             if (_batchLimit < LargestBatch) _batchLimit++;
             return reply;
@@ -129,7 +129,7 @@ internal sealed class CommandPipeline(RedisSession session)
     }
 
     /// <summary>Returns the batch at the front of the queue; null if the first call should run alone.</summary>
-    private ICallBatch? CollectBatch()
+    private IPipelineBatch? CollectBatch()
     {
         if (CollectRemoteBatch() is { } remote) return remote;
         if (CollectReads() is { } reads) return reads;
@@ -176,7 +176,9 @@ internal sealed class CommandPipeline(RedisSession session)
     {
         var smallest = _waiting.Peek().Call.ExpectsSeveralKeys ? 2 : SmallestBatch;
         if (_waiting.Count < smallest || !Services.HasTransactions || MayReorder(_waiting.Peek().Call)) return null;
-        var (batch, steps, previous) = (new MultiKeyTransaction(Services), 0, default(DataCall));
+        var batch = new MultiKeyTransaction(session, Math.Min(_waiting.Count, _batchLimit));
+        var steps = 0;
+        DataCall? previous = null;
         foreach (var waiting in _waiting)
         {
             var isFull = batch.Count >= _batchLimit || batch.KeyCount >= LargestBatch;
@@ -190,7 +192,7 @@ internal sealed class CommandPipeline(RedisSession session)
     }
 
     /// <summary>The calls stay in the queue until they have a reply.</summary>
-    private async Task RunBatchAsync(ICallBatch batch)
+    private async Task RunBatchAsync(IPipelineBatch batch)
     {
         var replied = 0;
         _running++;
@@ -209,14 +211,15 @@ internal sealed class CommandPipeline(RedisSession session)
         catch (Exception e)
         {
             // Nothing awaits this method, so the connection reports the bug.
-            for (HasFailed = true; replied < batch.Count; replied++) _waiting.Dequeue().SetException(e);
+            HasFailed = true;
+            for (; replied < batch.Count; replied++) _waiting.Dequeue().SetException(e);
         }
 
         OnFinished(hasFailed: false);
     }
 
     /// <summary>Chooses the kind and the size of the next batches from what a batch has achieved.</summary>
-    private void AdaptTo(ICallBatch batch, int answered)
+    private void AdaptTo(IPipelineBatch batch, int answered)
     {
         if (batch is ReadBatch)
         {

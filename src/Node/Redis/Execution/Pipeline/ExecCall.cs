@@ -4,29 +4,49 @@ namespace AkkaKv.Node;
 /// <param name="session">The connection.</param>
 /// <param name="commands">The commands.</param>
 /// <param name="watched">The keys that must not have changed; null for none.</param>
-internal sealed class ExecCall(RedisSession session, List<QueuedCommand> commands, WatchedKeys? watched) : DataCall
+internal sealed class ExecCall(RedisSession session, List<QueuedCommand> commands, WatchedKeys? watched) : DataCall(session)
 {
     public override ReadOnlyMemory<byte>? OnlyKey { get; } = watched is null ? OnlyKeyOf(commands) : null;
 
-    public override bool CanJoinBatch => watched is null;
+    public override bool MayWrite { get; } = commands.Exists(item => item.Command is not SessionCommand and { MayWrite: true });
+
+    public override WatchedKeys? Watched => watched;
+
+    public override bool HasScript => commands.Exists(item => item.Command is ScriptCommand);
 
     public override IEnumerable<KeyUse> Keys => commands.SelectMany(KeysOf);
 
     public override IReadOnlyList<QueuedCommand> Commands => commands;
 
-    public override TransactionPlan ToPlan()
-    {
-        var mayWrite = commands.Exists(item => item.Command is not SessionCommand and { MayWrite: true });
-        return new TransactionPlan(session, session.Database, mayWrite, RunCommandsAsync)
-        {
-            Watched = watched,
-            HasScript = commands.Exists(item => item.Command is ScriptCommand),
-        };
-    }
+    public override ValueTask<RespValue> RunAloneAsync() =>
+        StartsInEngine() ? MultiKeyTransaction.RunAsync(this) : CommitChoice.RunAsync(this, watched?.First);
 
-    public override ValueTask<RespValue> RunAsync() => StartsInEngine()
-        ? MultiKeyTransaction.RunAsync(this, session.Services)
-        : TransactionOperation.RunAsync(this, watched?.First);
+    protected override async ValueTask<RespValue> RunBodyAsync(KeyTransaction run)
+    {
+        var pacer = new LoopPacer(Session.Services.Cluster);
+        var replies = new RespValue[commands.Count];
+        var budget = default(ReplyBudget);
+        for (var i = 0; i < replies.Length && !run.IsAborted; i++)
+        {
+            if (run.HasKey) await pacer.YieldIfDueAsync().ConfigureAwait(false);
+            var (command, arguments) = commands[i];
+            if (command.Name == "select") run.Select(arguments);
+            replies[i] = command switch
+            {
+                ScriptCommand script => await run.RunScriptAsync(script, arguments).ConfigureAwait(false),
+                // A later command of this transaction may need the script.
+                SessionCommand { Name: "script" } load when arguments.Is(1, "LOAD"u8) =>
+                    await load.Run(Session, arguments).ConfigureAwait(false),
+                SessionCommand keyless => run.Defer(keyless, arguments, place: i),
+                _ => run.Run(command, arguments),
+            };
+            if (!budget.TryAdd(replies[i])) run.Abort(ReplyBudget.Exceeded);
+        }
+
+        if (run.HasKey && commands.Exists(queued => UsesAllKeys(queued.Command))) run.Abort(RedisFailures.CrossSlot);
+        run.AbortIfIncomplete(replies);
+        return RespValue.Array(replies);
+    }
 
     private static ReadOnlyMemory<byte>? OnlyKeyOf(List<QueuedCommand> commands)
     {
@@ -45,40 +65,15 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
     private bool StartsInEngine()
     {
         if (watched is { Tags.Count: > 1 }) return true;
-        if (!session.Services.HasTransactions) return false;
+        if (!Session.Services.HasTransactions) return false;
         return watched is { WasFirstMissing: true } || (OnlyKey is null && NamesSeveralKeys());
     }
 
-    private IEnumerable<KeyUse> KeysOf(QueuedCommand item) => CommandKeys.Of(session, item.Command, item.Arguments);
+    private IEnumerable<KeyUse> KeysOf(QueuedCommand item) => CommandKeys.Of(Session, item.Command, item.Arguments);
 
     /// <summary>Scripts do not count, because they may declare keys that they do not use.</summary>
     private bool NamesSeveralKeys() => commands.Where(item => item.Command is not ScriptCommand).SelectMany(KeysOf)
         .DistinctBy(use => use.Key, Protocol.KeyComparer.Instance).Skip(1).Any();
-
-    private async ValueTask<RespValue> RunCommandsAsync(KeyTransaction run)
-    {
-        var (pacer, replies, budget) = (new LoopPacer(session.Services.Cluster), new RespValue[commands.Count], default(ReplyBudget));
-        for (var i = 0; i < replies.Length && !run.IsAborted; i++)
-        {
-            if (run.HasKey) await pacer.YieldIfDueAsync().ConfigureAwait(false);
-            var (command, arguments) = commands[i];
-            if (command.Name == "select") run.Select(arguments);
-            replies[i] = command switch
-            {
-                ScriptCommand script => await run.RunScriptAsync(script, arguments).ConfigureAwait(false),
-                // A later command of this transaction may need the script.
-                SessionCommand { Name: "script" } load when arguments.Is(1, "LOAD"u8) =>
-                    await load.Run(session, arguments).ConfigureAwait(false),
-                SessionCommand keyless => run.Defer(keyless, arguments, place: i),
-                _ => run.Run(command, arguments),
-            };
-            if (!budget.TryAdd(replies[i])) run.Abort(ReplyBudget.Exceeded);
-        }
-
-        if (run.HasKey && commands.Exists(queued => UsesAllKeys(queued.Command))) run.Abort(RedisFailures.CrossSlot);
-        run.AbortIfIncomplete(replies);
-        return RespValue.Array(replies);
-    }
 
     private static bool UsesAllKeys(RedisCommand command) =>
         command.Name is "scan" or "keys" or "dbsize" or "randomkey" or "flushdb" or "flushall";

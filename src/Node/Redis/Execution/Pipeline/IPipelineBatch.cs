@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
-/// <summary>Consecutive calls of a connection that commit together.</summary>
-internal interface ICallBatch
+/// <summary>Consecutive calls of a connection that commit together, on this node or on another.</summary>
+internal interface IPipelineBatch
 {
     /// <summary>The number of calls that have been added.</summary>
     int Count { get; }

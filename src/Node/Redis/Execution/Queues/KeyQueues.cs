@@ -10,10 +10,10 @@ internal sealed class KeyQueues(IClusterClient cluster)
     public const int OperationLimit = 1 << 19;
 
     /// <summary>Smaller replies are bounded by the number of operations.</summary>
-    private const int SmallReplyBytes = 4 * 1024;
+    public const int SmallReplyBytes = 4 * 1024;
 
-    private static readonly RespValue _full =
-        RespValue.Unavailable("TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
+    private static readonly RespValue _full = RespValue.Unavailable(
+        "TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
 
     private readonly Dictionary<byte[], KeyQueue> _queues = new(KeyComparer.Instance);
     private readonly NodeWriter _writer = new(cluster.Time, Guid.NewGuid);
@@ -25,7 +25,7 @@ internal sealed class KeyQueues(IClusterClient cluster)
     /// <summary>The number of keys with operations in progress.</summary>
     public int Count => _queues.Count;
 
-    /// <summary>The memory for the large replies of transactions and scripts that wait for their commit.</summary>
+    /// <summary>The memory for the large replies that wait for their commit.</summary>
     public ByteBudget UncommittedReplies { get; } = new(2L * ReplyBudget.BytesLimit);
 
     public LargeValueBudget LargeValues { get; } = new();
@@ -39,23 +39,26 @@ internal sealed class KeyQueues(IClusterClient cluster)
     /// <summary>The number of operations in all queues.</summary>
     public int OperationCount { get; set; }
 
-    /// <summary>Queues an operation behind the others on its stored key.</summary>
-    public ValueTask<RespValue> RunAsync(byte[] key, KeyOperation operation)
+    /// <summary>Queues an operation behind the others on its key.</summary>
+    public ValueTask<RespValue> RunAsync(KeyOperation operation)
     {
-        Add(key, operation);
+        Add(operation);
         return operation.Completion;
     }
 
-    public void Add(byte[] key, KeyOperation operation)
+    /// <summary>Settles a key's uncertain write, which its queue does before any operation. Returns an error if that fails.</summary>
+    public ValueTask<RespValue> SettleAsync(byte[] key) => RunAsync(new TagOperation(key, ReadLevel.Value));
+
+    public void Add(KeyOperation operation)
     {
         if (OperationCount >= OperationLimit)
         {
-            operation.Fail(_full);
+            operation.Complete(CallResult.Aborted(_full));
             return;
         }
 
-        ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_queues, key, out var isRunning);
-        var queue = slot ??= new KeyQueue(this, key);
+        ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_queues, operation.Key, out var isRunning);
+        var queue = slot ??= new KeyQueue(this, operation.Key);
         queue.Add(operation);
         if (!isRunning) queue.Start();
     }
@@ -68,24 +71,6 @@ internal sealed class KeyQueues(IClusterClient cluster)
 
     /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
     public void Advance(StaleWrite stale) => _writer.Next(stale.Stamp);
-
-    /// <summary>Adds a reply to a share of <see cref="UncommittedReplies"/>. Returns false if there is no room.</summary>
-    public bool TryHoldReply(RespValue reply, ref long shareBytes)
-    {
-        var size = default(ReplyBudget);
-        size.TryAdd(reply);
-        if (size.Bytes <= SmallReplyBytes) return true;
-        if (!UncommittedReplies.HasRoomFor(size.Bytes)) return false;
-        UncommittedReplies.Take(size.Bytes);
-        shareBytes += size.Bytes;
-        return true;
-    }
-
-    public void ReleaseReply(ref long shareBytes)
-    {
-        UncommittedReplies.Return(shareBytes);
-        shareBytes = 0;
-    }
 
     public bool HasQueue(byte[] key) => _queues.ContainsKey(key);
 

@@ -28,25 +28,26 @@ internal sealed class TimeSlice
         return time.GetTimestamp();
     }
 
-    /// <summary>Applies an operation, in a later slice if its value is large and the current slice is over.</summary>
-    public ValueTask<bool> ApplyAsync(KeyOperation operation, KeyState state, KeyVersion version) =>
-        state.Value.Length < LargeValueBytes || EventLoop.Current is not { } loop
-            ? operation.ApplyAsync(state, version)
-            : ApplyInTurnAsync(loop, operation, state, version);
+    /// <summary>Applies a call, in a later slice if its key's value is large and the current slice is over.</summary>
+    public ValueTask<CallResult> ApplyAsync(ICall call, KeyView view, int valueBytes) =>
+        valueBytes < LargeValueBytes || EventLoop.Current is not { } loop
+            ? call.ApplyAsync(view)
+            : ApplyInTurnAsync(loop, call, view, valueBytes);
 
-    private async ValueTask<bool> ApplyInTurnAsync(EventLoop loop, KeyOperation operation, KeyState state, KeyVersion version)
+    private async ValueTask<CallResult> ApplyInTurnAsync(EventLoop loop, ICall call, KeyView view, int valueBytes)
     {
         if (IsOver && _waitingBytes < WaitingBytesLimit)
         {
             var turn = new TaskCompletionSource();
-            _waiting.Enqueue((turn, state.Value.Length));
-            _waitingBytes += state.Value.Length;
+            _waiting.Enqueue((turn, valueBytes));
+            _waitingBytes += valueBytes;
             await turn.Task.ConfigureAwait(false);
             await loop.Resume();
         }
 
-        var (wasOver, startedAt) = (IsOver, Stopwatch.GetTimestamp());
-        var running = operation.ApplyAsync(state, version);
+        var wasOver = IsOver;
+        var startedAt = Stopwatch.GetTimestamp();
+        var running = call.ApplyAsync(view);
         _spent += Stopwatch.GetElapsedTime(startedAt);
         if (IsOver && !wasOver) loop.PostAfter(0, static slice => ((TimeSlice)slice).StartNext(), this);
         return await running.ConfigureAwait(false);

@@ -73,7 +73,6 @@ internal sealed class UncertainKeys(KeyQueues queues)
         var key = stored.ToArray();
         // An ordinary key has no guarantee to keep, and a queue that is running settles its key anyway.
         if (queues.Cluster.Ring?.Conflicts.IsStrong(key) == false) MarkSettled(key);
-        else if (Contains(key) && !queues.HasQueue(key))
-            await queues.RunAsync(key, new VersionOperation(ReadLevel.Value)).ConfigureAwait(false);
+        else if (Contains(key) && !queues.HasQueue(key)) await queues.SettleAsync(key).ConfigureAwait(false);
     }
 }

@@ -6,17 +6,15 @@ namespace AkkaKv.Node;
 /// <remarks>Both directions keep their order, and are bounded by the commands that connections may have in flight.</remarks>
 internal sealed class KeyQueueLink(EventLoop loop, KeyQueues queues)
 {
-    private readonly LoopChannel<(byte[] Key, KeyOperation Operation)> _started =
-        new(loop, queues.Cluster.Loop, item => queues.Add(item.Key, item.Operation));
-
+    private readonly LoopChannel<KeyOperation> _started = new(loop, queues.Cluster.Loop, queues.Add);
     private readonly LoopChannel<KeyOperation> _completed = new(queues.Cluster.Loop, loop, operation => operation.ResumeCaller());
 
     /// <inheritdoc cref="KeyQueues.RunAsync"/>
-    public ValueTask<RespValue> RunAsync(byte[] key, KeyOperation operation)
+    public ValueTask<RespValue> RunAsync(KeyOperation operation)
     {
         var completion = operation.Completion;
         operation.ReplyTo = _completed;
-        _started.Send((key, operation));
+        _started.Send(operation);
         return completion;
     }
 }

@@ -1,0 +1,110 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Commits one call on several keys, or a batch of a connection's calls, in the <see cref="TransactionEngine"/>.</summary>
+/// <remarks>It bypasses the key queues, so it first has them settle the uncertain writes of its keys.</remarks>
+internal sealed class MultiKeyTransaction(RedisSession session, int expectedCalls = 1) : LocalBatch(session, expectedCalls)
+{
+    private readonly List<KeyUse> _uses = [];
+
+    /// <summary>The last run's keys that an uncertain write could still change. If there are any, the run wrote nothing.</summary>
+    private List<byte[]> _unsettled = [];
+
+    /// <summary>True if the last run used a key that is not strong.</summary>
+    private bool _hasOrdinaryKey;
+
+    /// <summary>The number of keys that the calls name, including repetitions.</summary>
+    public int KeyCount => _uses.Count;
+
+    /// <summary>Runs a call that must be atomic.</summary>
+    public static ValueTask<RespValue> RunAsync(DataCall call)
+    {
+        var transaction = new MultiKeyTransaction(call.Session);
+        // The run decides, because a call may name keys that it does not use.
+        if (!transaction.TryAdd(call)) transaction.Calls.Add(call);
+        return transaction.RunAloneAsync(fallback: null);
+    }
+
+    /// <summary>Adds a call, unless it names an ordinary key, or more keys than fit.</summary>
+    public bool TryAdd(DataCall call)
+    {
+        var before = _uses.Count;
+        var rules = Services.Cluster.Ring?.Conflicts;
+
+        // The first call gets the whole limit, however often it repeats a key.
+        foreach (var use in before == 0 ? call.Keys.DistinctBy(use => use.Key, KeyComparer.Instance) : call.Keys)
+        {
+            if (_uses.Count == Transaction.MaximumKeys || rules?.AllowsTransactions(use.Key.Span) == false)
+            {
+                _uses.RemoveRange(before, _uses.Count - before);
+                return false;
+            }
+
+            // The call reports a key that is too long.
+            if (use.Key.Length <= KeyLimits.MaximumBytes) _uses.Add(use);
+        }
+
+        Calls.Add(call);
+        return true;
+    }
+
+    /// <summary>Commits the only call, and returns its reply.</summary>
+    /// <param name="fallback">Runs instead if the call exceeds a limit or uses an ordinary key; null to return an error.</param>
+    public async ValueTask<RespValue> RunAloneAsync(Func<ValueTask<RespValue>>? fallback)
+    {
+        Invariant.Assert(Count == 1);
+        var fits = await CommitAsync().ConfigureAwait(false);
+        return fits || fallback is null ? await ReplyAsync(0).ConfigureAwait(false) : await fallback().ConfigureAwait(false);
+    }
+
+    public override async ValueTask<bool> CommitAsync()
+    {
+        if (await Services.CallEngineAsync(CommitAsync).ConfigureAwait(false) is not { } failure) return true;
+        FailAll(call => RedisFailures.ToError(failure, call.MayWrite));
+        return failure is RequestTimeout || !(failure is TooManyEntries or RequestTooLarge || _hasOrdinaryKey);
+    }
+
+    private async ValueTask<RequestFailure?> CommitAsync(TransactionEngine engine)
+    {
+        var cluster = Services.Cluster;
+        var deadline = cluster.DefaultDeadline;
+        var transaction = CommandKeys.Declare(RunBodyAsync, _uses) with { IsBrief = !Calls.Exists(call => call.HasScript) };
+
+        // A snapshot is not validated, so it must not precede the settling of one of its keys.
+        _unsettled = UncertainAmong(transaction.Reads);
+        while (await TrySettleAsync().ConfigureAwait(false))
+        {
+            var failure = await engine.RunAsync(transaction, cluster.TimeoutUntil(cluster.FinishBy(deadline))).ConfigureAwait(false);
+            ReleaseReplies();
+            if (failure is not null || _unsettled.Count == 0) return failure;
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns false if a key could not be settled. Every call then has that error as its reply.</summary>
+    private async ValueTask<bool> TrySettleAsync()
+    {
+        foreach (var key in _unsettled)
+        {
+            var settled = await Services.Keys.SettleAsync(key).ConfigureAwait(false);
+            if (!settled.IsError) continue;
+            FailAll(_ => settled);
+            return false;
+        }
+
+        return true;
+    }
+
+    private List<byte[]> UncertainAmong(IEnumerable<ReadOnlyMemory<byte>> keys) =>
+        [.. keys.Where(Services.Keys.Uncertain.Contains).Select(key => key.ToArray())];
+
+    private async ValueTask RunBodyAsync(TransactionView view)
+    {
+        await RunAsync(new TransactionKeyView(Services.Keys, view)).ConfigureAwait(false);
+        _hasOrdinaryKey = view.Failure is BadRequest or NotReady;
+        _unsettled = UncertainAmong(view.Keys);
+        if (_unsettled.Count > 0) view.DiscardWrites();
+    }
+}
