@@ -10,7 +10,7 @@ internal sealed record RespOptions
           --rounds     Number of rounds; each system runs each command once per round (default 3)
           --seconds    Measurement time (default 10)
           --warm-up    Seconds of load on AkkaKv before the first round (default 20)
-          --only       Run one part: single commands, pipelines and MGET, or the memory with 5,000 connections
+          --only       Run one part: single commands; pipelines, MGET and a multiplexer; or the memory with 5,000 connections
           --release    Also measure the throughput of another build (akkakv.dll or akkakv)
           --json       Also write the results to a JSON file
           --directory  Data directory (default: the temporary directory)

@@ -1,6 +1,6 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Compares the Redis listener with Valkey under <c>valkey-benchmark</c>, and measures a node's memory with many clients.</summary>
+/// <summary>Compares the Redis listener with Valkey, and measures a node's memory with many clients.</summary>
 internal static class RespSuite
 {
     private const int Connections = 64;
@@ -8,11 +8,14 @@ internal static class RespSuite
     private const int ManyConnections = 5_000;
     private const int BudgetMebibytes = 512;
     private const string AkkaKv = "AkkaKv", Release = "AkkaKv release", Unordered = "AkkaKv unordered", Valkey = "Valkey";
-    private const string Throughput = "64 connections", Pipelines = "Pipelines on 16 connections", Memory = "5,000 connections";
+    private const string Throughput = "64 connections", Pipelines = "Pipelines", Memory = "5,000 connections";
 
     private sealed record Target(string System, ServerGroup Servers, int Port);
 
-    private sealed record Workload(string Name, string[] Command, string Table = Throughput, int Clients = Connections, int Depth = 1);
+    /// <param name="Name">The label in the report.</param>
+    /// <param name="Table">The table of the report.</param>
+    /// <param name="RunAsync">Loads a target for a number of seconds, and returns its operations per second.</param>
+    private sealed record Workload(string Name, string Table, Func<Target, int, CancellationToken, Task<double>> RunAsync);
 
     public static Task<int> RunAsync(RespOptions options)
     {
@@ -44,11 +47,11 @@ internal static class RespSuite
                 await ValkeyBenchmark.RunAsync(target.Port, Connections, (options.WarmUpSeconds + 1) / 2, command, stop);
         }
 
-        await MeasureAsync(report, options, targets, [new("SET", ValkeyBenchmark.Set), new("GET", ValkeyBenchmark.Get)], stop);
+        await MeasureAsync(report, options, targets, [OneByOne("SET", ValkeyBenchmark.Set), OneByOne("GET", ValkeyBenchmark.Get)], stop);
         // New keys come last, because they grow the data and evict the other keys from the caches.
         foreach (var target in targets.Where(target => target.System != Valkey))
             await ValkeyBenchmark.RunAsync(target.Port, Connections, (options.WarmUpSeconds + 1) / 2, ValkeyBenchmark.SetNew, stop);
-        await MeasureAsync(report, options, targets, [new("SET on new keys", ValkeyBenchmark.SetNew)], stop);
+        await MeasureAsync(report, options, targets, [OneByOne("SET on new keys", ValkeyBenchmark.SetNew)], stop);
     }
 
     private static async Task ComparePipelinesAsync(Report report, RespOptions options, string folder, CancellationToken stop)
@@ -62,20 +65,29 @@ internal static class RespSuite
         if (release is not null) targets.Add(TargetOf(Release, release));
         Workload[] workloads =
         [
-            new("SET, 16 in a pipeline", ValkeyBenchmark.Set, Pipelines, PipelineConnections, Depth: 16),
-            new("GET, 16 in a pipeline", ValkeyBenchmark.Get, Pipelines, PipelineConnections, Depth: 16),
-            new("MGET of 20 keys", ValkeyBenchmark.GetTwenty, Pipelines, PipelineConnections),
+            Pipelined("SET, 16 connections x 16", ValkeyBenchmark.Set, depth: 16),
+            Pipelined("GET, 16 connections x 16", ValkeyBenchmark.Get, depth: 16),
+            Pipelined("MGET of 20 keys, 16 connections", ValkeyBenchmark.GetTwenty, depth: 1),
+            new("StackExchange.Redis, 10% writes", Pipelines, (target, seconds, token) => MultiplexerLoad.RunAsync(target.Port, seconds, token)),
         ];
         foreach (var target in targets)
         {
             await ValkeyBenchmark.LoadAsync(target.Port, stop);
             if (target.System == Valkey) continue;
-            foreach (var (_, command, _, connections, depth) in workloads)
-                await ValkeyBenchmark.RunAsync(target.Port, connections, (options.WarmUpSeconds + 2) / 3, command, stop, depth);
+            foreach (var workload in workloads) await workload.RunAsync(target, Math.Max(1, options.WarmUpSeconds / workloads.Length), stop);
         }
 
         await MeasureAsync(report, options, targets, workloads, stop);
     }
+
+    private static Workload OneByOne(string name, string[] command) => new(name, Throughput, (target, seconds, stop) =>
+    {
+        var commands = target.System == Valkey && command[0] == "SET" ? ValkeyBenchmark.Durable(command) : command;
+        return ValkeyBenchmark.RunAsync(target.Port, Connections, seconds, commands, stop);
+    });
+
+    private static Workload Pipelined(string name, string[] command, int depth) =>
+        new(name, Pipelines, (target, seconds, stop) => ValkeyBenchmark.RunAsync(target.Port, PipelineConnections, seconds, command, stop, depth));
 
     private static Target TargetOf(string system, AkkaKvServers nodes) => new(system, nodes, nodes.Nodes[0].RedisPort!.Value);
 
@@ -84,18 +96,28 @@ internal static class RespSuite
         var runs = targets.SelectMany(target => workloads.Select(workload => (target, workload))).ToList();
         for (var round = 0; round < options.Rounds; round++)
         {
-            foreach (var (target, (name, command, table, connections, depth)) in runs.Skip(round % runs.Count).Concat(runs.Take(round % runs.Count)))
+            foreach (var (target, workload) in runs.Skip(round % runs.Count).Concat(runs.Take(round % runs.Count)))
             {
-                var (system, servers, port) = target;
-                var commands = system == Valkey && command[0] == "SET" && depth == 1 ? ValkeyBenchmark.Durable(command) : command;
-                var cpuBefore = servers.CpuSeconds;
-                var rate = await ValkeyBenchmark.RunAsync(port, connections, options.Seconds, commands, stop, depth);
-                var cpu = 1e6 * (servers.CpuSeconds - cpuBefore) / (rate * options.Seconds);
-                await Console.Error.WriteLineAsync($"Round {round + 1}: {system}, {name}: {Report.Text(rate)} ops/s");
-                report.Add(table, system, new Figure(name, rate, "ops/s", MoreIsBetter: true));
-                report.Add(table, system, new Figure($"{name} server CPU", cpu, "µs/op", MoreIsBetter: false));
+                var rate = await MeasureAsync(report, target, workload, options.Seconds, stop);
+                await Console.Error.WriteLineAsync($"Round {round + 1}: {target.System}, {workload.Name}: {Report.Text(rate)} ops/s");
             }
         }
+    }
+
+    /// <summary>Adds one round's figures to the report, and returns the rate. CPU time and allocations are those of all servers.</summary>
+    private static async Task<double> MeasureAsync(Report report, Target target, Workload workload, int seconds, CancellationToken stop)
+    {
+        var allocatedBefore = await target.Servers.AllocatedBytesAsync(stop);
+        var cpuBefore = target.Servers.CpuSeconds;
+        var rate = await workload.RunAsync(target, seconds, stop);
+        var operations = rate * seconds;
+        Add(new Figure(workload.Name, rate, "ops/s", MoreIsBetter: true));
+        Add(new Figure($"{workload.Name} server CPU", 1e6 * (target.Servers.CpuSeconds - cpuBefore) / operations, "µs/op", MoreIsBetter: false));
+        if (await target.Servers.AllocatedBytesAsync(stop) - allocatedBefore is { } allocated)
+            Add(new Figure($"{workload.Name} allocated", allocated / operations, "B/op", MoreIsBetter: false));
+        return rate;
+
+        void Add(Figure figure) => report.Add(workload.Table, target.System, figure);
     }
 
     /// <summary>Uses a small budget, because the default on a large machine would leave room for anything.</summary>

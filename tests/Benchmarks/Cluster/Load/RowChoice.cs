@@ -9,6 +9,9 @@ internal abstract class RowChoice
     /// <summary>Returns a workload's distribution.</summary>
     public static RowChoice Of(ClusterWorkload workload, int rows) => workload.IsSkewed ? new Zipf(rows) : new Even(workload.IsOneRow ? 1 : rows);
 
+    /// <summary>Returns a Zipf distribution.</summary>
+    public static RowChoice Skewed(int rows) => new Zipf(rows);
+
     /// <summary>A uniform distribution.</summary>
     private sealed class Even(int rows) : RowChoice
     {
