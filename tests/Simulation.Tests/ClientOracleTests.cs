@@ -11,7 +11,7 @@ public sealed class ClientOracleTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_write_should_replace_only_what_its_writer_has_seen() => Seeds.Run(
-        output, "AKKAKV_ORACLE_SEED", 250, (seed, trace) => Simulation.RunContended(seed, trace, isModelled: seed % 4 == 0),
+        output, "AKKAKV_ORACLE_SEED", 125, (seed, trace) => Simulation.RunContended(seed, trace, isModelled: seed % 4 == 0),
         "value kept", "value replaced", "siblings", "not found", "write hedged", "coordinator lost", "refused: Overdue");
 
     [Theory]

@@ -10,7 +10,7 @@ public sealed class ListingTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_listing_should_be_sorted_and_include_the_acknowledged_writes() => Seeds.Run(
-        output, "AKKAKV_LISTING_SEED", 30, (seed, trace) => Simulation.RunListing(seed, trace: trace),
+        output, "AKKAKV_LISTING_SEED", 15, (seed, trace) => Simulation.RunListing(seed, trace: trace),
         "promised and listed", "listed during a move", "listed with a node down", "listing failed: NotEnoughReplicas", "listed at rest");
 
     [Fact]

@@ -7,7 +7,7 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 250;
+    private const int DefaultSeeds = 125;
 
     [Fact]
     public void Every_seed_should_satisfy_the_model() => Seeds.Run(

@@ -57,6 +57,7 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
     public async Task Interrupted_and_repeated_restores_should_leave_whole_collections_and_no_orphaned_page()
     {
         await WriteSmallAndPagedAsync(Source, 30);

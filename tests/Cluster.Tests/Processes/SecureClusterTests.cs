@@ -30,6 +30,7 @@ public sealed partial class SecureClusterTests : IDisposable
         """;
 
     [ProgramFact("bash", "curl", Python)]
+    [Trait("Category", "Soak")]
     public async Task Five_commands_should_secure_a_cluster_for_curl_python_and_dotnet()
     {
         var setup = Blocks("Set up a secure cluster", "sh");

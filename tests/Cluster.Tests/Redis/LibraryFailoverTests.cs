@@ -29,6 +29,7 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _limit.Dispose();
 
     [ProgramFact(ClientScripts.NodeJs)]
+    [Trait("Category", "Soak")]
     public async Task Sessions_locks_and_a_rate_limiter_should_survive_the_loss_of_their_node()
     {
         var ports = ProcessCluster.FreePorts(3);

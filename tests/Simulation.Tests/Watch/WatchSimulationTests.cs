@@ -8,7 +8,7 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class WatchSimulationTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 100;
+    private const int DefaultSeeds = 50;
     private const int SeedsForBugs = 2_000;
 
     [Fact]

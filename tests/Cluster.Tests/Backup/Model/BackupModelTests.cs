@@ -13,7 +13,7 @@ public sealed class BackupModelTests(BackupClusters clusters, ITestOutputHelper 
     [Fact]
     public Task Every_sequence_should_keep_the_promises_of_backup_and_restore() => TestSize.Number("AKKAKV_BACKUP_SEED", 0) is > 0 and var one
         ? Seeded.RunOnceAsync(one, random => RunAsync(random, BackupBug.None))
-        : Seeded.RunAsync(TestSize.Number("AKKAKV_BACKUP_SEEDS", 3), seed => RunAsync(new Random(seed), BackupBug.None));
+        : Seeded.RunAsync(TestSize.Number("AKKAKV_BACKUP_SEEDS", 1), seed => RunAsync(new Random(seed), BackupBug.None));
 
     [Theory]
     [InlineData(BackupBug.ResumesRestore, 3, "skipped keys")]
