@@ -39,7 +39,7 @@ internal sealed class JournalConnection
             await _terminal.Error.WriteLineAsync($"{report.Actors:N0} actors of the journal {JournalResults.NameOf(report)} checked");
         }
 
-        return new JournalResults(await repair, scope.IsDryRun);
+        return new JournalResults(await repair, scope.IsDryRun) { IsCopy = scope.Mode != RepairMode.Requested };
     }
 
     /// <inheritdoc cref="JournalTools.SpareIntactLogsAsync"/>

@@ -13,6 +13,9 @@ internal sealed record JournalResults(IReadOnlyList<RepairReport> Reports, bool 
 
     public static JournalResults None { get; } = new([], IsDryRun: false);
 
+    /// <summary>True if the journals have just been restored or imported.</summary>
+    public bool IsCopy { get; init; }
+
     public bool HasChanges => Reports.Any(report => report.HasChanges);
 
     /// <summary>True if every actor runs, and none is known to lack acknowledged events.</summary>
@@ -31,6 +34,8 @@ internal sealed record JournalResults(IReadOnlyList<RepairReport> Reports, bool 
                 yield return $"  {(IsDryRun ? "Would continue" : "Continued")} from a snapshot behind a gap: {Describe(fromSnapshot)}";
             if (report.RemovedEvents > 0)
                 yield return $"  Events that {(IsDryRun ? "would be" : "were")} removed for that: {report.RemovedEvents:N0}";
+            if (IsCopy && report[ActorOutcome.Shortened].Count > 0)
+                yield return "  Gaps are normal if the actors ran during the copy, which has only some of the events of that time.";
             if (report.RolledBack.Count > 0) yield return $"  Lost their events after the backup: {Describe(report.RolledBack)}";
             if (report.Reindexed.Count > 0)
                 yield return $"  {(IsDryRun ? "Would get" : "Got")} new offsets for tagged events: {Describe(report.Reindexed)}";

@@ -34,6 +34,7 @@ public sealed class JournalCommandTests : IDisposable
         var unconfirmed = await cluster.RunAsync("journal", "repair");
         Assert.Equal(ExitCode.Failed, unconfirmed.ExitCode);
         Assert.Contains("Would end before a gap: 1 actor ('cart')", unconfirmed.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("Gaps are normal", unconfirmed.Text, StringComparison.Ordinal);
         Assert.Equal(damaged, await cluster.RowsAsync());
 
         var repaired = (await cluster.JsonAsync("journal", "repair", "--yes")).GetProperty("journals")[0];
@@ -111,6 +112,20 @@ public sealed class JournalCommandTests : IDisposable
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
         Assert.Contains("journal was not checked for gaps", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Import_should_explain_a_gap_that_it_has_closed()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1);
+        await CountAsync(cluster.Client, increments: 3);
+        await cluster.JsonAsync("delete", Rows + "2");
+        await cluster.JsonAsync("export", _folder["export.jsonl"]);
+
+        var run = await cluster.RunAsync("import", _folder["export.jsonl"]);
+
+        Assert.Contains("Ended before a gap: 1 actor ('cart')", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Gaps are normal if the actors ran during the copy", run.Error, StringComparison.Ordinal);
     }
 
     private static string JsonOf(KvRow row)
