@@ -29,7 +29,7 @@ internal sealed class CommandPipeline(RedisSession session)
     private bool _isUnordered;
     private bool _isAdvancing;
 
-    /// <summary>True while the connection has further input to parse, for which reads wait.</summary>
+    /// <summary>True while the connection has further input to parse, for which calls wait.</summary>
     private bool _isGathering;
 
     /// <summary>The number of batches that must start before the next <see cref="ReadBatch"/>.</summary>
@@ -56,7 +56,8 @@ internal sealed class CommandPipeline(RedisSession session)
         }
 
         var isRemote = Services.Forwarder?.RouteOf(call) is not null;
-        var prefersBatch = isRemote || (call.IsPlainRead && (_isGathering || call.OnlyKey is null));
+        var mayJoinLaterCalls = _isGathering && (call.IsPlainRead || (call.CanJoinBatch && Services.OrdersPipelines));
+        var prefersBatch = isRemote || mayJoinLaterCalls || (call.IsPlainRead && call.OnlyKey is null);
         if (_waiting.Count == 0 && !prefersBatch && TryAdmit(call)) return RunAloneAsync(call);
         var waiting = new WaitingCall(call) { IsRemote = isRemote };
         _waiting.Enqueue(waiting);
@@ -64,7 +65,7 @@ internal sealed class CommandPipeline(RedisSession session)
         return new(waiting.Task);
     }
 
-    /// <summary>Lets reads wait for the calls that follow them in the same input. <see cref="Dispatch"/> must follow.</summary>
+    /// <summary>Lets calls wait for those that follow them in the same input. <see cref="Dispatch"/> must follow.</summary>
     public void Gather() => _isGathering = true;
 
     /// <summary>Starts the calls that have waited for further input.</summary>
