@@ -94,6 +94,9 @@ public enum NodeFeature
     /// <summary>A node answers <see cref="MessageKind.RegisterVectorQuery"/>. No ring requires this feature.</summary>
     VectorReads = 31,
 
+    /// <summary>A node coordinates <see cref="MessageKind.StepVector"/>. No ring requires this feature.</summary>
+    StepVectors = 32,
+
     /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.

@@ -280,4 +280,10 @@ public enum MessageKind
 
     /// <summary>The response to <see cref="RegisterVectorQuery"/>.</summary>
     RegisterVector = 191,
+
+    /// <summary>Several steps of transactions, for the first owner of their keys.</summary>
+    StepVector = 192,
+
+    /// <summary>The response to <see cref="StepVector"/>.</summary>
+    StepResults = 193,
 }

@@ -22,6 +22,8 @@ public static class ProtocolCodec
         ReplicaStored => MessageKind.ReplicaStored,
         RegisterVectorQuery => MessageKind.RegisterVectorQuery,
         RegisterVector => MessageKind.RegisterVector,
+        StepVector => MessageKind.StepVector,
+        StepResults => MessageKind.StepResults,
         Delete => MessageKind.Delete,
         Get => MessageKind.Get,
         Scan => MessageKind.Scan,
@@ -161,8 +163,10 @@ public static class ProtocolCodec
                 MessageKind.Transact => TransactionCodec.FromWire(Wire.Transact.Parser.ParseFrom(span)),
                 MessageKind.Transacted => TransactionCodec.FromWire(Wire.Transacted.Parser.ParseFrom(span)),
                 MessageKind.ReadKey => IntentCodec.FromWire(Wire.ReadKey.Parser.ParseFrom(span)),
-                MessageKind.StageIntent => IntentCodec.FromWire(Wire.StageIntent.Parser.ParseFrom(span)),
-                MessageKind.ResolveIntent => IntentCodec.FromWire(Wire.ResolveIntent.Parser.ParseFrom(span)),
+                MessageKind.StageIntent => IntentWire.ReadStage(new WireReader(bytes)),
+                MessageKind.ResolveIntent => IntentWire.ReadResolve(new WireReader(bytes)),
+                MessageKind.StepVector => StepVectorWire.ReadVector(new WireReader(bytes)),
+                MessageKind.StepResults => StepVectorWire.ReadResults(new WireReader(bytes)),
                 MessageKind.KeyRead => IntentCodec.FromWire(Wire.KeyRead.Parser.ParseFrom(span)),
                 MessageKind.Reserve => ClientCodec.FromWire(Wire.Reserve.Parser.ParseFrom(span)),
                 MessageKind.NoValue => new NoValue(Wire.NoValue.Parser.ParseFrom(span).Revision),
@@ -298,6 +302,18 @@ public static class ProtocolCodec
             case RegisterVector vector:
                 VectorWire.Write(ref writer, vector);
                 return true;
+            case StepVector steps:
+                StepVectorWire.Write(ref writer, steps);
+                return true;
+            case StepResults results:
+                StepVectorWire.Write(ref writer, results);
+                return true;
+            case StageIntent stage:
+                IntentWire.Write(ref writer, stage);
+                return true;
+            case ResolveIntent resolve:
+                IntentWire.Write(ref writer, resolve);
+                return true;
             default:
                 return false;
         }
@@ -316,8 +332,6 @@ public static class ProtocolCodec
         Transact transaction => TransactionCodec.ToWire(transaction),
         Transacted done => TransactionCodec.ToWire(done),
         ReadKey read => IntentCodec.ToWire(read),
-        StageIntent stage => IntentCodec.ToWire(stage),
-        ResolveIntent resolve => IntentCodec.ToWire(resolve),
         KeyRead read => IntentCodec.ToWire(read),
         Reserve reserve => ClientCodec.ToWire(reserve),
         NoValue none => new Wire.NoValue { Revision = none.Revision },

@@ -35,6 +35,7 @@ internal static class RandomMessages
         if (type == typeof(ClientRequest)) return Of(OneOf(random, typeof(Get), typeof(Put), typeof(Delete), typeof(Add)), random);
         if (type == typeof(ClientReply))
             return Of(OneOf(random, typeof(Written), typeof(Deleted), typeof(Found), typeof(NotFound), typeof(RequestTimeout)), random);
+        if (type == typeof(StepVector)) return new StepVector([.. Enumerable.Range(0, random.Next(1, 5)).Select(_ => Step(random))]);
         if (type == typeof(WatchEvent)) return Of(OneOf(random, [.. TypesOf(typeof(WatchEvent))]), random);
         if (type == typeof(WatchUpdate))
             return new WatchUpdate(Text(random), (ClientReply)Of(OneOf(random, typeof(WatchBatch), typeof(NotReady)), random));
@@ -46,6 +47,8 @@ internal static class RandomMessages
     }
 
     private static Type OneOf(Random random, params Type[] types) => types[random.Next(types.Length)];
+
+    private static WriteRequest Step(Random random) => (WriteRequest)Of(OneOf(random, typeof(StageIntent), typeof(ResolveIntent)), random);
 
     private static object Composite(Type type, Random random)
     {

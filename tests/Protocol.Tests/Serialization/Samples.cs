@@ -87,6 +87,13 @@ internal static class Samples
             ExpectedTag = 14,
         },
         ["resolve-intent-v1"] = new ResolveIntent(Bytes("name"), new(Write.Source, 2), isCommitted: true) { WriteId = Write },
+        ["step-vector-v1"] = new StepVector(
+        [
+            new ResolveIntent(Bytes("name"), new(Write.Source, 2), isCommitted: true) { WriteId = Write },
+            new StageIntent(Bytes("name"), new Intent(new(Write.Source, 3)) { Changes = 1 }) { WriteId = Write, ExpectedTag = 14 },
+            new ResolveIntent(Bytes("other"), new(Write.Source, 2), isCommitted: true) { WriteId = Write },
+        ]),
+        ["step-results-v1"] = new StepResults([new(StepOutcome.Done, 7), new(StepOutcome.Conflict), new(StepOutcome.Unknown)]),
         ["key-read-v1"] = new KeyRead(7) { Value = new(Bytes("john"), "text/plain", 9), FencingToken = 3 },
         ["multi-get-v1"] = new MultiGet([new Get("name"), new Get("other") { R = Consistency.One, Context = Bytes("context") }])
         {

@@ -47,6 +47,7 @@ internal sealed class SimTransactions : IClusterClient
     {
         NodeFeature.Transactions => IsSupported,
         NodeFeature.VectorReads => Simulation.HasVectorReads,
+        NodeFeature.StepVectors => Simulation.HasStepVectors,
         _ => true,
     };
 

@@ -27,18 +27,37 @@ internal sealed class StepFaults(TransactionRun run, Chance chance)
             node.Later(chance.Between(1_000, 300_000), () => send(run.Bugs.DelayedCopyOf(write)));
         }
 
-        var link = (node, Token.Of(step.Key.Span));
-        if (chance.Of(_loss)) _outages[link] = (Now + chance.OneOf([0, 100_000, 2_500_000]), chance.Of(0.5));
-        if (_outages.TryGetValue(link, out var outage) && Now <= outage.Until)
-        {
-            if (outage.Arrives) _ = send(step);
-            await node.Transactions.DelayAsync(30);
-            return new RequestTimeout(0, 0);
-        }
-
+        if (await IsLostAsync((node, Token.Of(step.Key.Span)), step, send)) return new RequestTimeout(0, 0);
         var reply = await send(step);
         if (!run.IsHealed) Disturb(node);
         return reply is RequestFailure { Outcome: AttemptOutcome.NotApplied } && step is WriteRequest { WriteId.IsRetry: true } ? new RequestTimeout(0, 0) : reply;
+    }
+
+    /// <summary>A vector is never resent, but it may arrive long after its sender has given up, and has resent its steps.</summary>
+    public async Task<ClientReply> SendAsync(SimNode node, StepVector vector, Func<IProtocolMessage, Task<ClientReply>> send)
+    {
+        if (run.IsHealed) return await send(vector);
+        if (chance.Of(_delay)) await node.Transactions.DelayAsync(chance.Between(1, 40));
+        if (chance.Of(_duplication))
+        {
+            node.Later(chance.Between(1_000, 300_000), () => send(vector));
+            return new RequestTimeout(0, 0);
+        }
+
+        var link = (node, Token.Of(vector.Steps[0].Key.Span));
+        if (await IsLostAsync(link, vector, send)) return new RequestTimeout(0, 0);
+        var reply = await send(vector);
+        if (!run.IsHealed) Disturb(node);
+        return reply;
+    }
+
+    private async Task<bool> IsLostAsync((SimNode Node, Token) link, IProtocolMessage request, Func<IProtocolMessage, Task<ClientReply>> send)
+    {
+        if (chance.Of(_loss)) _outages[link] = (Now + chance.OneOf([0, 100_000, 2_500_000]), chance.Of(0.5));
+        if (!_outages.TryGetValue(link, out var outage) || Now > outage.Until) return false;
+        if (outage.Arrives) _ = send(request);
+        await link.Node.Transactions.DelayAsync(30);
+        return true;
     }
 
     private void Disturb(SimNode node)

@@ -38,6 +38,10 @@ public enum TransactionBug
     SettlingLeavesNoReceipt,
     VectorTrustsOneReplica,
     VectorPassesIntent,
+    ChainTrustsCarriedValue,
+
+    /// <summary>Also the effect of a resolve that is acknowledged before it is durable.</summary>
+    ChainReusesDecisionEarly,
 }
 
 /// <summary>Plants a bug by changing the requests and responses of the shipped code.</summary>
@@ -50,6 +54,12 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
 
     /// <summary>The other bugs are planted in requests for single keys, which vectored reads would bypass.</summary>
     public bool IsInVectorReads => bug is TransactionBug.VectorTrustsOneReplica or TransactionBug.VectorPassesIntent;
+
+    public bool IsInChains => bug is TransactionBug.ChainTrustsCarriedValue or TransactionBug.ChainReusesDecisionEarly;
+
+    /// <summary>True for a stage that follows the previous commit's resolve of its key.</summary>
+    public static bool IsChained(StepVector vector, int index) =>
+        index > 0 && vector.Steps[index] is StageIntent stage && stage.Key.Span.SequenceEqual(vector.Steps[index - 1].Key.Span);
 
     public WriteId WriteIdOf(WriteId id) => (bug, id.IsRetry) switch
     {
@@ -111,6 +121,23 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
         }
 
         return keys;
+    }
+
+    public Task<ClientReply> SendVectorAsync(StepVector vector, Func<StepVector, Task<ClientReply>> send)
+    {
+        var steps = vector.Steps.ToArray();
+        var isChain = steps.Any(step => step is StageIntent) && steps.Any(step => step is ResolveIntent);
+        for (var index = 0; index < steps.Length; index++)
+        {
+            if (bug == TransactionBug.ChainTrustsCarriedValue && IsChained(vector, index))
+                steps[index] = (StageIntent)steps[index] with { ExpectedTag = null };
+            var isStagedNext = index + 1 < steps.Length && IsChained(vector, index + 1);
+            // The resolve does nothing, but its sender believes that the decision is no longer needed.
+            if (bug == TransactionBug.ChainReusesDecisionEarly && isChain && steps[index] is ResolveIntent resolve && !isStagedNext)
+                steps[index] = resolve with { Attempt = default };
+        }
+
+        return send(vector with { Steps = [.. steps] });
     }
 
     /// <summary>A response that replaces a step; null to send the step.</summary>

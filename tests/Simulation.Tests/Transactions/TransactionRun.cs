@@ -37,7 +37,8 @@ internal sealed class TransactionRun
         (History, Acknowledged, _clientFaults) = (new SerialHistory(Keys.Length), new long[Keys.Length], shape.OneOf([0, 0, 0.2]));
         (Bugs, _upkeep) = (new TransactionBugs(this, bug), new TransactionUpkeep(this));
         // Some runs have a member of an earlier release, and read key by key.
-        Simulation.HasVectorReads = bug == TransactionBug.None ? shape.Of(0.75) : Bugs.IsInVectorReads;
+        Simulation.HasVectorReads = bug == TransactionBug.None ? shape.Of(0.75) : Bugs.IsInVectorReads || Bugs.IsInChains;
+        Simulation.HasStepVectors = bug == TransactionBug.None ? shape.Of(0.75) : Bugs.IsInChains;
         var steps = new StepFaults(this, Chance);
         Simulation.InterceptStep = async (node, request, send) =>
         {
@@ -46,13 +47,13 @@ internal sealed class TransactionRun
                 ClientRequest step when Bugs.Shortcut(step) is { } shortcut => await Later(node, shortcut),
                 ClientRequest step => await Bugs.SendStepAsync(node, step, sent => steps.SendAsync(node, sent, send)),
                 ReadKeys vector => await Bugs.ReadTogetherAsync(node, vector, send),
+                StepVector vector => await Bugs.SendVectorAsync(vector, sent => steps.SendAsync(node, sent, send)),
                 _ => await send(request),
             };
             if (reply is KeysRead keys) Cover(keys.Registers.Contains(null) ? "vector: unsettled" : "vector: settled");
             if (reply is KeyPage page) Bugs.OnListed(node, page);
-            if (request is StageIntent stage && reply is KeyRead read) Cover($"{(stage.Intent.Changes == 0 ? "lock" : "stage")}: {read.Status}");
-            if (request is StageIntent { Intent.Value: null } swept && swept.Key.Span.StartsWith(CollectionKeys.AnchorPrefix))
-                Cover(CollectionKeys.Parse(swept.Key.Span)!.Value.Number > 0 ? "subtree swept" : "anchor deleted");
+            if (request is StageIntent stage && reply is KeyRead read) CoverStage(stage, read.Status.ToString());
+            if (request is StepVector sent && reply is StepResults results) CoverVector(sent, results);
             if (isTraced) Simulation.Trace.Add($"{node} step {Trace.Short(request)}: {Trace.Short(reply)}");
             return reply;
         };
@@ -106,7 +107,7 @@ internal sealed class TransactionRun
 
     public long NextBit() => 1L << _bits++;
 
-    public SimNode AnyNode() => Chance.OneOf(Simulation.Members);
+    public SimNode AnyNode() => Workload.PrefersOneNode && Chance.Of(0.95) ? Simulation.Members[0] : Chance.OneOf(Simulation.Members);
 
     public Task DelayAsync(int milliseconds)
     {
@@ -138,6 +139,24 @@ internal sealed class TransactionRun
     {
         await node.Transactions.DelayAsync(0);
         return reply;
+    }
+
+    private void CoverVector(StepVector vector, StepResults results)
+    {
+        foreach (var (index, step) in vector.Steps.Index())
+        {
+            var outcome = results.Results[index].Outcome;
+            Cover($"vectored step: {outcome}");
+            if (step is StageIntent stage) CoverStage(stage, outcome.ToString());
+            if (TransactionBugs.IsChained(vector, index)) Cover($"chained: {outcome}");
+        }
+    }
+
+    private void CoverStage(StageIntent stage, string status)
+    {
+        Cover($"{(stage.Intent.Changes == 0 ? "lock" : "stage")}: {status}");
+        if (stage.Intent.Value is null && stage.Key.Span.StartsWith(CollectionKeys.AnchorPrefix))
+            Cover(CollectionKeys.Parse(stage.Key.Span)!.Value.Number > 0 ? "subtree swept" : "anchor deleted");
     }
 
     private void Run()

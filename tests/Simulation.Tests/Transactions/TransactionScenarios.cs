@@ -74,7 +74,9 @@ public sealed class TransactionScenarios
         Cluster.InterceptStep = async (node, request, send) =>
         {
             var reply = await send(request);
-            if (request is StageIntent && ++stages == 1) await node.Transactions.DelayAsync(3_000);
+            var isFirst = stages == 0;
+            stages += StepsOf(request).OfType<StageIntent>().Count();
+            if (isFirst && stages > 0) await node.Transactions.DelayAsync(3_000);
             return reply;
         };
         var slow = Begin(A, new Transact([], [new Put("a", "1"), new Put("b", "1")]));
@@ -173,7 +175,7 @@ public sealed class TransactionScenarios
     public void Unavailable_key_should_fail_only_its_own_transaction_of_a_batch()
     {
         Cluster.InterceptStep = async (_, request, send) =>
-            request is ClientRequest { Key.Length: 4 } && await send(new Get("other")) is not null ? new NotEnoughReplicas(2, 1) : await send(request);
+            StepsOf(request).Any(step => step.Key.Length == 4) && await send(new Get("other")) is not null ? new NotEnoughReplicas(2, 1) : await send(request);
         string[] keys = ["b", "down", "c"];
 
         var replies = Wait(Task.WhenAll(keys.Select(key => Begin(A, new Transact([], [new Add("a", 1), new Add(key, 1)])))));
@@ -236,12 +238,19 @@ public sealed class TransactionScenarios
         Cluster.Wait(500);
         var isDue = false;
         Cluster.InterceptStep = (node, request, send) =>
-            node == A && (isDue |= hasDecided ? request is ResolveIntent : request is Put) ? new TaskCompletionSource<ClientReply>().Task : send(request);
+            node == A && (isDue |= hasDecided ? StepsOf(request).Any(step => step is ResolveIntent) : request is Put) ? new TaskCompletionSource<ClientReply>().Task : send(request);
         _ = Begin(A, new Transact([], [.. operations]));
         Cluster.RunUntil(() => isDue, "the executor reached its decision");
         A.Crash();
         foreach (var node in Cluster.Nodes) node.Believe(A, isReachable: false);
     }
+
+    private static IReadOnlyList<ClientRequest> StepsOf(IProtocolMessage request) => request switch
+    {
+        StepVector vector => vector.Steps,
+        ClientRequest single => [single],
+        _ => [],
+    };
 
     private async Task<List<string>> ScanAsync()
     {

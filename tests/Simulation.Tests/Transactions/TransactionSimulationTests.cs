@@ -10,7 +10,8 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         output, "AKKAKV_TRANSACTION_SEED", 90, (seed, trace) => TransactionRun.Run(seed, trace),
         "Transact: Transacted", "Transact: ConditionFailed", "body: Transacted", "stage: Conflict", "lock: Done", "lock: Conflict", "lock: Blocked",
         "retried", "listed", "backed up", "drained", "purged", "partition pulled", "pipelined: answered",
-        "vector: settled", "vector: unsettled", "vector read from disk");
+        "vector: settled", "vector: unsettled", "vector read from disk",
+        "vectored step: Done", "vectored step: Conflict", "vectored step: NotApplied", "chained: Done", "chained: Conflict");
 
     [Fact]
     public void Collections_should_be_strictly_serializable_and_leave_no_orphaned_page() => Seeds.Run(
@@ -50,6 +51,8 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.SettlingLeavesNoReceipt, "collections", 15)]
     [InlineData(TransactionBug.VectorTrustsOneReplica, "snapshots", 3)]
     [InlineData(TransactionBug.VectorPassesIntent, "snapshots", 5)]
+    [InlineData(TransactionBug.ChainTrustsCarriedValue, "chains", 166)]
+    [InlineData(TransactionBug.ChainReusesDecisionEarly, "chains", 20)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

@@ -56,6 +56,10 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
         {
             CallsPerClient = 10,
         },
+        new("chains", CallKind.AddTwo, CallKind.ReadAndPut, CallKind.Move, CallKind.Move, CallKind.Follow, CallKind.Put, CallKind.Get)
+        {
+            PrefersOneNode = true,
+        },
     ];
 
     public static TransactionWorkload Collections { get; } = new("collections", CallKind.Pipeline) { CallsPerClient = 4, BacksUp = true, HasCollections = true };
@@ -66,6 +70,9 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 
     /// <summary>True if nodes gather unrelated transactions into batches, as they do under load.</summary>
     public bool IsBusy { get; init; }
+
+    /// <summary>True if most requests go to one node, so that its batches queue behind each other and are chained.</summary>
+    public bool PrefersOneNode { get; init; }
 
     /// <summary>True if the keys hold lists or sorted sets instead of numbers.</summary>
     public bool HasCollections { get; init; }

@@ -130,8 +130,14 @@ internal sealed class SimLane : ILanePort
 
     void ILanePort.ToRedis(ulong number, RedisRequest request) => throw new SimulationFault("Simulated nodes do not publish.");
 
-    void ILanePort.ToCoordinator(Token token, CoordinatorWork work) =>
-        _node.Coordinate(Taken(work.Number, work.Request).Call!, (ClientRequest)work.Request, RemainingOf(work.Deadline), reply => Answer(work.Number, reply, null));
+    void ILanePort.ToCoordinator(Token token, CoordinatorWork work)
+    {
+        var call = Taken(work.Number, work.Request).Call!;
+        if (work.Request is ClientRequest request) _node.Coordinate(call, request, RemainingOf(work.Deadline), Reply);
+        else _node.Coordinate(work.Request, RemainingOf(work.Deadline), Reply);
+
+        void Reply(ClientReply reply) => Answer(work.Number, reply, null);
+    }
 
     bool ILanePort.TryDeliverResponse(WorkResponse answer)
     {

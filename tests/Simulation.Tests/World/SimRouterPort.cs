@@ -47,9 +47,16 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
         var (call, number, target, epoch) = (routed.Client.Call, routed.Number, routed.Target, routed.RingEpoch);
         var remaining = routed.Deadline - Monotonic.Milliseconds(_node.Time);
         _node.Sweep();
-        if (routed.Request is (ListKeys or ReadKeys) and var local)
+        if (target == _node.Id && routed.Request is ListKeys or ReadKeys or StepVector)
         {
+            var local = routed.Request;
             _node.Later(10, () => _node.Coordinate(local, remaining, reply => _node.Later(10, () => _router.OnResponse(number, reply))));
+            return true;
+        }
+
+        if (routed.Request is StepVector vector)
+        {
+            _node.LaneTo(Simulation.NodeOf(target)).Ask(SimAsker.Router, number, vector, routed.Deadline, epoch, new Sent { Call = call });
             return true;
         }
 

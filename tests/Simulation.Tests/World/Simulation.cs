@@ -135,6 +135,9 @@ internal sealed class Simulation
     /// <summary>False to act as if a member ran a release without vectored reads.</summary>
     public bool HasVectorReads { get; set; } = true;
 
+    /// <summary>False to act as if a member ran a release without vectors of steps. Batches are then not chained either.</summary>
+    public bool HasStepVectors { get; set; } = true;
+
     public StepInterceptor InterceptStep { get; set; } = (_, request, send) => send(request);
 
     /// <summary>The ring without its conflict rules, for <see cref="PlantedBug.PolicyForgotten"/>.</summary>

@@ -38,6 +38,8 @@ internal sealed class Trace
         ReadKeys read => $"{(read.IsSnapshot ? "snapshot" : "ReadKeys")} {string.Join(' ', read.Keys.Select(Text))}",
         KeysRead read => string.Join(", ", read.Registers.Select(register => register is null ? "unsettled" : $"tag {register.Tag}")),
         RegisterVector vector => string.Join(", ", vector.Entries.Select(entry => entry.IsMissing ? "missing" : Short(entry.Accepted))),
+        StepVector vector => string.Join(", ", vector.Steps.Select(Short)),
+        StepResults results => string.Join(", ", results.Results.Select(result => $"{result.Outcome} {result.Revision}")),
         StageIntent stage => $"stage {Text(stage.Key)} {Short(stage.Intent)} if {stage.ExpectedTag}",
         ResolveIntent resolve => $"{(resolve.IsCommitted ? "apply" : "discard")} {Text(resolve.Key)} {Short(resolve.Attempt)}",
         Intent intent => $"{(intent.Changes == 0 ? "lock" : "intent")} {Short(intent.Attempt)}",

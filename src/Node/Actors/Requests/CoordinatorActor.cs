@@ -76,6 +76,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
                 Meters = node.Meters,
                 Coordinators = traffic.Loops.Length,
+                IsOnThisLoop = token => path.CoordinatorOf(token).Equals(_self),
                 PromiseCacheBytes = disk.Memory.PromiseCacheBytes,
                 PartitionPromises = path.PartitionPromises,
                 Process = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)) | 1,
@@ -197,7 +198,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             var work = requests[next];
             var ticket = ++_lastTicket;
             if (ticket % HotKeys.SampledOneIn == 0 && work.Request is ClientRequest request) _traffic.HotKeys.Note(request.Key);
-            if (work.Request is ReadKeys vector) SampleKeys(vector);
+            if (work.Request is ReadKeys vector) SampleKeys(vector.Keys, static key => key);
+            if (work.Request is StepVector steps) SampleKeys(steps.Steps, static step => step.Key);
             _clients.Add(ticket, (sender, work.Number, KindOf(work.Request), now));
             _coordinator.Start(ticket, work.Request, work.Deadline);
         }
@@ -206,26 +208,27 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private static RequestKind KindOf(IProtocolMessage request) => request switch
     {
         Get or Reserve or ReadKey or ReadKeys or AgreedRead => RequestKind.Get,
-        Put or StageIntent or ResolveIntent => RequestKind.Put,
+        Put or StageIntent or ResolveIntent or StepVector => RequestKind.Put,
         Delete => RequestKind.Delete,
         Add => RequestKind.Add,
         Acquire or Release => RequestKind.Lease,
         _ => RequestKind.Scan,
     };
 
-    /// <summary>A read that must be repeated counts only when it is answered.</summary>
+    /// <summary>A read or a step that must be repeated counts only when it is answered.</summary>
     private static int RequestsAnsweredBy(ClientReply reply) => reply switch
     {
         ContendedRead => 0,
         KeysRead keys => keys.Registers.Count(static register => register is not null),
+        StepResults steps => steps.Results.Count(static result => result.Outcome is not (StepOutcome.NotApplied or StepOutcome.Unknown)),
         _ => 1,
     };
 
     /// <summary>Samples at a varying offset, because a fixed one would always hit the same position of equal pipelines.</summary>
-    private void SampleKeys(ReadKeys vector)
+    private void SampleKeys<T>(IReadOnlyList<T> vector, Func<T, ReadOnlyMemory<byte>> keyOf)
     {
-        for (var index = (int)(_lastTicket % HotKeys.SampledOneIn); index < vector.Keys.Count; index += HotKeys.SampledOneIn)
-            _traffic.HotKeys.Note(vector.Keys[index]);
+        for (var index = (int)(_lastTicket % HotKeys.SampledOneIn); index < vector.Count; index += HotKeys.SampledOneIn)
+            _traffic.HotKeys.Note(keyOf(vector[index]));
     }
 
     /// <summary>Overlaps the CPU cache misses of several reads in the row cache.</summary>

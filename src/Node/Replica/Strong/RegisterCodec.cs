@@ -20,12 +20,12 @@ internal static class RegisterCodec
     public static byte[] Encode(RegisterRecord record)
     {
         var ordinary = PlainRegisterCodec.IsPlain(record.Register) ? null : OrdinaryOf(record);
-        var transaction = TransactionStateCodec.Encode(record);
+        var image = TransactionStateCodec.EncodeImage(record);
         var size = default(WireWriter);
-        Write(ref size, ordinary, record, transaction);
+        Write(ref size, ordinary, record, image);
         var bytes = new byte[size.Length];
         var writer = new WireWriter(bytes);
-        Write(ref writer, ordinary, record, transaction);
+        Write(ref writer, ordinary, record, image);
         return bytes;
     }
 
@@ -191,7 +191,7 @@ internal static class RegisterCodec
     }
 
     /// <summary>Writes the ordinary record, followed by the Paxos state and the transaction state in their own fields.</summary>
-    private static void Write(ref WireWriter writer, Record? ordinary, RegisterRecord record, byte[] transaction)
+    private static void Write(ref WireWriter writer, Record? ordinary, RegisterRecord record, byte[] image)
     {
         if (ordinary is null) PlainRegisterCodec.Write(ref writer, record.Register, VersionCounterOf(record));
         else RecordCodec.Write(ref writer, ordinary);
@@ -199,7 +199,7 @@ internal static class RegisterCodec
         Write(ref size, record);
         writer.Begin(Wire.Record.RegisterFieldNumber, size.Length);
         Write(ref writer, record);
-        writer.Bytes(Wire.Record.TransactionFieldNumber, transaction);
+        TransactionStateCodec.WriteField(ref writer, record.Register, image);
     }
 
     private static void Write(ref WireWriter writer, RegisterRecord record)

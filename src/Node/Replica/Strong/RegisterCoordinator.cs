@@ -151,6 +151,21 @@ internal sealed class RegisterCoordinator
         else Propose(call);
     }
 
+    /// <summary>Starts writes of one key together, so that they share a round. Each must have a deadline.</summary>
+    public void Propose(ReadOnlySpan<RegisterCall> calls)
+    {
+        var rowKey = RowKey.Of(calls[0].Request.Key.Span);
+        if (_proposers.TryGetValue(rowKey, out var proposer))
+        {
+            proposer.Enqueue(calls);
+            return;
+        }
+
+        proposer = _idleProposers.TryPop(out var idle) ? idle : new RegisterProposer(this);
+        _proposers.Add(rowKey, proposer);
+        proposer.Begin(rowKey, calls);
+    }
+
     /// <summary>
     /// Runs consensus on a key, so that no earlier proposal can still change it. If its partition is moving, the new replicas then hold the
     /// value that the old ones chose.
@@ -305,22 +320,8 @@ internal sealed class RegisterCoordinator
 
     private void Propose(RegisterCall call)
     {
-        if (call.Request.IsForwardable)
-        {
-            call.Respond(new ContendedRead());
-            return;
-        }
-
-        var rowKey = RowKey.Of(call.Request.Key.Span);
-        if (_proposers.TryGetValue(rowKey, out var proposer))
-        {
-            proposer.Enqueue(call);
-            return;
-        }
-
-        proposer = _idleProposers.TryPop(out var idle) ? idle : new RegisterProposer(this);
-        _proposers.Add(rowKey, proposer);
-        proposer.Begin(rowKey, call);
+        if (call.Request.IsForwardable) call.Respond(new ContendedRead());
+        else Propose([call]);
     }
 
     private sealed class Reader(RegisterCoordinator coordinator, RegisterCall call, bool isQuery) : IBroadcastListener

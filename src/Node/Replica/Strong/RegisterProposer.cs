@@ -78,26 +78,26 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     private ReadOnlyMemory<byte> Key => Node.RowKey.KeyOf(RowKey);
 
     /// <summary>Starts the first round for a key. The proposer must be new or have ended.</summary>
-    public void Begin(byte[] rowKey, RegisterCall call)
+    public void Begin(byte[] rowKey, ReadOnlySpan<RegisterCall> calls)
     {
         Invariant.Assert(_ring is null && _waiting.Count == 0);
         (RowKey, _failures, _roundTripMilliseconds, _needsPrepare) = (rowKey, 0, 1, false);
-        _waiting.Add(call);
+        _waiting.AddRange(calls);
         Start();
     }
 
-    /// <summary>Queues a request for this round or the next.</summary>
-    public void Enqueue(RegisterCall call)
+    /// <summary>Queues requests of one writer for this round or the next.</summary>
+    public void Enqueue(ReadOnlySpan<RegisterCall> calls)
     {
-        if (_reservation is null || call.Writer != _reservation.Writer)
+        if (_reservation is null || calls[0].Writer != _reservation.Writer)
         {
-            _waiting.Add(call);
+            _waiting.AddRange(calls);
             if (_isIdle) Start();
             return;
         }
 
         // Only the write goes first. A second reservation waits for its turn, so that no writer can keep the key.
-        _waiting.Insert(call.Request is Reserve ? _waiting.Count : 0, call);
+        _waiting.InsertRange(calls[0].Request is Reserve ? _waiting.Count : 0, calls);
         Resume();
     }
 

@@ -1,5 +1,4 @@
 using AkkaKv.Protocol;
-using Google.Protobuf;
 using Wire = AkkaKv.Protocol.Wire;
 
 namespace AkkaKv.Node;
@@ -7,35 +6,67 @@ namespace AkkaKv.Node;
 /// <summary>Encodes a register's intent and before-image, which have their own field so that a scan finds them without decoding.</summary>
 internal static class TransactionStateCodec
 {
-    /// <summary>Returns no bytes if the register has neither.</summary>
-    public static byte[] Encode(RegisterRecord record)
+    /// <summary>Returns no bytes if the register has no before-image.</summary>
+    public static byte[] EncodeImage(RegisterRecord record) =>
+        record.Register.Image is { } image ? RegisterCodec.Encode(record with { Register = image.Register }) : [];
+
+    /// <summary>Writes the field of a record, unless the register has neither an intent nor a before-image.</summary>
+    /// <param name="writer">The record's writer.</param>
+    /// <param name="register">The register.</param>
+    /// <param name="image">The result of <see cref="EncodeImage"/>.</param>
+    public static void WriteField(ref WireWriter writer, Register register, byte[] image)
     {
-        var (intent, image) = (record.Register.Intent, record.Register.Image);
-        if (intent is null && image is null) return [];
-        return new Wire.TransactionState
-        {
-            Intent = intent is null ? null : IntentCodec.ToWire(intent),
-            ImageSnapshot = image?.Snapshot ?? 0,
-            Image = image is null ? ByteString.Empty : ClientCodec.Wrap(RegisterCodec.Encode(record with { Register = image.Register })),
-        }.ToByteArray();
+        if (register is { Intent: null, Image: null }) return;
+        var size = default(WireWriter);
+        Write(ref size, register, image);
+        writer.Begin(Wire.Record.TransactionFieldNumber, size.Length);
+        Write(ref writer, register, image);
     }
 
-    /// <summary>Adds the encoded state, if any, to a record.</summary>
+    /// <summary>Adds the encoded state, if any, to a record. The result shares memory with <paramref name="state"/>.</summary>
     /// <exception cref="InvalidDataException">The state is invalid.</exception>
     public static RegisterRecord Decode(ReadOnlyMemory<byte> state, RegisterRecord record)
     {
         if (state.IsEmpty) return record;
+        var intent = default(WireIntent);
+        var snapshot = 0UL;
+        ReadOnlyMemory<byte> image = default;
+        var reader = new WireReader(state);
+        while (reader.Next())
+        {
+            switch (reader.Field, reader.Type)
+            {
+                case (Wire.TransactionState.IntentFieldNumber, WireType.Bytes):
+                    intent.Read(reader.Part());
+                    break;
+                case (Wire.TransactionState.ImageSnapshotFieldNumber, WireType.Fixed64):
+                    snapshot = reader.Fixed64();
+                    break;
+                case (Wire.TransactionState.ImageFieldNumber, WireType.Bytes):
+                    image = reader.Bytes();
+                    break;
+                default:
+                    reader.Skip();
+                    break;
+            }
+        }
+
         try
         {
-            var wire = Wire.TransactionState.Parser.ParseFrom(state.Span);
-            var intent = wire.Intent is null ? null : IntentCodec.FromWire(wire.Intent);
-            var image = wire.ImageSnapshot == 0 ? null : new BeforeImage(wire.ImageSnapshot, DecodeImage(wire.Image.Memory));
-            return record with { Register = record.Register with { Intent = intent, Image = image } };
+            var beforeImage = snapshot == 0 ? null : new BeforeImage(snapshot, DecodeImage(image));
+            return record with { Register = record.Register with { Intent = intent.Given(), Image = beforeImage } };
         }
-        catch (Exception e) when (e is InvalidProtocolBufferException or ArgumentException)
+        catch (ArgumentException e)
         {
             throw new InvalidDataException($"A strong key's transaction state is invalid: {e.Message}", e);
         }
+    }
+
+    private static void Write(ref WireWriter writer, Register register, byte[] image)
+    {
+        if (register.Intent is { } intent) IntentWire.Write(ref writer, Wire.TransactionState.IntentFieldNumber, intent);
+        writer.Fixed64(Wire.TransactionState.ImageSnapshotFieldNumber, register.Image?.Snapshot ?? 0);
+        writer.Bytes(Wire.TransactionState.ImageFieldNumber, image);
     }
 
     private static Register DecodeImage(ReadOnlyMemory<byte> image) =>

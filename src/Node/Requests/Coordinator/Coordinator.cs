@@ -101,7 +101,7 @@ internal sealed class Coordinator : IRegisterPort
 
     /// <summary>Starts a client request.</summary>
     /// <param name="ticket">Returned with the response; unique among the requests in flight.</param>
-    /// <param name="request">A <see cref="ClientRequest"/>, <see cref="ReadKeys"/>, a listing, a scan, or a watch's read.</param>
+    /// <param name="request">A <see cref="ClientRequest"/>, a vector of reads or steps, a listing, a scan, or a watch's read.</param>
     /// <param name="deadline">Monotonic milliseconds.</param>
     public void Start(ulong ticket, IProtocolMessage request, long deadline)
     {
@@ -142,6 +142,7 @@ internal sealed class Coordinator : IRegisterPort
             WriteRequest write => Operations.Writes.Take().Reset(ticket, Ring, deadline, write),
             ListKeys list => new ListOperation(this, ticket, Ring, deadline, list),
             ReadKeys keys => new VectorReadOperation(this, ticket, Ring, deadline, keys),
+            StepVector steps => new StepVectorOperation(this, ticket, Ring, deadline, steps),
             AgreedRead read => new AgreedReadOperation(this, ticket, Ring, deadline, read),
             ListCandidates list => new CandidateOperation(this, ticket, Ring, deadline, list),
             Scan scan when IndexedScanOperation.IsWorthTrying(scan) => new IndexedScanOperation(this, ticket, Ring, deadline, scan),

@@ -72,6 +72,9 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>The number of coordinators on this node, which share its memory limits.</summary>
     public int Coordinators { get; init; } = 1;
 
+    /// <summary>Whether this coordinator is the one of its node that receives the requests for a token.</summary>
+    public Func<Token, bool> IsOnThisLoop { get; init; } = _ => true;
+
     /// <summary>The node's memory for <see cref="RegisterPromises"/>.</summary>
     public long PromiseCacheBytes { get; init; } = MemoryBudget.PromiseCacheLimitBytes;
 

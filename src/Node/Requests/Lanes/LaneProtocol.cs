@@ -181,14 +181,16 @@ internal sealed class LaneProtocol
 
         var deadline = item.Remaining == TimeSpan.Zero ? long.MaxValue : now + (long)item.Remaining.TotalMilliseconds;
         // A strong write that timed out in transit must not overwrite what its client has written since.
-        if (delayMilliseconds > 0 && message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true)
-            deadline -= delayMilliseconds;
+        if (delayMilliseconds > 0 && IsStrongWrite(message)) deadline -= delayMilliseconds;
         if (message is WriteRequest forwarded) (forwarded.ReceivedAt, forwarded.DelayMilliseconds) = (now, delayMilliseconds);
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply or RedisRequest || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);
         else SendResponse(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
     }
+
+    private bool IsStrongWrite(IProtocolMessage message) =>
+        message is StepVector || (message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true);
 
     private void Dispatch(in HeldRequest held)
     {
@@ -207,6 +209,10 @@ internal sealed class LaneProtocol
                 break;
             case ReplicaRequest request:
                 _port.ToStore(new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
+                break;
+            // The coordinator checks the owners of each step.
+            case StepVector:
+                _port.ToCoordinator(Routing.TokenOf(message)!.Value, new CoordinatorWork(number, message, deadline));
                 break;
             case ClientRequest or Scan when Routing.TokenOf(message) is { } token:
                 if (_ring() is { } ring && ringEpoch < RingFence.ChangedIn(ring, new TokenRange(token, token)))

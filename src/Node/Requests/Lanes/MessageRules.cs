@@ -40,7 +40,7 @@ internal static class MessageRules
 
         // Reservations of strong keys, and the steps of transactions
         MessageKind.Reserve or MessageKind.NoValue or MessageKind.ReadKey or MessageKind.StageIntent or MessageKind.ResolveIntent
-            or MessageKind.KeyRead => MessageRule.NodesOnly,
+            or MessageKind.KeyRead or MessageKind.StepVector or MessageKind.StepResults => MessageRule.NodesOnly,
 
         // Replication and heartbeats
         MessageKind.ReplicaRead or MessageKind.ReplicaStore or MessageKind.ReplicaScan or MessageKind.ReplicaKeyScan

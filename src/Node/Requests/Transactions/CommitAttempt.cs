@@ -9,11 +9,13 @@ namespace AkkaKv.Node;
 /// Stage     store an intent in each written key, if it is as it was read
 /// Validate  check that the other keys are as they were read and have no intent
 /// Decide    record the commit in the decision key, and respond
-/// Resolve   apply the intents, or discard them if any step failed
+/// Resolve   discard the intents if any step failed; otherwise an UnresolvedCommit applies them
 /// </code>
 /// <para>The batch is serialized between Stage and Validate. An optimistic attempt never waits while it has intents. A locking attempt
 /// reads each key by staging a lock, so it needs no validation, and waits as <see cref="Intent.WaitsFor"/> allows.</para>
 /// <para>Other reads and the validation take all keys at once (<see cref="ReadKeys"/>), and then each unsettled key on its own.</para>
+/// <para>An optimistic attempt may chain to the <see cref="Previous"/> one. It resolves that attempt's intents before it validates, and
+/// before any step that could wait, because the holder of another key may be waiting for them.</para>
 /// </remarks>
 internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<SubmittedTransaction> batch, bool isLocking)
 {
@@ -24,7 +26,13 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private readonly HashSet<ReadOnlyMemory<byte>> _staged = new(KeyComparer.Instance);
     private readonly long _deadline = batch.Min(member => member.Deadline);
     private readonly ulong _startedAt = isLocking ? batch.Min(member => member.StartedAt) : 0;
+
+    /// <summary>The revision of each written key at the time when it was staged.</summary>
+    private readonly Dictionary<ReadOnlyMemory<byte>, ulong> _stagedRevisions = new(KeyComparer.Instance);
     private DecisionKey? _decision;
+
+    /// <summary>True if a loaded key comes from <see cref="Previous"/> instead of a read.</summary>
+    private bool _hasCarried;
 
     /// <summary>The number of loaded keys that were read at one instant.</summary>
     private int _snapshotKeys;
@@ -45,6 +53,12 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     /// <summary>A key that a locking attempt locks before all others, waiting for its turn; empty for none.</summary>
     public ReadOnlyMemory<byte> FirstLock { get; init; }
 
+    /// <summary>The commit to which this attempt chains; null for none. It has been resolved when this attempt ends.</summary>
+    public UnresolvedCommit? Previous { get; init; }
+
+    /// <summary>Set if the attempt has committed intents. The caller must resolve them.</summary>
+    public UnresolvedCommit? Commit { get; private set; }
+
     /// <summary>Why the attempt has aborted; null if its transactions have their responses.</summary>
     public RequestFailure? Failure { get; private set; }
 
@@ -56,15 +70,21 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private TransactionEnvironment Environment => services.Environment;
 
+    private long HeldBytes => _readBytes + _pageBytes + _writeBytes;
+
+    private long WallTime => Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
     /// <summary>The deadline of a decision or a rollback. Cutting either short would leave intents.</summary>
     private long FinishBy => Environment.Cluster.FinishBy(_deadline);
 
     /// <param name="reads">The keys to read before the first run.</param>
     public async ValueTask RunAsync(IReadOnlyList<ReadOnlyMemory<byte>> reads)
     {
+        Invariant.Assert(Previous is null || !isLocking);
         try
         {
             if (await PrepareAsync(reads).ConfigureAwait(false)) await DecideAsync(Run!).ConfigureAwait(false);
+            await ResolvePreviousAsync().ConfigureAwait(false);
             if (Failure is not null && _decision is not null)
                 await services.Steps.ResolveAsync([.. _staged], _decision.Attempt, isCommitted: false, FinishBy).ConfigureAwait(false);
         }
@@ -75,17 +95,24 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         }
         finally
         {
-            services.HeldBytes -= _readBytes + _pageBytes + _writeBytes;
-            if (_decision is not null) await services.Decisions.ReturnAsync(_decision).ConfigureAwait(false);
+            if (Commit is null) await ReleaseAsync().ConfigureAwait(false);
         }
     }
+
+    private async ValueTask ReleaseAsync()
+    {
+        services.HeldBytes -= HeldBytes;
+        if (_decision is not null) await services.Decisions.ReturnAsync(_decision).ConfigureAwait(false);
+    }
+
+    private Task ResolvePreviousAsync() => Previous?.ResolveAsync() ?? Task.CompletedTask;
 
     private async ValueTask<bool> PrepareAsync(IReadOnlyList<ReadOnlyMemory<byte>> reads)
     {
         if (isLocking) await RentDecisionAsync().ConfigureAwait(false);
         if (isLocking && !FirstLock.IsEmpty) await LoadAsync(FirstLock).ConfigureAwait(false);
         var isReadOnly = batch.All(static member => member.Transaction.Writes.Count == 0);
-        await LoadAllAsync(reads, isSnapshot: isReadOnly).ConfigureAwait(false);
+        await LoadAllAsync(reads, isSnapshot: isReadOnly && Previous is null).ConfigureAwait(false);
         while (Failure is null && Run?.HasGuessedRight != true) await RunBodiesAsync().ConfigureAwait(false);
         if (Failure is not null) return false;
 
@@ -93,14 +120,14 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         if (run.Writes.Count == 0)
         {
             // One read is consistent by itself, and so is one snapshot.
-            var isConsistent = run.Reads.Count <= 1 || _loaded.Count == _snapshotKeys;
+            var isConsistent = !_hasCarried && (run.Reads.Count <= 1 || _loaded.Count == _snapshotKeys);
             if (!isConsistent || run.HasMismatchedPage) await ValidateReadsAsync(run).ConfigureAwait(false);
             return Failure is null;
         }
 
         Hold(ref _writeBytes, run.WriteBytes);
         if (Failure is null && !isLocking) await RentDecisionAsync().ConfigureAwait(false);
-        await StepSender.ForEachAsync([.. run.Writes.Keys], key => StageAsync(run, key, snapshot)).ConfigureAwait(false);
+        if (Failure is null) await StageAsync(run, snapshot).ConfigureAwait(false);
         if (Failure is not null) return false;
 
         var marker = services.Snapshot.ReadAsync();
@@ -120,8 +147,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private async ValueTask RunBodiesAsync()
     {
-        var now = Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        Run = new BatchRun(_loaded, _pages, services.Recent, Environment.Cluster.Ring!, now);
+        Run = new BatchRun(_loaded, _pages, services.Recent, Environment.Cluster.Ring!, WallTime);
         for (var i = 0; i < batch.Count && Failure is null; i++)
         {
             await Run.RunAsync(batch[i].Transaction).ConfigureAwait(false);
@@ -144,6 +170,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private async ValueTask LoadAllAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, bool isSnapshot)
     {
+        if (Previous is not null) keys = Carry(Previous, keys);
         if (!isLocking && await TryReadTogetherAsync(keys, isSnapshot).ConfigureAwait(false) is { } together)
         {
             Invariant.Assert(!isSnapshot || _loaded.Count == 0);
@@ -160,11 +187,36 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         await StepSender.ForEachAsync(keys, LoadAsync).ConfigureAwait(false);
     }
 
+    /// <summary>Loads the keys that the previous commit has used, and returns the others.</summary>
+    private List<ReadOnlyMemory<byte>> Carry(UnresolvedCommit previous, IReadOnlyList<ReadOnlyMemory<byte>> keys)
+    {
+        List<ReadOnlyMemory<byte>> others = [];
+        var now = WallTime;
+        foreach (var key in keys)
+        {
+            if (previous.State.Find(key, now) is { } read)
+            {
+                Keep(key, read);
+                _hasCarried = true;
+            }
+            else
+            {
+                others.Add(key);
+            }
+        }
+
+        return others;
+    }
+
     private static List<ReadOnlyMemory<byte>> Unsettled(IReadOnlyList<ReadOnlyMemory<byte>> keys, KeysRead together) =>
         [.. keys.Where((_, index) => together.Registers[index] is null)];
 
-    private ValueTask<KeysRead?> TryReadTogetherAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, bool isSnapshot) =>
-        Failure is null ? services.Steps.TryReadTogetherAsync(keys, isSnapshot, _deadline) : default;
+    /// <summary>One key is read as fast on its own, but that read may wait, and would therefore end a chain.</summary>
+    private ValueTask<KeysRead?> TryReadTogetherAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, bool isSnapshot)
+    {
+        var isWorthTrying = keys.Count > 1 || Previous is { IsResolving: false };
+        return Failure is null && isWorthTrying ? services.Steps.TryReadTogetherAsync(keys, isSnapshot, _deadline) : default;
+    }
 
     private async ValueTask LoadAsync(ReadOnlyMemory<byte> key)
     {
@@ -182,17 +234,36 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         if (_readBytes > Transaction.MaximumReadBytes) Fail(new RequestTooLarge(_readBytes, Transaction.MaximumReadBytes));
     }
 
-    private async ValueTask StageAsync(BatchRun run, ReadOnlyMemory<byte> key, ulong snapshot)
+    /// <summary>Stages the writes. Each follows the previous commit's resolve of the same key.</summary>
+    private async ValueTask StageAsync(BatchRun run, ulong snapshot)
     {
+        FailIfOverdue();
         if (Failure is not null) return;
-        var (value, changes) = run.Writes[key];
-        var intent = new Intent(_decision!.Attempt) { Value = value, Changes = changes, Snapshot = snapshot, StartedAt = _startedAt };
-        var stage = new StageIntent(key, intent) { ExpectedTag = run.Reads.Contains(key) ? _loaded[key].Tag : null };
-        await SendAsync(stage).ConfigureAwait(false);
+        var previous = Previous is { IsResolving: false } ? Previous : null;
+        List<WriteRequest> steps = [.. previous?.Keys.Where(key => !run.Writes.ContainsKey(key)).Select(previous.ResolveOf) ?? []];
+        foreach (var (key, (value, changes)) in run.Writes)
+        {
+            if (previous?.HasIntentIn(key) == true) steps.Add(previous.ResolveOf(key));
+            var intent = new Intent(_decision!.Attempt) { Value = value, Changes = changes, Snapshot = snapshot, StartedAt = _startedAt };
+            steps.Add(new StageIntent(key, intent) { ExpectedTag = run.Reads.Contains(key) ? _loaded[key].Tag : null });
+        }
+
+        var replies = await new StepPhase(services.Steps, steps, _deadline) { StopsAtFailure = true }.RunAsync().ConfigureAwait(false);
+        List<WriteRequest> blocked = [];
+        foreach (var (step, reply) in steps.Zip(replies))
+        {
+            if (step is StageIntent && reply is not null && MustResend(step, reply)) blocked.Add(step);
+            else if (step is ResolveIntent && reply is KeyRead) previous!.OnResolved(step.Key);
+            else if (step is ResolveIntent && reply is RequestFailure failure) Fail(failure);
+        }
+
+        await StepSender.ForEachAsync(blocked, async step => await SendAsync(step).ConfigureAwait(false)).ConfigureAwait(false);
+        Invariant.Assert(Failure is not null || _stagedRevisions.Count == run.Writes.Count);
     }
 
     private async ValueTask ValidateReadsAsync(BatchRun run)
     {
+        await ResolvePreviousAsync().ConfigureAwait(false);
         List<ReadOnlyMemory<byte>> keys = [.. run.Reads.Where(key => !_staged.Contains(key))];
         if (await TryReadTogetherAsync(keys, isSnapshot: false).ConfigureAwait(false) is { } together)
         {
@@ -235,8 +306,8 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
             CacheWrites(run);
             for (var i = 0; i < batch.Count; i++) batch[i].SetResult(run.Failures[i]);
             if (_decision is null) return;
-            var resolving = services.Steps.ResolveAsync([.. _staged], _decision.Attempt, isCommitted: true, Environment.DefaultDeadline);
-            if (!await resolving.ConfigureAwait(false)) _decision.IsAbandoned = true;
+            var state = new CommittedState(run, _loaded, _stagedRevisions);
+            Commit = new UnresolvedCommit(services, _decision, _staged, state) { HeldBytes = HeldBytes };
         }
     }
 
@@ -254,18 +325,41 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     /// <summary>Returns null if the step is not done, in which case the attempt has failed.</summary>
     private async ValueTask<KeyRead?> SendAsync(ClientRequest step)
     {
-        if (Environment.Now >= _deadline) Fail(new TransactionAborted("it did not finish before its timeout"));
+        await ResolvePreviousAsync().ConfigureAwait(false);
+        FailIfOverdue();
         while (Failure is null)
         {
             var reply = await services.Steps.SendAsync(step, _deadline).ConfigureAwait(false);
-            if (step is StageIntent && reply is KeyRead { Status: StepStatus.Done } or RequestTimeout) _staged.Add(step.Key);
-            if (reply is not KeyRead read) Fail(TransactionView.Validate(step.Key, Environment.Cluster.Ring!) ?? (RequestFailure)reply);
-            else if (read.Status == StepStatus.Done) return read;
-            else if (read.Status != StepStatus.Blocked || Environment.Now >= _deadline) Fail(Contended, step.Key);
-            else if (!WaitsWhenBlocked) Fail(Blocked);
+            if (!MustResend(step, reply)) return reply is KeyRead { Status: StepStatus.Done } read ? read : null;
         }
 
         return null;
+    }
+
+    /// <summary>Records the response to a read or a stage. Returns true if the step is blocked, and should wait again.</summary>
+    private bool MustResend(ClientRequest step, ClientReply reply)
+    {
+        if (step is StageIntent && reply is KeyRead { Status: StepStatus.Done } or RequestTimeout) _staged.Add(step.Key);
+        switch (reply)
+        {
+            case KeyRead { Status: StepStatus.Done } read:
+                if (step is StageIntent { Intent.Changes: > 0 }) _stagedRevisions[step.Key] = read.Revision;
+                return false;
+            case KeyRead { Status: StepStatus.Blocked } when Environment.Now < _deadline:
+                if (!WaitsWhenBlocked) Fail(Blocked);
+                return WaitsWhenBlocked;
+            case KeyRead:
+                Fail(Contended, step.Key);
+                return false;
+            default:
+                Fail(TransactionView.Validate(step.Key, Environment.Cluster.Ring!) ?? (RequestFailure)reply);
+                return false;
+        }
+    }
+
+    private void FailIfOverdue()
+    {
+        if (Environment.Now >= _deadline) Fail(new TransactionAborted("it did not finish before its timeout"));
     }
 
     private void Hold(ref long held, long bytes)

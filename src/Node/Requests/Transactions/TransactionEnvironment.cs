@@ -13,6 +13,9 @@ internal sealed record TransactionEnvironment(
 
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 
+    /// <summary>The index of the event loop that coordinates a token on this node.</summary>
+    public Func<Token, int> LoopOf { get; init; } = _ => 0;
+
     public CollectionLimits Collections { get; init; } = new();
 
     /// <summary>Tells whether a restore may have replaced a transaction's writes. Completes on the event loop.</summary>

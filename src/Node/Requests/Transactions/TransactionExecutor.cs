@@ -3,6 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Commits a queue of transactions, one batch at a time, and retries each batch until its deadline.</summary>
+/// <remarks>A batch that is waiting when the one before it commits may chain to it (<see cref="UnresolvedCommit"/>).</remarks>
 internal sealed class TransactionExecutor(CommitServices services)
 {
     /// <summary>Each transaction adds a revision, so this must stay below <see cref="RegisterInheritance.RevisionsPerRound"/>.</summary>
@@ -27,12 +28,27 @@ internal sealed class TransactionExecutor(CommitServices services)
     /// <param name="onFinished">Called for each transaction once its intents are gone.</param>
     public async Task RunAsync(Action<SubmittedTransaction> onFinished)
     {
+        UnresolvedCommit? previous = null;
+        List<SubmittedTransaction> previousBatch = [];
         while (_queue.Count > 0)
         {
             var batch = TakeBatch();
-            await CommitAsync([.. batch]).ConfigureAwait(false);
+            var commit = await CommitAsync([.. batch], previous).ConfigureAwait(false);
+            previousBatch.ForEach(onFinished);
+            if (commit is not null && ShouldChainTo(commit))
+            {
+                previous = commit;
+                previousBatch = batch;
+                continue;
+            }
+
+            await ResolveAsync(commit).ConfigureAwait(false);
+            previous = null;
+            previousBatch = [];
             batch.ForEach(onFinished);
         }
+
+        Invariant.Assert(previous is null);
     }
 
     private static List<ReadOnlyMemory<byte>> ReadsOf(IEnumerable<SubmittedTransaction> batch) =>
@@ -52,31 +68,67 @@ internal sealed class TransactionExecutor(CommitServices services)
             transaction.LocksKeys ? Transaction.MaximumKeys + 1 : Math.Max(transaction.Reads.Count, transaction.Writes.Count);
     }
 
-    private async ValueTask CommitAsync(List<SubmittedTransaction> batch)
+    /// <summary>True if the next transaction may write, and would otherwise wait for the commit's resolves.</summary>
+    private bool ShouldChainTo(UnresolvedCommit commit) =>
+        _queue is [{ Transaction: { LocksKeys: false, Writes.Count: > 0 } next }, ..] && services.Steps.HasVectors
+        && next.Writes.Concat(next.Reads).Any(commit.HasIntentIn);
+
+    private async ValueTask ResolveAsync(UnresolvedCommit? commit)
     {
         try
         {
-            await RetryAsync(batch).ConfigureAwait(false);
+            if (commit is not null) await commit.ResolveAsync().ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            services.Environment.Report(e);
+        }
+    }
+
+    private async ValueTask CommitAndResolveAsync(List<SubmittedTransaction> batch)
+    {
+        var commit = await CommitAsync(batch, previous: null).ConfigureAwait(false);
+        await ResolveAsync(commit).ConfigureAwait(false);
+    }
+
+    /// <summary>Responds to every transaction, and resolves the previous commit. Returns the batch's own commit, if it has one.</summary>
+    private async ValueTask<UnresolvedCommit?> CommitAsync(List<SubmittedTransaction> batch, UnresolvedCommit? previous)
+    {
+        UnresolvedCommit? commit = null;
+        try
+        {
+            commit = await RetryAsync(batch, previous).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             services.Environment.Report(e);
             foreach (var member in batch) member.TrySetResult(new RequestTimeout(0, 0) { Cause = "The node failed; see its log." });
         }
+
+        await ResolveAsync(previous).ConfigureAwait(false);
+        return commit;
     }
 
-    private async ValueTask RetryAsync(List<SubmittedTransaction> batch)
+    private async ValueTask<UnresolvedCommit?> RetryAsync(List<SubmittedTransaction> batch, UnresolvedCommit? previous)
     {
-        var (isLocking, conflicts, failures) = (batch[0].Transaction.LocksKeys, 0, 0);
+        var isLocking = batch[0].Transaction.LocksKeys;
+        var conflicts = 0;
+        var failures = 0;
         var reads = ReadsOf(batch);
-        for (RequestFailure cause = CommitAttempt.Contended; Expire(batch, cause) > 0;)
+        RequestFailure cause = CommitAttempt.Contended;
+        while (Expire(batch, cause) > 0)
         {
             var first = services.Contended.FindAmong(reads);
             isLocking |= !first.IsEmpty && batch.Exists(static member => member.Transaction.Writes.Count > 0);
-            var waits = !IsShared || batch.Count == 1;
-            var attempt = new CommitAttempt(services, batch, isLocking) { WaitsWhenBlocked = waits, FirstLock = first };
+            if (isLocking) await ResolveAsync(previous).ConfigureAwait(false);
+            var attempt = new CommitAttempt(services, batch, isLocking)
+            {
+                WaitsWhenBlocked = !IsShared || batch.Count == 1,
+                FirstLock = first,
+                Previous = previous is { IsResolving: false } ? previous : null,
+            };
             await attempt.RunAsync(reads).ConfigureAwait(false);
-            if (attempt.Failure is null) return;
+            if (attempt.Failure is null) return attempt.Commit;
             cause = attempt.Failure;
             if (cause == CommitAttempt.Contended)
             {
@@ -86,17 +138,19 @@ internal sealed class TransactionExecutor(CommitServices services)
                 services.Contended.Add(attempt.ConflictingKey);
                 // An older attempt has the key. Waiting for it is safe now that this one has no intents.
                 if (isLocking) await services.Steps.ReadAsync(attempt.ConflictingKey, batch.Min(one => one.Deadline)).ConfigureAwait(false);
-                isLocking |= ++conflicts >= OptimisticReads || attempt.Run?.Writes.Count > 0;
+                conflicts++;
+                isLocking |= conflicts >= OptimisticReads || attempt.Run?.Writes.Count > 0;
             }
             else if (batch.Count > 1 && cause is TooManyEntries or RequestTooLarge)
             {
-                await CommitAsync(batch[..(batch.Count / 2)]).ConfigureAwait(false);
+                await CommitAndResolveAsync(batch[..(batch.Count / 2)]).ConfigureAwait(false);
                 reads = ReadsOf(batch.Where(member => !member.Task.IsCompleted));
             }
             else if (batch.Count > 1)
             {
                 // The failure may concern only one of them.
-                await StepSender.ForEachAsync([batch[..(batch.Count / 2)], batch[(batch.Count / 2)..]], CommitAsync).ConfigureAwait(false);
+                var half = batch.Count / 2;
+                await StepSender.ForEachAsync([batch[..half], batch[half..]], CommitAndResolveAsync).ConfigureAwait(false);
             }
             else if (cause.IsTransient)
             {
@@ -107,6 +161,8 @@ internal sealed class TransactionExecutor(CommitServices services)
                 batch[0].SetResult(cause);
             }
         }
+
+        return null;
     }
 
     /// <summary>Fails the transactions whose deadline has passed, removes all that have a response, and counts the others.</summary>

@@ -132,7 +132,8 @@ internal sealed class RouterHandle
     /// True for requests whose outcome is unknown if the router does not reply. They must not be retried or reported as not applied, so the
     /// client gets a timeout.
     /// </summary>
-    public static bool IsWrite(IProtocolMessage request) => request is WriteRequest or MultiPut or Transact { IsReadOnly: false };
+    public static bool IsWrite(IProtocolMessage request) =>
+        request is WriteRequest or MultiPut or StepVector or Transact { IsReadOnly: false };
 
     /// <summary>Sends a request at the end of the iteration, so that requests share a wake-up, frames and log batches.</summary>
     private static void AddToBatch(EventLoop loop, IActorRef router, ClientRequest request, HttpCall call)

@@ -19,6 +19,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
         Engine = new TransactionEngine(new(cluster, waiting, EnableAsync)
         {
             Meters = node.Context.Meters,
+            LoopOf = token => StoreIndex.Of(token, node.Disk.Stores.Length) % node.Traffic.Loops.Length,
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             Report = e => Report(e),
             MayRestoreHaveUndoneAsync = MayRestoreHaveUndoneAsync,

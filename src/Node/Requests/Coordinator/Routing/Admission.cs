@@ -55,7 +55,7 @@ internal sealed class Admission
     /// </summary>
     public static bool IsExempt(IProtocolMessage request) => request switch
     {
-        ITransactionStep or ReadKeys { IsStep: true } => true,
+        ITransactionStep or StepVector or ReadKeys { IsStep: true } => true,
         ClientRequest client => TransactionKeys.Contains(client.Key.Span),
         _ => false,
     };

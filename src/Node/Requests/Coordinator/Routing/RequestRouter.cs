@@ -77,6 +77,8 @@ internal sealed record RequestRouterEnvironment(
 /// because an ordinary key remembers retries but not first attempts. So a retry must never be left behind: the client gets the
 /// hedge's response rather than the faster one, a retry on an ordinary key is not hedged, and a write that arrives as a retry is forwarded
 /// only to an owner that has just answered a probe. If the hedge is rejected, the request goes back to waiting for the silent owner.</para>
+/// <para>A <see cref="StepVector"/> has one attempt, at the first owner. Its steps have different owners after that one, so its sender
+/// resends them one by one.</para>
 /// <para>An owner rejects a request that was routed with an outdated ring. Routing then starts over as soon as this node has the newer
 /// ring. If that owner becomes unreachable first, the next one is tried.</para>
 /// <para>An actor drives the router in production, and the simulation drives it from a seed. It is not thread-safe. <see cref="Admission"/>
@@ -149,7 +151,7 @@ internal sealed class RequestRouter<TClient>
     }
 
     /// <summary>Accepts a client request.</summary>
-    /// <param name="request">A <see cref="ClientRequest"/>, <see cref="ReadKeys"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
+    /// <param name="request">A <see cref="ClientRequest"/>, a vector of reads or steps, a listing or a scan.</param>
     /// <param name="client">Identifies the client to respond to.</param>
     /// <param name="remaining">The client's remaining timeout; null for the node's default.</param>
     public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining)
@@ -341,6 +343,12 @@ internal sealed class RequestRouter<TClient>
         if (routed.Request is ListKeys or ReadKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
             return routed.Tried is { Count: > 0 } ? null : _environment.Self;
         _routing = routed;
+        if (routed.Request is StepVector)
+        {
+            var owner = Routing.FirstOwnerOf(_ring!, routed.Token);
+            return routed.Tried is null && _isResponsive(owner) ? owner : null;
+        }
+
         var selected = Routing.SelectCoordinator(
             _ring!, routed.Token, routed.Request, _environment.Self, _isEligible, _environment.IsBehind,
             // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries
@@ -368,7 +376,7 @@ internal sealed class RequestRouter<TClient>
     }
 
     private bool IsEligible(ReplicaId replica) =>
-        (_routing!.Request is WriteRequest ? _environment.IsReachable(replica) : _environment.IsReadable(replica))
+        (_routing!.Request is WriteRequest or StepVector ? _environment.IsReachable(replica) : _environment.IsReadable(replica))
         && _routing.Tried?.Contains(replica) != true;
 
     /// <summary>Routes a request from scratch under a newer ring.</summary>
@@ -406,6 +414,7 @@ internal sealed class RequestRouter<TClient>
             MarkUncertain(routed);
         }
 
+        if (routed is { IsPending: true, Request: StepVector }) routed.IsUncertain = true;
         routed.IsPending = false;
     }
 
@@ -446,6 +455,7 @@ internal sealed class RequestRouter<TClient>
         foreach (var routed in _inFlight.Values.Where(routed => routed.Target == peer).ToList())
         {
             if (routed.IsAwaitingProbe) Route(routed);
+            else if (routed.Request is StepVector) Finish(routed, UnknownOutcome(routed));
             else if (CanHedge(routed)) Hedge(routed);
         }
     }

@@ -54,6 +54,9 @@ internal static class Routing
         return null;
     }
 
+    /// <summary>The node that coordinates a strong key while it is available.</summary>
+    public static ReplicaId FirstOwnerOf(Ring ring, Token token) => ring.OwnerIdsOf(ring.PartitionOf(token))[0];
+
     /// <summary>
     /// The token that determines a request's owners; null for a scan with an invalid cursor. For a listing in key order and for
     /// several keys, it only selects the event loop.
@@ -63,6 +66,7 @@ internal static class Routing
         ClientRequest client => Token.Of(client.Key.Span),
         ListKeys list => Token.Of(list.Prefix.Span),
         ReadKeys keys => Token.Of(keys.Keys[0].Span),
+        StepVector vector => Token.Of(vector.Steps[0].Key.Span),
         AgreedRead read => Token.Of(read.Key.Span),
         ListCandidates list => Token.Of(list.Prefix.Span),
         Scan scan => ScanOperation.TokenOf(scan.Cursor),

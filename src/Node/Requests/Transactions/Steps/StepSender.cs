@@ -1,0 +1,120 @@
+using System.Collections.Immutable;
+using System.Runtime.InteropServices;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Sends the requests of transactions, with write IDs and retries.</summary>
+/// <remarks>
+/// The node is one writer, which keeps registers small. If two of its writes of a key overtake each other, the key rejects the older one
+/// as stale, and it gets a new stamp.
+/// </remarks>
+internal sealed class StepSender(TransactionEnvironment environment)
+{
+    /// <summary>An attempt gives up on an unavailable key quickly, because its intents block other keys meanwhile.</summary>
+    public const int FewTries = 3;
+
+    private const int KeysInFlight = 128;
+
+    /// <summary>A vector takes one place in the router's window. Further steps are sent alone, so that they wait for room there.</summary>
+    private const int VectoredStepLimit = 4_096;
+
+    private readonly NodeWriter _writer = new(environment.Cluster.Time, environment.NewId);
+    private int _vectoredSteps;
+
+    /// <summary>False while a member runs an earlier release.</summary>
+    public bool HasVectors => environment.Cluster.AllNodesSupport(NodeFeature.StepVectors);
+
+    /// <summary>Calls a function for each item, with a bounded number in flight.</summary>
+    public static async ValueTask ForEachAsync<T>(IReadOnlyList<T> items, Func<T, ValueTask> action, int limit = KeysInFlight)
+    {
+        var (next, workers) = (0, new Task[Math.Min(limit, items.Count)]);
+        for (var i = 0; i < workers.Length; i++) workers[i] = WorkAsync();
+        await Task.WhenAll(workers).ConfigureAwait(false);
+
+        async Task WorkAsync()
+        {
+            while (next < items.Count) await action(items[next++]).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Any failure other than <see cref="RequestTimeout"/> means that the request has no effect.</summary>
+    /// <param name="request">A request without a write ID, or the retry of a step of a vector.</param>
+    /// <param name="deadline">Monotonic milliseconds.</param>
+    /// <param name="tries">The limit on transient failures, other than overload.</param>
+    public ValueTask<ClientReply> SendAsync(ClientRequest request, long deadline, int tries = FewTries)
+    {
+        var cluster = MayWait(request) ? environment.WaitingCluster : environment.Cluster;
+        var step = request is WriteRequest { WriteId: null } write
+            ? Stamp(write, deadline)
+            : request with { Timeout = cluster.TimeoutUntil(deadline), IsFromNode = true };
+        return cluster.SendWithRetriesAsync(step, deadline, tries, _writer);
+    }
+
+    /// <summary>Returns the first attempt of a write.</summary>
+    public WriteRequest Stamp(WriteRequest write, long deadline) =>
+        write with { WriteId = _writer.Next(), Timeout = environment.Cluster.TimeoutUntil(deadline), IsFromNode = true };
+
+    /// <summary>Divides steps into vectors. Returns null if they should be sent one by one.</summary>
+    public List<List<int>>? TryGroup(IReadOnlyList<WriteRequest> steps) =>
+        steps.Count > 1 && HasVectors && environment.Cluster.Ring is { } ring ? StepGroups.Of(steps, ring, environment.LoopOf) : null;
+
+    /// <summary>Sends stamped steps as one vector, without retries, and returns a result for each.</summary>
+    public async ValueTask<ImmutableArray<StepResult>> SendVectorAsync(WriteRequest[] steps, long deadline)
+    {
+        if (_vectoredSteps + steps.Length > VectoredStepLimit) return ResultsOf(steps, StepOutcome.NotApplied);
+        var cluster = Array.Exists(steps, MayWait) ? environment.WaitingCluster : environment.Cluster;
+        var vector = new StepVector(ImmutableCollectionsMarshal.AsImmutableArray(steps)) { Timeout = cluster.TimeoutUntil(deadline) };
+        _vectoredSteps += steps.Length;
+        var reply = await cluster.SendAsync(vector).ConfigureAwait(false);
+        _vectoredSteps -= steps.Length;
+        return reply switch
+        {
+            StepResults { Results: var results } when results.Length == steps.Length => results,
+            RequestFailure { Outcome: AttemptOutcome.NotApplied } => ResultsOf(steps, StepOutcome.NotApplied),
+            _ => ResultsOf(steps, StepOutcome.Unknown),
+        };
+    }
+
+    /// <summary>Reads a key, and waits for its intent until the deadline. Returns null on failure.</summary>
+    public async ValueTask<KeyRead?> ReadAsync(ReadOnlyMemory<byte> key, long deadline)
+    {
+        while (await SendAsync(new ReadKey(key), deadline).ConfigureAwait(false) is KeyRead read)
+        {
+            if (read.Status == StepStatus.Done) return read;
+            if (environment.Now >= deadline) break;
+        }
+
+        return null;
+    }
+
+    /// <summary>Sends one <see cref="ReadKeys"/>. Returns null if that fails, or is not possible.</summary>
+    public async ValueTask<KeysRead?> TryReadTogetherAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, bool isSnapshot, long deadline)
+    {
+        var cluster = environment.Cluster;
+        if (keys.Count is 0 or > ReadKeys.MaximumKeys || !ReadKeys.IsSupported(cluster.Ring, cluster.AllNodesSupport)) return null;
+        var read = new ReadKeys(keys) { IsSnapshot = isSnapshot, IsStep = true, Timeout = cluster.TimeoutUntil(deadline) };
+        return await cluster.SendAsync(read).ConfigureAwait(false) as KeysRead;
+    }
+
+    /// <summary>Returns true once none of the keys has the attempt's intent.</summary>
+    public async ValueTask<bool> ResolveAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, AttemptId attempt, bool isCommitted, long deadline)
+    {
+        List<WriteRequest> resolves = [.. keys.Select(key => new ResolveIntent(key, attempt, isCommitted))];
+        var replies = await new StepPhase(this, resolves, deadline).RunAsync().ConfigureAwait(false);
+        for (var index = 0; index < keys.Count; index++)
+        {
+            if (replies[index] is KeyRead) continue;
+            // A key becomes ordinary only after its committed intents have been resolved.
+            if (environment.Cluster.Ring?.Conflicts.HasBecomeOrdinary(keys[index].Span) != true) return false;
+        }
+
+        return true;
+    }
+
+    private static ImmutableArray<StepResult> ResultsOf(WriteRequest[] steps, StepOutcome outcome) =>
+        [.. Enumerable.Repeat(new StepResult(outcome), steps.Length)];
+
+    private static bool MayWait(ClientRequest request) => request is StageIntent { Intent.StartedAt: not 0 }
+        || (request is ReadKey { IsValidation: false } && !request.Key.Span.SequenceEqual(TransactionKeys.Snapshot.Span));
+}
