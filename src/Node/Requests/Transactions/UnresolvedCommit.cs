@@ -45,7 +45,8 @@ internal sealed class UnresolvedCommit(
         try
         {
             var deadline = services.Environment.DefaultDeadline;
-            isResolved = await services.Steps.ResolveAsync([.. staged], decision.Attempt, isCommitted: true, deadline).ConfigureAwait(false);
+            isResolved = await services.Steps.ResolveAsync([.. staged], decision.Attempt, isCommitted: true, deadline)
+                .ConfigureAwait(false);
             return isResolved;
         }
         finally

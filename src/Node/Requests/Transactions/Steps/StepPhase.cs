@@ -20,7 +20,7 @@ internal sealed class StepPhase(StepSender sender, IReadOnlyList<WriteRequest> s
     /// <summary>True to start no further steps once one has had a conflict or a failure.</summary>
     public bool StopsAtFailure { get; init; }
 
-    /// <summary>Returns the response to each step, or null if it was not sent. Only the status and the revision of a read are set.</summary>
+    /// <summary>Returns the response to each step, or null if it was not sent. A read has only its status and revision.</summary>
     public async ValueTask<ClientReply?[]> RunAsync()
     {
         if (sender.TryGroup(steps) is { } groups)
