@@ -8,6 +8,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- backup [--rows N] [--value-bytes N] [--schedule N] [--compact] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- idle [--nodes N,M] [--seconds N] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- size [--nodes N,M] [--program PATH] [--release PATH] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- loops [--loops N,M] [--clients N] [--only WORKLOAD] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- watch [--watchers N] [--only WORKLOAD] [--systems A,B] [--quick] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- redis [--rounds N] [--seconds N] [--only PART] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- collections [--rounds N] [--seconds N] [--steady MINUTES] [--json FILE]
@@ -23,6 +24,7 @@ return args switch
     ["backup", .. var rest] => await BackupSuite.RunAsync(rest),
     ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
     ["size", .. var rest] => await SizeSuite.RunAsync(SizeOptions.Parse(rest)),
+    ["loops", .. var rest] => await LoopSuite.RunAsync(LoopOptions.Parse(rest)),
     ["watch", .. var rest] => await WatchSuite.RunAsync(WatchOptions.Parse(rest)),
     ["redis", .. var rest] => await RespSuite.RunAsync(RespOptions.Parse(rest)),
     ["collections", .. var rest] => await CollectionSuite.RunAsync(CollectionOptions.Parse(rest)),
@@ -51,6 +53,7 @@ static int Usage()
     Console.Error.WriteLine(BackupOptions.Usage);
     Console.Error.WriteLine(IdleOptions.Usage);
     Console.Error.WriteLine(SizeOptions.Usage);
+    Console.Error.WriteLine(LoopOptions.Usage);
     Console.Error.WriteLine(WatchOptions.Usage);
     Console.Error.WriteLine(RespOptions.Usage);
     Console.Error.WriteLine(TransactionOptions.Usage);

@@ -20,6 +20,15 @@ internal sealed class ThreadMeter(AkkaKvServers servers)
             .Sum(thread => thread.Value.Seconds - _before.GetValueOrDefault(thread.Key).Seconds);
     }
 
+    /// <summary>The thread that has used the most CPU time in a process so far, and its fraction of that of all running threads.</summary>
+    public (string Name, double Share) BusiestOf(ServerProcess process)
+    {
+        var threads = Read(servers).Where(thread => thread.Key.StartsWith($"/proc/{process.Id}/", StringComparison.Ordinal))
+            .Select(thread => (thread.Value.Name, Seconds: thread.Value.Seconds - _before.GetValueOrDefault(thread.Key).Seconds)).ToList();
+        var busiest = threads.MaxBy(thread => thread.Seconds);
+        return (busiest.Name.TrimEnd(), busiest.Seconds / threads.Sum(thread => thread.Seconds));
+    }
+
     private static Dictionary<string, (string Name, double Seconds)> Read(AkkaKvServers servers)
     {
         var threads = new Dictionary<string, (string, double)>();

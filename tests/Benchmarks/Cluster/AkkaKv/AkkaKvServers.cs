@@ -7,7 +7,7 @@ namespace AkkaKv.Benchmarks;
 /// <summary>How to start AkkaKv nodes.</summary>
 /// <param name="Program">The path of <c>akkakv.dll</c> or the <c>akkakv</c> executable, or null for this build.</param>
 /// <param name="Settings">HOCON lines under <c>akkakv</c>, or empty for none.</param>
-/// <param name="FirstPort">The first of two consecutive ports per node, or null to choose free ports.</param>
+/// <param name="FirstPort">The first of two consecutive ports per node, or four with Redis; null to choose free ports.</param>
 internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPort = null)
 {
     /// <summary>The number of nodes that store each key.</summary>
@@ -24,6 +24,9 @@ internal sealed record NodeLaunch(string? Program, string Settings, int? FirstPo
 
     /// <summary>Turns on the Redis listeners, whose databases are then strong.</summary>
     public bool HasRedis { get; init; }
+
+    /// <summary>The number of processors that each node assumes; null for those of the machine.</summary>
+    public int? Processors { get; init; }
 }
 
 /// <summary>A node's name, ports and folder, which stay the same when its process is restarted.</summary>
@@ -31,6 +34,9 @@ internal sealed record NodeSlot(string Name, int AkkaPort, int HttpPort, string 
 {
     /// <summary>Null if the Redis listener is off.</summary>
     public int? RedisPort { get; init; }
+
+    /// <summary>Null to let the node choose.</summary>
+    public int? LanePort { get; init; }
 
     public string Contact => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{AkkaPort}");
 
@@ -113,10 +119,12 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
     public NodeSlot AddNode()
     {
         var name = $"n{_nodes.Count + 1}";
-        var port = _launch.FirstPort + (2 * _nodes.Count) ?? LoopbackPorts.Reserve(2);
+        var portCount = _launch.HasRedis ? 4 : 2;
+        var port = _launch.FirstPort + (portCount * _nodes.Count) ?? LoopbackPorts.Reserve(portCount);
         _nodes.Add(new NodeSlot(name, port, port + 1, Path.Combine(_folder, name))
         {
-            RedisPort = _launch.HasRedis ? LoopbackPorts.Reserve() : null,
+            RedisPort = _launch.HasRedis ? port + 2 : null,
+            LanePort = _launch.HasRedis ? port + 3 : null,
         });
         return _nodes[^1];
     }
@@ -134,6 +142,7 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
               cluster.seed-nodes = [{{string.Join(", ", Contacts.Select(contact => $"\"{contact}\""))}}]
               {{(Replicas == 1 ? "cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
               {{(node.RedisPort is { } redis ? $"redis.port = {redis}, cluster.consistency.strong = [\"redis/\"]" : "")}}
+              {{(node.LanePort is { } lanes ? $"lanes.port = {lanes}" : "")}}
               log-level = warning
               {{Certificate?.NodeSettings}}
               {{_launch.Settings}}
@@ -142,9 +151,9 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
         string[] arguments = ["node", "--config", configuration, "--until-input-closes"];
         var program = _launch.Program ?? Path.Combine(AppContext.BaseDirectory, "akkakv.dll");
         var host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        var process = program.EndsWith(".dll", StringComparison.Ordinal)
-            ? ServerProcess.Start(node.Name, host, node.Folder, [program, .. arguments])
-            : ServerProcess.Start(node.Name, program, node.Folder, arguments);
+        string[] command = program.EndsWith(".dll", StringComparison.Ordinal) ? [host, program, .. arguments] : [program, .. arguments];
+        if (_launch.Processors is { } processors) command = ["env", $"DOTNET_PROCESSOR_COUNT={processors}", .. command];
+        var process = ServerProcess.Start(node.Name, command[0], node.Folder, command[1..]);
         Add(process);
         _running.Add(node, process);
         return process;
