@@ -21,6 +21,8 @@ internal static class LaneCodec
         LanePort = (uint)hello.LanePort,
         Credentials = hello.Credentials,
         OpensStream = hello.OpensStream,
+        Loops = (uint)hello.Loops,
+        Loop = (uint)hello.Loop,
     };
 
     public static LaneHello FromWire(Wire.LaneHello wire) => new(
@@ -35,6 +37,8 @@ internal static class LaneCodec
         Features = [.. wire.Features.Select(feature => (NodeFeature)feature)],
         Credentials = wire.Credentials,
         OpensStream = wire.OpensStream,
+        Loops = (int)wire.Loops,
+        Loop = (int)wire.Loop,
     };
 
     public static Wire.StoreProgress ToWire(StoreProgress progress) => new() { Store = progress.Store, Synced = progress.Synced };

@@ -60,6 +60,12 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     /// <summary>True if the connection carries row streams (<see cref="NodeFeature.RowStreams"/>) instead of lane frames.</summary>
     internal bool OpensStream { get; init; }
 
+    /// <summary>The number of the sender's event loops; 0 from a client, or from a release with one lane per peer.</summary>
+    internal int Loops { get; init; }
+
+    /// <summary>In the hello of a connection, the index of the event loop whose frames it carries.</summary>
+    internal int Loop { get; init; }
+
     /// <summary>Describes the sender. Omits the credentials and the session number, which are secrets.</summary>
     public override string ToString() => FormattableString.Invariant(
         $"{nameof(LaneHello)} {{ ClusterId = {ClusterId}, Replica = {Replica}, Name = {Name}, RingEpoch = {RingEpoch} }}");

@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <summary>The root of the node's actor tree. It creates the node's actors and notifies them of each new ring.</summary>
 /// <remarks>
 /// <code>
-/// /user/kv                     RequestRouterActor   routes all of this node's client requests
+/// /user/kv                     RequestRouterActor   routes the client requests of the first event loop
 ///   multi                      MultiRequestActor    splits multi-key requests
 /// /user/akkakv                 this actor
 ///   ring                       RingKeeperActor      stores the current ring and this node's vote on the next one
@@ -19,12 +19,14 @@ namespace AkkaKv.Node;
 ///   membership                 MembershipActor      detects that this node was downed, and rejoins the Akka cluster
 ///   transfers                  TransferActor        streams in partitions that move here, hands off those that moved away
 ///   store-0 ...                StorageActor         one per store: its single writer
+///   router-1 ...               RequestRouterActor   routes those of each other event loop
 ///   coordinator-1 ...          CoordinatorActor     coordinates requests for keys that this node owns
 ///   questions                  ReplicaClientActor   sends replica requests for background tasks
 ///   watches                    WatchActor           serves watches, and publishes this node's changes to other nodes
 ///   repair                     AntiEntropyActor     runs anti-entropy and verifies the Merkle trees
 ///   handoff                    HandoffActor         replays hints to their target nodes
 ///   lane-{replica id} ...      PeerLaneActor        one per other ring member
+///     loop-1 ...               LoopLaneActor        carries the messages of each other event loop
 ///   clients                    ClientGateActor      accepts lanes from clients outside the cluster
 ///     {session} ...            ClientLaneActor      one per client
 ///   load                       LoadReporterActor    reports this node's load to the autoscaler
@@ -85,8 +87,13 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             ReplicaClientActor.Props(node, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
         path.Watches = Context.ActorOf(
             WatchActor.Props(parts, path.Coordinators.Length + 2, path, router, changeLog).WithDispatcher(LoopOf(0)), "watches");
+        ImmutableArray<IActorRef> otherRouters = [.. Enumerable.Range(1, path.LoopCount - 1).Select(loop => Context.ActorOf(
+            RequestRouterActor.Props(node, disk, peers, traffic, life, path, loop, sender: path.LoopCount + 2 + loop)
+                .WithDispatcher(LoopOf(loop)),
+            $"router-{loop}"))];
+        path.Routers = new Routers([router, .. otherRouters], disk.Stores.Length);
         // Each sender's index here must match the index in its mark.
-        path.Senders = [router, .. path.Coordinators, replicaClientActor, path.Watches];
+        path.Senders = [router, .. path.Coordinators, replicaClientActor, path.Watches, .. otherRouters];
 
         var replicaClient = new ReplicaClient(replicaClientActor, node, disk.Stores.Length, RequestTimeout);
         var (repairs, handoff, streams) = StartMaintenance(replicaClient);
@@ -96,7 +103,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         life.System = Context.System;
 
         Props ClientLane(IActorRef client, LaneHello hello) =>
-            ClientLaneActor.Props(node, disk, peers, traffic, life, path, router, parts.Watches, client, hello);
+            ClientLaneActor.Props(node, disk, peers, traffic, life, path, parts.Watches, client, hello);
         var clients = Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients");
         OpenListener(clients, streams, Context.GetLogger());
         var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, parts.RingChanges), "ring");
@@ -173,9 +180,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     /// Maps a number to a dispatcher, to spread actors over the node's event loops. A store and its coordinator get the same loop
     /// (<see cref="RequestPath.CoordinatorOf"/>).
     /// </summary>
-    private string LoopOf(ulong number) => LoopDispatchers.NameOf((int)(number % (ulong)_parts.Traffic.Loops.Length));
-
-    private string LoopOf(int number) => LoopOf((ulong)number);
+    private string LoopOf(int number) => LoopDispatchers.NameOf(number % _parts.Traffic.Loops.Length);
 
     private RecordMerge Merge(int store) => new(
         _parts.Context.Self, _parts.Disk.Directory.Epochs.OfStore(store, _parts.Context.PartitionAround), _parts.Context.Clock)
@@ -233,7 +238,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         {
             if (member.ReplicaId == _parts.Context.Self || _path.LaneOf(member.ReplicaId) is not null) continue;
             var lane = PeerLaneActor.Props(_parts.Context, _parts.Disk, _parts.Peers, _parts.Lifecycle, _receivers, member)
-                .WithDispatcher(LoopOf(member.ReplicaId.Value));
+                .WithDispatcher(LoopOf(0));
             _path.AddLane(member.ReplicaId, Context.ActorOf(lane, LanePeer.LaneNameOf(member.ReplicaId)));
         }
 

@@ -235,7 +235,7 @@ public static class AkkaKvHosting
         registry.Register<KvRouter>(router);
         registry.Register<AkkaKvActor>(system.ActorOf(ClientActor.Props(client, router), "akkakv-node-client"));
         node.Traffic.Descriptors.Settle();
-        node.Traffic.Router.Use(router);
+        node.Traffic.Router.Use(path.Routers);
     }
 
     /// <summary>The Akka cluster's seed nodes. A node with none configured is its own seed and forms a new cluster.</summary>

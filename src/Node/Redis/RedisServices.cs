@@ -3,19 +3,20 @@ namespace AkkaKv.Node;
 /// <summary>The state that a node's connections share. Any event loop may use it, except where noted.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="prefixes">The key prefix of each database.</param>
-internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes)
+/// <param name="traffic">The node's event loops; null to keep all key queues on one thread.</param>
+internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes, Traffic? traffic = null)
 {
     private int _asyncFlushes;
 
     public IClusterClient Cluster => cluster;
 
-    /// <summary>Used only on the router's loop. Commands call <see cref="RedisSession.RunInQueueAsync"/>.</summary>
-    public KeyQueues Keys { get; } = new(cluster);
+    /// <summary>Commands call <see cref="RedisSession.RunInQueueAsync"/>.</summary>
+    public KeyQueues Keys { get; } = new(cluster, traffic);
 
-    /// <summary>Commits operations on several keys. Used only on the router's loop.</summary>
+    /// <summary>Commits operations on several keys. Used only on the first loop.</summary>
     public TransactionEngine? Transactions { get => Keys.Transactions; init => Keys.Transactions = value; }
 
-    /// <summary>The blocked commands. Used only on the router's loop.</summary>
+    /// <summary>The blocked commands. Used only on the first loop.</summary>
     public KeyWaiters Waiters { get => field ?? throw new InvalidOperationException("There are no watches."); init; }
 
     /// <summary>Null if all commands run on this node.</summary>
@@ -44,9 +45,8 @@ internal sealed class RedisServices(IClusterClient cluster, IReadOnlyList<ReadOn
     /// <summary>The key prefix of each database.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes => prefixes;
 
-    /// <summary>Runs a function on the engine's event loop, and completes on the caller's. The simulation has no loops.</summary>
-    public ValueTask<T> CallEngineAsync<T>(Func<TransactionEngine, ValueTask<T>> function) =>
-        Protocol.EventLoop.Current is null ? function(Transactions!) : cluster.Loop.CallAsync(function, Transactions!);
+    /// <inheritdoc cref="KeyQueues.CallEngineAsync"/>
+    public ValueTask<T> CallEngineAsync<T>(Func<TransactionEngine, ValueTask<T>> function) => Keys.CallEngineAsync(function);
 
     public bool TryBeginAsyncFlush(int limit)
     {

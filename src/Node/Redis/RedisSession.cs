@@ -48,10 +48,10 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
 
     public IRedisConnection Connection => connection;
 
-    /// <summary>The connection's event loop; by default, the router's.</summary>
+    /// <summary>The connection's event loop; by default, the first.</summary>
     public EventLoop Loop { get => field ?? services.Cluster.Loop; init; }
 
-    /// <summary>Null on the router's loop.</summary>
+    /// <summary>Null for a session without a connection group.</summary>
     public KeyQueueLink? KeyLink { private get; init; }
 
     public ClientInfo Client { get => field ?? throw new InvalidOperationException("There is no client."); init; }

@@ -22,14 +22,14 @@ internal interface IClusterClient
     /// <summary>Completes on the calling event loop after a delay.</summary>
     ValueTask DelayAsync(int milliseconds);
 
-    /// <summary>The router's event loop, which also runs the key queues and the transactions.</summary>
+    /// <summary>The first event loop, which runs the transactions.</summary>
     EventLoop Loop { get; }
 
     /// <summary>Whether every member supports a feature.</summary>
     bool AllNodesSupport(NodeFeature feature);
 
     /// <summary>
-    /// Sends a request to this node's router, and completes on the calling event loop. It never throws, and it does not check access
+    /// Sends a request to a router of this node, and completes on the calling event loop. It never throws, and it does not check access
     /// rights.
     /// </summary>
     ValueTask<ClientReply> SendAsync(IProtocolMessage request);

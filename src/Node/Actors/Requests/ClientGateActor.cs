@@ -21,6 +21,7 @@ internal sealed class ClientGateActor : ReceiveActor
 
     private readonly Traffic _traffic;
     private readonly Func<IActorRef, LaneHello, Props> _laneOf;
+    private int _lastLoop;
 
     /// <summary>Creates the actor.</summary>
     /// <param name="traffic">Tells whether there is capacity for another client.</param>
@@ -48,9 +49,12 @@ internal sealed class ClientGateActor : ReceiveActor
 
     private static IActorRef? LaneOf(LaneHello hello) => Context.Child(NameOf(hello)) is var lane && lane.IsNobody() ? null : lane;
 
-    private IActorRef Open(LaneHello hello, IActorRef client) => Context.ActorOf(
-        _laneOf(client, hello).WithDispatcher(LoopDispatchers.NameOf((int)(hello.Session % (ulong)_traffic.Loops.Length))),
-        NameOf(hello));
+    /// <summary>The loops take turns. The first one comes last, because it also runs transactions and watches.</summary>
+    private IActorRef Open(LaneHello hello, IActorRef client)
+    {
+        _lastLoop = (_lastLoop + 1) % _traffic.Loops.Length;
+        return Context.ActorOf(_laneOf(client, hello).WithDispatcher(LoopDispatchers.NameOf(_lastLoop)), NameOf(hello));
+    }
 
     /// <summary>Why a client is rejected; null if it is accepted.</summary>
     private string? RefusalOf(LaneHello hello) =>

@@ -40,7 +40,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly RequestPath _path;
     private readonly Func<ReplicaId, bool> _isReachable;
     private readonly Func<ReplicaId, bool> _isBehind;
-    private readonly IActorRef _router;
     private readonly IActorRef _client;
     private readonly ulong _session;
     private readonly LaneOutbox _outbox;
@@ -87,14 +86,13 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     /// <param name="peers">The state of the other nodes.</param>
     /// <param name="traffic">Admission control and load statistics.</param>
     /// <param name="life">This node's lifecycle.</param>
-    /// <param name="path">This node's coordinators.</param>
-    /// <param name="router">This node's router.</param>
+    /// <param name="path">This node's routers and coordinators.</param>
     /// <param name="watches">Opens watches on this node.</param>
     /// <param name="client">The client's actor; <see cref="ActorRefs.Nobody"/> if the client sent its hello over TCP without Akka.</param>
     /// <param name="hello">The client's hello.</param>
     public ClientLaneActor(
-        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, IActorRef router,
-        WatchHandle watches, IActorRef client, LaneHello hello)
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, WatchHandle watches,
+        IActorRef client, LaneHello hello)
     {
         _node = node;
         _disk = disk;
@@ -104,7 +102,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _path = path;
         _isReachable = peers.IsReachable;
         _isBehind = disk.Hints.HoldsFor;
-        _router = router;
         _client = client;
         _session = hello.Session;
         _outbox = new LaneOutbox(node.Settings.Lanes);
@@ -135,9 +132,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, IActorRef router,
-        WatchHandle watches, IActorRef client, LaneHello hello) =>
-        Akka.Actor.Props.Create(() => new ClientLaneActor(node, disk, peers, traffic, life, path, router, watches, client, hello));
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, WatchHandle watches,
+        IActorRef client, LaneHello hello) =>
+        Akka.Actor.Props.Create(() => new ClientLaneActor(node, disk, peers, traffic, life, path, watches, client, hello));
 
     /// <inheritdoc/>
     protected override bool Receive(object message)
@@ -348,7 +345,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         {
             // The router admits its requests itself, so this one must not count twice.
             if (IsAdmittedHere(item.Kind)) _traffic.Admission.Leave();
-            _toRouter.Add(_router, new RouterRequest(item.Number, request, item.Remaining == TimeSpan.Zero ? null : item.Remaining));
+            var routed = new RouterRequest(item.Number, request, item.Remaining == TimeSpan.Zero ? null : item.Remaining);
+            _toRouter.Add(_path.Routers.Of(request), routed);
         }
     }
 

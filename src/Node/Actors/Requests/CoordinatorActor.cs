@@ -46,7 +46,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private long _lastWarning = long.MinValue / 2;
 
     /// <summary>Creates a coordinator.</summary>
-    /// <param name="sender">Its index in <see cref="RequestPath.Senders"/>.</param>
+    /// <param name="sender">Its index in <see cref="RequestPath.Senders"/>, which is one more than that of its event loop.</param>
     /// <param name="node">This node.</param>
     /// <param name="disk">Its data directory and stores.</param>
     /// <param name="peers">The state of the other nodes.</param>
@@ -59,7 +59,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _traffic = traffic;
         _path = path;
         _self = Self;
-        _replicas = new ReplicaSender(path, node.Self, _self);
+        _replicas = new ReplicaSender(path, node.Self, _self, loop: sender - 1);
         _load = traffic.Load.NewPart();
         _replicaTimer = new ReplicaTimer(node.Meters.ReplicaDuration, node.Time);
         _coordinator = new Coordinator(

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
@@ -18,6 +19,8 @@ namespace AkkaKv.Node;
 /// <para><see cref="PeerAddress"/> selects the peer's address, <see cref="PeerConnections"/> owns the TCP connections,
 /// <see cref="LaneFallback"/> carries the lane over Akka remoting when there is no connection, and <see cref="LaneDelivery"/> passes
 /// received messages to the local actors.</para>
+/// <para>This actor runs on the first event loop. For each other loop it has a child (<see cref="LoopLaneActor"/>), which carries that
+/// loop's messages within the same sessions.</para>
 /// <code>
 /// LaneHello           from the peer              -> LaneWelcome or LaneRefused
 /// ConnectionAccepted  the incoming connection
@@ -33,6 +36,7 @@ namespace AkkaKv.Node;
 /// RingChanged         releases the requests that were waiting for this ring
 /// LaneTick            sends a heartbeat while the lane is open and not idle, and a hello while it is closed
 /// ConnectionEnded, DisassociatedEvent            close the outbound direction if it used that connection
+/// LoopLaneLost        closes the outbound direction
 /// </code>
 /// </remarks>
 internal sealed class PeerLaneActor : ActorBase, IWithTimers
@@ -47,6 +51,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private readonly LaneProtocol _lane;
     private readonly HeldResponses _heldResponses;
     private readonly PeerHandshake _handshake;
+    private readonly LoopLanes _loopLanes;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private long _frameSentAt;
 
@@ -69,7 +74,8 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, _address, _log);
         _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring) { PeerName = peer.Name };
         _heldResponses = new HeldResponses(node.Settings.Lanes.QueueBytes);
-        _handshake = new PeerHandshake(node, disk, peers, life, _peer, _address, _lane.Outbox, _log);
+        _handshake = new PeerHandshake(node, disk, peers, life, _peer, _address, _lane.Outbox, _log) { Loops = receivers.Path.LoopCount };
+        _loopLanes = StartLoopLanes(receivers);
         peers.Outboxes[peer.ReplicaId] = _lane.Outbox;
         peers.States[peer.ReplicaId] = new PeerState(false, "no contact yet");
     }
@@ -80,9 +86,6 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
-
-    /// <summary>A longer gap between two ticks means that this process or its event loop was paused.</summary>
-    private long LongestTickMilliseconds => (long)(_node.Settings.LaneHeartbeat + (_node.Settings.LaneSilence / 4)).TotalMilliseconds;
 
     private bool IsOutboundOpen => _lane.Outbox.IsOpen;
 
@@ -147,9 +150,13 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
                 return true;
             case RingChanged changed:
                 OnRing(changed.Ring);
+                _loopLanes.UseRing(changed);
                 return true;
             case ConnectionEnded ended:
                 OnConnectionEnded(ended);
+                return true;
+            case LoopLaneLost lost:
+                if (IsOutboundOpen && lost.Session == _handshake.Session) CloseOutbound(lost.Reason, mayHaveExited: !lost.IsSilent);
                 return true;
             case DisassociatedEvent lost:
                 OnDisassociated(lost);
@@ -178,6 +185,18 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peers.States[_peer.ReplicaId] = new PeerState(false, "this node is stopping");
     }
 
+    private LoopLanes StartLoopLanes(LaneReceivers receivers)
+    {
+        ImmutableArray<IActorRef> lanes = [Self, .. Enumerable.Range(1, receivers.Path.LoopCount - 1).Select(Start)];
+        if (lanes.Length > 1) receivers.Path.SetLoopLanes(_peer.ReplicaId, lanes);
+        return new LoopLanes(lanes);
+
+        IActorRef Start(int loop) => Context.ActorOf(
+            LoopLaneActor.Props(loop, _node, _peers, receivers, _peer.Member, _address, _lane.Delay)
+                .WithDispatcher(LoopDispatchers.NameOf(loop)),
+            $"loop-{loop}");
+    }
+
     private void OnHello(LaneHello hello)
     {
         if (_handshake.OnHello(hello, Sender) is { } rejection)
@@ -202,7 +221,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
 
     private void OpenInbound(LaneHello hello)
     {
-        _connections.CloseIncoming();
+        CloseIncoming();
         // The inbound direction was interrupted, so responses may be lost even if the outbound direction stayed open.
         if (_inboundSession != 0 && IsOutboundOpen) _delivery.NotifyLost();
         _lane.OpenInbound(hello.Session);
@@ -215,9 +234,16 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _peers.Sessions.Inbound[_peer.ReplicaId] = _inboundSession = hello.Session;
     }
 
+    private void CloseIncoming()
+    {
+        _connections.CloseIncoming();
+        if (_inboundSession != 0) _loopLanes.CloseInbound();
+    }
+
     private void OnAccepted(ConnectionAccepted accepted)
     {
         if (accepted.Hello.Session != _inboundSession || _inboundSession == 0) accepted.Connection.Dispose();
+        else if (accepted.Hello.Loop != 0) _loopLanes.Accept(accepted);
         else _connections.UseIncoming(accepted.Connection);
     }
 
@@ -265,9 +291,13 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (!IsOutboundOpen) OpenOutbound(failed.Welcome);
     }
 
-    /// <summary>Lets streams connect to the peer's lane port.</summary>
-    private void PublishRoute(LaneWelcome welcome) => _peers.Sessions.Outbound[_peer.ReplicaId] =
-        new LaneRoute(_address.Remote.Host ?? _peer.Member.Host, welcome.Self.LanePort, _handshake.Hello(_handshake.Session));
+    /// <summary>Lets streams and the lanes of the other loops connect to the peer's lane port.</summary>
+    private void PublishRoute(LaneWelcome welcome)
+    {
+        var route = new LaneRoute(_address.Remote.Host ?? _peer.Member.Host, welcome.Self.LanePort, _handshake.Hello(_handshake.Session));
+        _peers.Sessions.Outbound[_peer.ReplicaId] = route;
+        _loopLanes.OpenOutbound(route, welcome);
+    }
 
     private void OpenOutbound(LaneWelcome welcome)
     {
@@ -362,9 +392,9 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (DisabledReason is { } reason)
         {
             // Reject the peer's frames from now on. A removed peer learns why from the response to its next hello.
+            CloseIncoming();
             _inboundSession = 0;
             _peers.Sessions.Inbound.TryRemove(_peer.ReplicaId, out _);
-            _connections.CloseIncoming();
             PublishInbound(false, 0);
             if (IsOutboundOpen) CloseOutbound(reason);
             return;
@@ -381,7 +411,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         if (_fallback.DueRetry(now) is { } welcome) Connect(welcome);
         var mayIdle = _handshake.MaySkipHellos && !_peers.Liveness.IsMonitored(_peer.ReplicaId, now);
         if ((hasNews || !mayIdle) && _handshake.IsHelloDue(hasNews)) _handshake.SendHello(Self);
-        activity.DiscountPause(_peer.ReceivedAt, LongestTickMilliseconds, now);
+        activity.DiscountPause(_peer.ReceivedAt, LaneActivity.LongestTickMilliseconds(_node.Settings), now);
         activity.Tick(mayIdle, now);
         SetAsleep(activity.IsIdle && !hasNews);
         var silent = activity.SilentFor(_peer.ReceivedAt, now);
@@ -415,12 +445,15 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
     }
 
     /// <summary>Closes the outbound direction and fails the requests in flight.</summary>
-    private void CloseOutbound(string reason)
+    /// <param name="reason">The reason, for the log and the status.</param>
+    /// <param name="mayHaveExited">False if the loss says nothing about the peer's process.</param>
+    private void CloseOutbound(string reason, bool mayHaveExited = true)
     {
         _log.Warning("Lost the lane to {0}: {1}", _peer.Name, reason);
-        _handshake.OnLaneLost(isDeliberate: DisabledReason is not null);
+        _handshake.OnLaneLost(isDeliberate: !mayHaveExited || DisabledReason is not null);
         var wasSwitching = _fallback.IsSwitching;
         _connections.CloseOutgoing();
+        _loopLanes.CloseOutbound();
         _fallback.Reset();
         _lane.Outbox.Close();
         // The protocol requests no further pump until the one that was skipped has run.

@@ -9,6 +9,8 @@ namespace AkkaKv.Node;
 /// request; this actor sends the request to that owner's coordinator, locally or over a lane, and returns the response to the client.
 /// </summary>
 /// <remarks>
+/// <para>Each further event loop has a router of its own, for the requests on its keys (<see cref="Routers"/>). That only saves thread
+/// switches: any router can route a request for any key.</para>
 /// <code>
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
 /// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
@@ -25,9 +27,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<RequestRouterActor.Client>
 {
-    /// <summary>The router's index in <see cref="RequestPath.Senders"/>.</summary>
-    private const int SenderIndex = 0;
-
+    private readonly int _loop;
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly Traffic _traffic;
@@ -38,20 +38,24 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly Outgoing<LaneWork> _toLanes = new();
     private readonly Outgoing<WorkResponse> _toListeners = new();
     private readonly ulong _mark;
-    private readonly IActorRef _multi;
+
+    /// <summary>Null except on the first loop.</summary>
+    private readonly IActorRef? _multi;
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(10));
     private readonly PeerTable _peers;
     private long _sentCount;
 
-    public RequestRouterActor(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path)
+    public RequestRouterActor(
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, int loop, int sender)
     {
+        _loop = loop;
         _node = node;
         _disk = disk;
         _peers = peers;
         _traffic = traffic;
         _life = life;
         _path = path;
-        _mark = traffic.NewMark(SenderIndex);
+        _mark = traffic.NewMark(sender);
         _router = new RequestRouter<Client>(
             new RequestRouterEnvironment(
                 node.Self, peers.IsReachable, peers.IsReadable, disk.Hints.HoldsFor, WhyNotReady, node.Time, node.Settings.ValueBytesLimit,
@@ -67,7 +71,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         {
             Ring = node.Ring,
         };
-        _multi = Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi");
+        _multi = loop == 0 ? Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi") : null;
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
         Receive<RouterRequest>(OnRouterRequest);
@@ -102,8 +106,11 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <param name="Number">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
     internal readonly record struct Client(IActorRef Actor, ulong? Number);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path) =>
-        Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path));
+    /// <summary>The props of the router on an event loop, with its index in <see cref="RequestPath.Senders"/>.</summary>
+    public static Props Props(
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, int loop = 0,
+        int sender = 0) =>
+        Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path, loop, sender));
 
     /// <inheritdoc/>
     public bool TrySend(RoutedRequest<Client> request)
@@ -112,7 +119,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         _sentCount++;
         if (request.Target == _node.Self)
             _toCoordinators.Add(_path.CoordinatorOf(request.Token), new CoordinatorWork(number, request.Request, request.Deadline));
-        else if (_path.LaneOf(request.Target) is { } lane)
+        else if (_path.LaneOf(request.Target, _loop) is { } lane)
             _toLanes.Add(lane, new LaneWork(number, request.Request, request.Deadline) { RingEpoch = request.RingEpoch });
         else
             return false;
@@ -122,13 +129,13 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <inheritdoc/>
     public void Probe(ReplicaId peer, ulong number, ReplicaRequest request, long deadline)
     {
-        if (_path.LaneOf(peer) is { } lane) _toLanes.Add(lane, new LaneWork(_mark | number, request, deadline));
+        if (_path.LaneOf(peer, _loop) is { } lane) _toLanes.Add(lane, new LaneWork(_mark | number, request, deadline));
     }
 
     /// <inheritdoc/>
     public void Withdraw(RoutedRequest<Client> request)
     {
-        if (_path.LaneOf(request.Target) is { } lane)
+        if (_path.LaneOf(request.Target, _loop) is { } lane)
             _toLanes.Add(lane, new LaneWork(_mark | request.Number, new WriteWithdrawal(), request.Deadline));
     }
 
@@ -191,6 +198,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <summary>Forwards a multi-key request. If the node is not ready, the client gets one rejection instead of one per key.</summary>
     private void Split(object request, Client client)
     {
+        Invariant.Assert(_multi is not null);
         if (WhyNotReady() is { } notReady) Reply(client, notReady);
         else _multi.Forward(request);
     }

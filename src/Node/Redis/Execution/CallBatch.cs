@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -81,7 +80,6 @@ internal abstract class CallBatch(KeyQueues queues)
         _replyBytes += bytes;
         if (bytes <= KeyQueues.SmallReplyBytes || !needsShare) return result;
 
-        Invariant.Assert(EventLoop.Current is null || queues.Cluster.Loop.IsHere);
         if (!queues.UncommittedReplies.HasRoomFor(bytes)) return CallResult.Aborted(RedisFailures.TooManyReplies);
         queues.UncommittedReplies.Take(bytes);
         _shareBytes += bytes;

@@ -25,8 +25,7 @@ internal sealed class ConnectionGroup(RedisServer server, int index, ByteBudget 
 
     public EventLoop Loop { get; } = server.Services.Node.Traffic.Loops[index];
 
-    /// <summary>Null on the router's loop, which uses the key queues directly.</summary>
-    public KeyQueueLink? KeyLink => Loop == server.Services.Cluster.Loop ? null : field ??= new KeyQueueLink(Loop, server.Services.Keys);
+    public KeyQueueLink KeyLink { get; } = new(server.Services.Node.Traffic.Loops, index, server.Services.Keys);
 
     public CommandStatistics Statistics { get; } = new();
 

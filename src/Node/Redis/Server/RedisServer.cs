@@ -24,19 +24,19 @@ internal sealed class RedisServer
     public RedisServer(NodeParts node, RedisSettings settings, ILogger log)
     {
         (Settings, _log, Certificate) = (settings, log, node.Context.Settings.Security.Redis);
-        var (routerLoop, loops) = (node.Traffic.Loops[0], node.Traffic.Loops.Length);
+        var (firstLoop, loops) = (node.Traffic.Loops[0], node.Traffic.Loops.Length);
         var (input, output) = (ByteBudget.Shared(settings.InputBytes, loops), ByteBudget.Shared(settings.OutputBytes, loops));
         OutputLimiter = new OutputLimiter(output[0]);
         Meters = new RedisMeters(node.Context.Meters.Meter, () => ConnectionCount, () => CommandCount, input[0], output[0]);
         var prefixes = settings.Prefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix));
-        Services = new RedisServices(new RouterLink(node, settings.OutputBytes / 4), [.. prefixes])
+        Services = new RedisServices(node.Gateway.ClientFor(RequestWindow.Commands), [.. prefixes], node.Traffic)
         {
             Node = node,
             Transactions = node.Transactions.Engine,
             OrdersPipelines = settings.OrdersPipelines,
-            Waiters = new KeyWaiters(node.Transactions.Engine.Environment, new WatchSignals(node.Watches, routerLoop).Start),
+            Waiters = new KeyWaiters(node.Transactions.Engine.Environment, new WatchSignals(node.Watches, firstLoop).Start),
             Server = this,
-            PubSub = new PubSub(routerLoop, node.Redis, settings, Meters),
+            PubSub = new PubSub(firstLoop, node.Redis, settings, Meters),
             Scripts = new ScriptService(settings.Scripts),
         };
         Services.Forwarder = settings.ForwardsContendedWrites ? new CommandForwarder(Services, node.Redis) : null;
@@ -73,7 +73,7 @@ internal sealed class RedisServer
         {
             if (ConnectionCount < Settings.Connections && Services.Node.Traffic.Descriptors.AllowClient)
             {
-                // The first loop also runs the router and the key queues, so it loses a tie.
+                // The first loop also runs the transactions, so it loses a tie.
                 Groups.MinBy(group => (group.Count, -group.Index))!.Accept(socket, ++AcceptedCount);
                 return;
             }

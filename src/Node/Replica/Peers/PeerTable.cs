@@ -33,6 +33,8 @@ internal sealed record OutdatedDisk(string Name, string Reason, DateTimeOffset R
 internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgressFile peerProgress)
 {
     private readonly ConcurrentDictionary<int, (ReplicaId Replica, long Milliseconds)[]> _slow = new();
+
+    /// <summary>A peer appears once for each router that considers it silent.</summary>
     private ImmutableArray<ReplicaId> _silent = [];
 
     /// <summary>The state of the lane to each other member. Written by that lane.</summary>
@@ -43,6 +45,14 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
 
     /// <summary>The messages queued for each member. Written by the lane to that member.</summary>
     public ConcurrentDictionary<ReplicaId, LaneOutbox> Outboxes { get; } = new();
+
+    /// <summary>The messages that each further event loop has queued for each member. Written by that loop's lane.</summary>
+    public ConcurrentDictionary<(ReplicaId Peer, int Loop), LaneOutbox> LoopOutboxes { get; } = new();
+
+    /// <summary>The outboxes of all event loops, by member.</summary>
+    public ILookup<ReplicaId, LaneOutbox> AllOutboxes => Outboxes
+        .Concat(LoopOutboxes.Select(lane => KeyValuePair.Create(lane.Key.Peer, lane.Value)))
+        .ToLookup(lane => lane.Key, lane => lane.Value);
 
     /// <summary>The nodes waiting to join the ring. Written by the ring keeper and by the actor that changes the ring.</summary>
     public WaitingNodes Waiting { get; } = new(context.Time);
@@ -97,10 +107,11 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// </summary>
     public bool IsReadable(ReplicaId replica) => replica == context.Self ? disk.Identity.IsConfirmed : IsReachable(replica);
 
-    /// <summary>True if a peer has just stopped responding (<see cref="SilenceDetector{TNode}"/>). Written by the router.</summary>
+    /// <summary>True if a peer has just stopped responding (<see cref="SilenceDetector{TNode}"/>). Written by the routers.</summary>
     public bool IsSilent(ReplicaId replica) => _silent is { IsEmpty: false } silent && silent.Contains(replica);
 
-    public void SetSilent(ReplicaId replica, bool isSilent) => _silent = isSilent ? _silent.Add(replica) : _silent.Remove(replica);
+    public void SetSilent(ReplicaId replica, bool isSilent) =>
+        ImmutableInterlocked.Update(ref _silent, silent => isSilent ? silent.Add(replica) : silent.Remove(replica));
 
     public void ClearSilent() => _silent = [];
 

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// The clocks need not agree, because only changes in their offset count. A persistent delay becomes the new baseline, because it is
-/// indistinguishable from a clock that was set back.
+/// indistinguishable from a clock that was set back. Thread-safe, so that all lanes to a peer can share one baseline.
 /// </remarks>
 internal sealed class FrameDelay
 {
@@ -17,6 +17,7 @@ internal sealed class FrameDelay
     /// </summary>
     private const long GapLimitMilliseconds = 250;
 
+    private readonly Lock _gate = new();
     private long? _baseline;
     private long _lastReceivedAt;
     private long _delayedFor;
@@ -27,12 +28,16 @@ internal sealed class FrameDelay
     public int Observe(long sentAt, long now)
     {
         if (sentAt <= 0) return 0;
-        var offset = now - sentAt;
-        var delay = offset - (_baseline ?? offset);
-        _delayedFor += Math.Min(now - _lastReceivedAt, GapLimitMilliseconds);
-        _lastReceivedAt = now;
-        if (delay > JitterMilliseconds && _delayedFor < PersistentMilliseconds) return int.CreateSaturating(delay);
-        (_baseline, _delayedFor) = (offset, 0);
-        return 0;
+        lock (_gate)
+        {
+            var offset = now - sentAt;
+            var delay = offset - (_baseline ?? offset);
+            // Another lane may have read the clock later, and still have been here first.
+            _delayedFor += Math.Clamp(now - _lastReceivedAt, 0, GapLimitMilliseconds);
+            _lastReceivedAt = Math.Max(_lastReceivedAt, now);
+            if (delay > JitterMilliseconds && _delayedFor < PersistentMilliseconds) return int.CreateSaturating(delay);
+            (_baseline, _delayedFor) = (offset, 0);
+            return 0;
+        }
     }
 }

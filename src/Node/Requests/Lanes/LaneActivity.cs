@@ -30,6 +30,10 @@ internal sealed class LaneActivity
 
     public bool IsIdle { get; private set; }
 
+    /// <summary>A longer gap between two ticks means that this process or its event loop was paused.</summary>
+    public static long LongestTickMilliseconds(NodeSettings settings) =>
+        (long)(settings.LaneHeartbeat + (settings.LaneSilence / 4)).TotalMilliseconds;
+
     /// <summary>Starts a session, with nothing in flight.</summary>
     public void Open(long now) =>
         (_requests, _lastDeadline, _hasRequestWithoutDeadline, _unacknowledged, _activeSince, IsIdle) = (0, 0, false, 0, now, false);

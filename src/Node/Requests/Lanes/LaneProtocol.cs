@@ -57,7 +57,6 @@ internal sealed class LaneProtocol
     private readonly Func<Ring?> _ring;
     private readonly LaneInbox _inbox = new();
     private readonly Queue<HeldRequest> _held = new();
-    private readonly FrameDelay _delay = new();
     private bool _isSendingSoon;
 
     /// <summary>Creates a lane without a session.</summary>
@@ -82,6 +81,8 @@ internal sealed class LaneProtocol
     /// <summary>The outgoing messages. The code that performs the handshake opens and closes it.</summary>
     public LaneOutbox Outbox { get; }
 
+    public FrameDelay Delay { get; init; } = new();
+
     private long RingEpoch => _ring()?.Epoch ?? 0;
 
     private long Now => Monotonic.Milliseconds(_time);
@@ -90,7 +91,7 @@ internal sealed class LaneProtocol
     public void OpenInbound(ulong session) => _inbox.Open(session);
 
     /// <summary>Records the peer's clock from its hello, so that even the first frame can be recognized as delayed.</summary>
-    public void ObserveClock(long physicalMilliseconds) => _delay.Observe(physicalMilliseconds, Now);
+    public void ObserveClock(long physicalMilliseconds) => Delay.Observe(physicalMilliseconds, Now);
 
     /// <summary>Handles a frame of the inbound session.</summary>
     /// <returns>The acknowledgment to send; null for none.</returns>
@@ -99,7 +100,7 @@ internal sealed class LaneProtocol
         var isAccepted = _inbox.TryAccept(frame, out var messages);
         if (frame.RingEpoch > RingEpoch) _port.IsBehind(frame.RingEpoch);
         var now = Now;
-        var delay = _delay.Observe(frame.PhysicalMilliseconds, now);
+        var delay = Delay.Observe(frame.PhysicalMilliseconds, now);
         foreach (var item in messages) Take(item, frame.RingEpoch, now, delay);
         return isAccepted && frame.NeedsAck ? new LaneAck(frame.Session, frame.Sequence) : null;
     }

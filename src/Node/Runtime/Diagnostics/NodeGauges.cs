@@ -62,11 +62,13 @@ internal static class NodeGauges
             "ms", "How far this node's clock is ahead of the peer median");
         meter.CreateObservableGauge(
             "akkakv.lane.queued",
-            () => parts.Peers.Outboxes.Select(lane => new Measurement<int>(lane.Value.QueuedBytes, Of(parts, "peer", lane.Key))),
+            () => parts.Peers.AllOutboxes.Select(lanes =>
+                new Measurement<int>(lanes.Sum(lane => lane.QueuedBytes), Of(parts, "peer", lanes.Key))),
             "By", "Bytes queued for a member");
         meter.CreateObservableCounter(
             "akkakv.lane.messages",
-            () => parts.Peers.Outboxes.Select(lane => new Measurement<long>(lane.Value.SentMessages, Of(parts, "peer", lane.Key))),
+            () => parts.Peers.AllOutboxes.Select(lanes =>
+                new Measurement<long>(lanes.Sum(lane => lane.SentMessages), Of(parts, "peer", lanes.Key))),
             "{message}", "Requests and responses sent to a member");
         meter.CreateObservableGauge(
             "akkakv.lane.open",

@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Forwards HTTP and Redis requests to the current actor system's router. While the actor system restarts, requests wait for the new
-/// router. Thread-safe.
+/// Forwards HTTP and Redis requests to the current actor system's routers. While the actor system restarts, requests wait for the new
+/// ones. Thread-safe.
 /// </summary>
 internal sealed class RouterHandle
 {
@@ -23,17 +23,17 @@ internal sealed class RouterHandle
 
     public ReadLimiter Reads { get; }
 
-    /// <summary>The period during which one router receives the requests.</summary>
+    /// <summary>The period during which one actor system's routers receive the requests.</summary>
     private sealed class Tenure
     {
-        public TaskCompletionSource<IActorRef> Router { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<Routers> Router { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public PendingCalls Calls { get; } = new();
     }
 
-    /// <summary>A pending call, and the router to send its requests to.</summary>
+    /// <summary>A pending call, and the routers to send its requests to.</summary>
     internal readonly record struct Registration(
-        IActorRef Router, PendingCalls Calls, LinkedListNode<(IPendingCall Call, long Deadline)> Entry)
+        Routers Routers, PendingCalls Calls, LinkedListNode<(IPendingCall Call, long Deadline)> Entry)
     {
         /// <summary>The reply to an abandoned request; null if it is a read that must be sent to the next router.</summary>
         public ClientReply? FailureOf(IProtocolMessage request) =>
@@ -43,8 +43,11 @@ internal sealed class RouterHandle
         public void Remove() => Calls.Remove(Entry);
     }
 
-    /// <summary>Sends new and waiting requests to this router.</summary>
-    public void Use(IActorRef router) => _tenure.Router.TrySetResult(router);
+    /// <summary>Sends new and waiting requests to these routers.</summary>
+    public void Use(Routers routers) => _tenure.Router.TrySetResult(routers);
+
+    /// <summary>Sends new and waiting requests for all keys to one router.</summary>
+    public void Use(IActorRef router) => Use(new Routers([router], stores: 1));
 
     /// <summary>
     /// Detaches the router, which is about to stop. New requests wait for the next router. In-flight requests get a grace period; after it,
@@ -94,14 +97,15 @@ internal sealed class RouterHandle
                     return new NotReady("its actor system is restarting");
                 }
 
-                var router = await tenure.Router.Task.ConfigureAwait(false);
+                var routers = await tenure.Router.Task.ConfigureAwait(false);
+                var router = routers.Of(request);
                 var call = new HttpCall(router.Path, reads, resumeOn);
                 if (tenure.Calls.TryAdd(call, deadline) is not { } entry) continue;
                 if (resumeOn is { IsHere: true } && request is ClientRequest single) AddToBatch(resumeOn, router, single, call);
                 else router.Tell(request, call);
                 var reply = await call.Reply.ConfigureAwait(false);
                 tenure.Calls.Remove(entry);
-                reply ??= new Registration(router, tenure.Calls, entry).FailureOf(request);
+                reply ??= new Registration(routers, tenure.Calls, entry).FailureOf(request);
                 if (reply is not null) return reply;
             }
         }
@@ -117,7 +121,7 @@ internal sealed class RouterHandle
     /// </summary>
     /// <param name="call">The call.</param>
     /// <param name="deadline">When its last request times out, as a value of <see cref="Environment.TickCount64"/>.</param>
-    /// <param name="registration">The router to send to.</param>
+    /// <param name="registration">The routers to send to.</param>
     public bool TryRegister(IPendingCall call, long deadline, out Registration registration)
     {
         var tenure = _tenure;

@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Passes the requests of Redis commands or transactions to the router in batches, on the router's event loop.</summary>
+/// <summary>One event loop's part of the <see cref="RouterGateway"/>, which passes its requests to the routers in batches.</summary>
 /// <remarks>
 /// <para>A batch is sent as soon as an iteration adds nothing to it, so no request waits for one that has not arrived. Clients without
 /// pipelining send one small packet each, and without that last poll, every few of them would cost a log sync and a packet to each
@@ -15,7 +15,10 @@ namespace AkkaKv.Node;
 /// <para>Each batch is a pending call of the <see cref="RouterHandle"/>. If the actor system stops before it replies, writes report an
 /// unknown outcome, and reads are sent to the next router.</para>
 /// </remarks>
-internal sealed class RouterLink(NodeParts node, long readBytesLimit) : IClusterClient
+/// <param name="traffic">The node's limits and routers.</param>
+/// <param name="loop">The only loop that may call this link.</param>
+/// <param name="windows">The limits of each <see cref="RequestWindow"/>.</param>
+internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<WindowLimits> windows)
 {
     private const int KeptCalls = 1024;
 
@@ -25,49 +28,37 @@ internal sealed class RouterLink(NodeParts node, long readBytesLimit) : ICluster
     /// <summary>How long a batch may keep growing.</summary>
     private static readonly TimeSpan GatherLimit = TimeSpan.FromMicroseconds(500);
 
-    private readonly RouterHandle _router = node.Traffic.Router;
-    private readonly Queue<Call> _waiting = new();
+    private readonly RouterHandle _router = traffic.Router;
+    private readonly Window[] _windows = [.. windows.Select(limits => new Window(limits))];
     private readonly Stack<Call> _free = new();
     private readonly List<Call> _admitted = [];
     private readonly Outgoing<RouterRequest> _outgoing = new();
-    private int _inFlight;
-    private int _readsInFlight;
+
+    /// <summary>The number of requests that wait in all windows.</summary>
+    private int _waitingCount;
     private bool _isFlushScheduled;
 
     /// <summary>The number of waiting requests at the previous poll; 0 before the first one.</summary>
     private int _gathered;
     private long _gatheringSince;
 
-    public Ring? Ring => node.Context.Ring;
+    public EventLoop Loop => loop;
 
-    public int ValueBytesLimit => node.Context.Settings.ValueBytesLimit;
-
-    public TimeSpan RequestTimeout => node.Context.Settings.RequestTimeout;
-
-    public TimeProvider Time => node.Context.Time;
-
-    public EventLoop Loop => field ??= node.Traffic.Loops[0];
-
-    public bool AllNodesSupport(NodeFeature feature) => node.Peers.Features.AllKnow(feature);
-
-    public ClockOff? ClockFault => node.Context.Clocks.CanCheckExpiry ? null : node.Context.Clocks.Off(node.Context.Settings.Name);
-
-    public async ValueTask DelayAsync(int milliseconds) => await LoopAwaiters.CallingLoop.DelayAsync(milliseconds);
-
-    public ValueTask<ClientReply> SendAsync(IProtocolMessage request)
+    public ValueTask<ClientReply> SendAsync(RequestWindow window, IProtocolMessage request, TimeSpan timeout)
     {
-        if (!Loop.IsHere) return Loop.CallAsync(SendAsync, request);
         var call = _free.TryPop(out var free) ? free : new Call(this);
         call.Request = request;
-        call.Deadline = Environment.TickCount64 + (long)((request as IClientRequest)?.Timeout ?? RequestTimeout).TotalMilliseconds;
-        _waiting.Enqueue(call);
+        call.Window = _windows[(int)window];
+        call.Deadline = Environment.TickCount64 + (long)timeout.TotalMilliseconds;
+        call.Window.Waiting.Enqueue(call);
+        _waitingCount++;
         ScheduleFlush();
         return call.Reply;
     }
 
     private void ScheduleFlush()
     {
-        if (_isFlushScheduled || _waiting.Count == 0) return;
+        if (_isFlushScheduled || _waitingCount == 0) return;
         _isFlushScheduled = true;
         (_gathered, _gatheringSince) = (0, Stopwatch.GetTimestamp());
         Loop.Post(static link => ((RouterLink)link).Gather(), this);
@@ -75,48 +66,60 @@ internal sealed class RouterLink(NodeParts node, long readBytesLimit) : ICluster
 
     private void Gather()
     {
-        if (_waiting.Count == _gathered || _waiting.Count >= FullBatch || Stopwatch.GetElapsedTime(_gatheringSince) >= GatherLimit)
+        if (_waitingCount == _gathered || _waitingCount >= FullBatch || Stopwatch.GetElapsedTime(_gatheringSince) >= GatherLimit)
         {
             Flush();
             return;
         }
 
-        _gathered = _waiting.Count;
+        _gathered = _waitingCount;
         Loop.PostAfter(0, static link => ((RouterLink)link).Gather(), this);
     }
 
     private void Flush()
     {
-        var (now, admission) = (Environment.TickCount64, node.Traffic.Admission);
-
-        // The last quarter of the limit is left for the other listeners, and they cannot take the first eighth from this one.
-        var room = Math.Max((admission.Limit * 3 / 4) - Math.Max(admission.Count, _inFlight), (admission.Limit / 8) + 1 - _inFlight);
-        var readLimit = _router.Reads.ReadsWithin(readBytesLimit);
-        while (_waiting.TryPeek(out var call))
+        // An expired request continues its caller, which may send one into a window that has had its turn.
+        _isFlushScheduled = false;
+        var now = Environment.TickCount64;
+        foreach (var window in _windows)
         {
-            if (call.Deadline <= now)
-            {
-                _waiting.Dequeue().Complete(new Overloaded(TimeSpan.FromSeconds(1)));
-                continue;
-            }
-
-            if (_admitted.Count >= room || (!call.IsWrite && _readsInFlight >= readLimit)) break;
-            _admitted.Add(_waiting.Dequeue());
-            _inFlight++;
-            if (!call.IsWrite) _readsInFlight++;
+            if (window.Waiting.Count > 0) Admit(window, now);
         }
 
-        _isFlushScheduled = false;
         if (_admitted.Count == 0) return;
         Call?[] calls = [.. _admitted];
         _admitted.Clear();
         new Exchange(this, calls).Send(now);
     }
 
-    private void Finish(Call call, ClientReply reply)
+    /// <summary>Moves the requests for which a window has room to the next batch, and fails those that have expired.</summary>
+    private void Admit(Window window, long now)
     {
-        _inFlight--;
-        if (!call.IsWrite) _readsInFlight--;
+        var room = window.Limits.RoomFor(window.InFlight, traffic.Admission);
+        var readLimit = window.Limits.ReadLimit(_router.Reads);
+        while (window.Waiting.TryPeek(out var call))
+        {
+            var isExpired = call.Deadline <= now;
+            if (!isExpired && (room <= 0 || (!call.IsWrite && window.ReadsInFlight >= readLimit))) return;
+            window.Waiting.Dequeue();
+            _waitingCount--;
+            if (isExpired)
+            {
+                call.Complete(new Overloaded(TimeSpan.FromSeconds(1)));
+                continue;
+            }
+
+            _admitted.Add(call);
+            room--;
+            window.InFlight++;
+            if (!call.IsWrite) window.ReadsInFlight++;
+        }
+    }
+
+    private static void Finish(Call call, ClientReply reply)
+    {
+        call.Window.InFlight--;
+        if (!call.IsWrite) call.Window.ReadsInFlight--;
         call.Complete(reply);
     }
 
@@ -130,12 +133,26 @@ internal sealed class RouterLink(NodeParts node, long readBytesLimit) : ICluster
         ScheduleFlush();
     }
 
+    /// <summary>This loop's requests of one <see cref="RequestWindow"/>.</summary>
+    private sealed class Window(WindowLimits limits)
+    {
+        public WindowLimits Limits => limits;
+
+        public Queue<Call> Waiting { get; } = new();
+
+        public int InFlight { get; set; }
+
+        public int ReadsInFlight { get; set; }
+    }
+
     /// <summary>A request and the source of its reply. It is reused once the reply has been awaited.</summary>
     private sealed class Call(RouterLink link) : IValueTaskSource<ClientReply>
     {
         private ManualResetValueTaskSourceCore<ClientReply> _source;
 
         public IProtocolMessage? Request { get; set; }
+
+        public Window Window { get; set; } = null!;
 
         /// <summary>A value of <see cref="Environment.TickCount64"/>.</summary>
         public long Deadline { get; set; }
@@ -168,7 +185,7 @@ internal sealed class RouterLink(NodeParts node, long readBytesLimit) : ICluster
         private int _unanswered = calls.Length;
 
         /// <summary>The router's path, because an actor reference must have one.</summary>
-        public override ActorPath Path => _registration.Router.Path;
+        public override ActorPath Path => _registration.Routers.First.Path;
 
         public override IActorRefProvider Provider => throw new NotSupportedException("The link is not part of an actor system.");
 
@@ -185,7 +202,8 @@ internal sealed class RouterLink(NodeParts node, long readBytesLimit) : ICluster
             for (var index = 0; index < calls.Length; index++)
             {
                 var left = TimeSpan.FromMilliseconds(calls[index]!.Deadline - now);
-                link._outgoing.Add(_registration.Router, new RouterRequest((ulong)index, calls[index]!.Request!, left));
+                var request = calls[index]!.Request!;
+                link._outgoing.Add(_registration.Routers.Of(request), new RouterRequest((ulong)index, request, left));
             }
 
             link._outgoing.Flush(this);
@@ -215,7 +233,7 @@ internal sealed class RouterLink(NodeParts node, long readBytesLimit) : ICluster
         {
             if (response.Message is not ClientReply reply || Take((int)response.Number) is not { } call) return;
             if (!call.IsWrite) link._router.Reads.RecordResponse(reply);
-            link.Finish(call, reply);
+            RouterLink.Finish(call, reply);
         }
 
         private void Abandon()
@@ -223,7 +241,7 @@ internal sealed class RouterLink(NodeParts node, long readBytesLimit) : ICluster
             for (var index = 0; index < calls.Length; index++)
             {
                 if (Take(index) is not { } call) continue;
-                if (_registration.FailureOf(call.Request!) is { } failure) link.Finish(call, failure);
+                if (_registration.FailureOf(call.Request!) is { } failure) RouterLink.Finish(call, failure);
                 else _ = link.SendLaterAsync(call);
             }
 

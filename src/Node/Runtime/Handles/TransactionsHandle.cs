@@ -2,10 +2,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Runs the node's transactions on the router's event loop. They outlive actor system restarts.</summary>
+/// <summary>Runs the node's transactions on the first event loop. They outlive actor system restarts.</summary>
 internal sealed class TransactionsHandle : IRestoreTransactions
 {
-    private const long ReadBytesInFlight = 32 * 1024 * 1024;
     private const int SweepMilliseconds = 1_000;
 
     private readonly NodeParts _node;
@@ -15,11 +14,12 @@ internal sealed class TransactionsHandle : IRestoreTransactions
     public TransactionsHandle(NodeParts node)
     {
         _node = node;
-        var (cluster, waiting) = (new RouterLink(node, ReadBytesInFlight), new RouterLink(node, ReadBytesInFlight));
+        var cluster = node.Gateway.ClientFor(RequestWindow.Steps);
+        var waiting = node.Gateway.ClientFor(RequestWindow.WaitingSteps);
         Engine = new TransactionEngine(new(cluster, waiting, EnableAsync)
         {
             Meters = node.Context.Meters,
-            LoopOf = token => StoreIndex.Of(token, node.Disk.Stores.Length) % node.Traffic.Loops.Length,
+            LoopOf = node.Traffic.LoopOf,
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             Report = e => Report(e),
             MayRestoreHaveUndoneAsync = MayRestoreHaveUndoneAsync,

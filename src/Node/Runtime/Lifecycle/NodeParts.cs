@@ -27,6 +27,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         RepairJobs = new RepairJobsHandle(jobExchange);
         Reclaim = new ReclaimHandle(context, disk, Peers);
         Backups = new BackupHandle(context, Replicas.AskAsync);
+        Gateway = new RouterGateway(this);
         Transactions = new TransactionsHandle(this);
         Certificates = new NodeCertificates(context.Settings.Security, context.Time);
         Cpu = new CpuMeter(context.Time, () => Environment.CpuUsage.TotalTime);
@@ -76,6 +77,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public ReclaimHandle Reclaim { get; }
 
     public BackupHandle Backups { get; }
+
+    public RouterGateway Gateway { get; }
 
     public TransactionsHandle Transactions { get; }
 

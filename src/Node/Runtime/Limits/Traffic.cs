@@ -13,6 +13,7 @@ internal sealed class Traffic : IDisposable
     private readonly ConcurrentDictionary<int, byte> _generations = new();
     private readonly Lazy<ImmutableArray<EventLoop>> _loops;
     private readonly ulong _starts;
+    private readonly int _stores;
 
     /// <summary>Creates the limits from the settings. The event loops start when they are first used.</summary>
     /// <param name="context">This node.</param>
@@ -21,6 +22,7 @@ internal sealed class Traffic : IDisposable
     {
         var (settings, time) = (context.Settings, context.Time);
         _starts = disk.Directory.Starts;
+        _stores = disk.Stores.Length;
         _loops = new(() =>
             [.. Enumerable.Range(0, Math.Min(settings.Loops, disk.Stores.Length)).Select(loop => new EventLoop($"akkakv-loop-{loop}"))]);
         Admission = new Admission(settings.RequestsInFlight, settings.QueueTime, time, settings.BytesInFlight);
@@ -53,6 +55,9 @@ internal sealed class Traffic : IDisposable
 
     /// <summary>The rate and latency over the last few minutes.</summary>
     public LoadHistory History { get; } = new();
+
+    /// <inheritdoc cref="StoreIndex.LoopOf"/>
+    public int LoopOf(Token token) => StoreIndex.LoopOf(token, _stores, Loops.Length);
 
     /// <summary>
     /// Returns a new mark for an actor's request numbers. It differs from the marks of the actor's previous incarnations, in this process

@@ -10,7 +10,8 @@ namespace AkkaKv.Node;
 /// <param name="path">The stores and lanes.</param>
 /// <param name="self">This node's replica.</param>
 /// <param name="sender">The actor that sends the requests and receives the responses.</param>
-internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef sender)
+/// <param name="loop">The event loop whose lanes to use.</param>
+internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef sender, int loop = 0)
 {
     private readonly Outgoing<ReplicaWork> _toStores = new();
     private readonly Outgoing<LaneWork> _toLanes = new();
@@ -25,7 +26,7 @@ internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef 
     {
         if (replica == self)
             _toStores.Add(path.StoreOf(request), new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
-        else if (path.LaneOf(replica) is { } lane)
+        else if (path.LaneOf(replica, loop) is { } lane)
             _toLanes.Add(lane, new LaneWork(number, request, deadline) { RingEpoch = ringEpoch });
         else
             sender.Tell(new WorkResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "there is no lane to the replica")), sender);

@@ -12,15 +12,21 @@ namespace AkkaKv.Node;
 internal sealed class RequestPath
 {
     private readonly ConcurrentDictionary<ReplicaId, IActorRef> _lanes = new();
+    private readonly ConcurrentDictionary<ReplicaId, ImmutableArray<IActorRef>> _loopLanes = new();
 
     /// <summary>
-    /// The actors that send requests to other nodes: the router, the coordinators, the <see cref="ReplicaClientActor"/> and the
-    /// <see cref="WatchActor"/>, in this order. An actor's index is part of its request numbers (<see cref="SenderMark"/>), so that a lane
-    /// can route responses back.
+    /// The actors that send requests to other nodes: the first router, the coordinators, the <see cref="ReplicaClientActor"/>, the
+    /// <see cref="WatchActor"/> and the other routers, in this order. An actor's index is part of its request numbers
+    /// (<see cref="SenderMark"/>), so that a lane can route responses back.
     /// </summary>
     public ImmutableArray<IActorRef> Senders { get; set; } = [];
 
+    public Routers Routers { get => field ?? throw new InvalidOperationException("There are no routers."); set; }
+
+    /// <summary>One for each event loop.</summary>
     public ImmutableArray<IActorRef> Coordinators { get; set; } = [];
+
+    public int LoopCount => Coordinators.Length;
 
     /// <summary>Shared by the coordinators. This is safe only because <see cref="CoordinatorOf"/> gives each key one of them.</summary>
     public PartitionPromises PartitionPromises { get; } = new();
@@ -44,12 +50,18 @@ internal sealed class RequestPath
     /// <summary>The lane to a member; null if there is none.</summary>
     public IActorRef? LaneOf(ReplicaId replica) => _lanes.GetValueOrDefault(replica);
 
+    /// <summary>The lane that carries an event loop's requests to a member; null if there is none.</summary>
+    public IActorRef? LaneOf(ReplicaId replica, int loop) =>
+        loop > 0 && _loopLanes.TryGetValue(replica, out var lanes) ? lanes[loop] : LaneOf(replica);
+
+    public void SetLoopLanes(ReplicaId replica, ImmutableArray<IActorRef> lanes) => _loopLanes[replica] = lanes;
+
     public void AddLane(ReplicaId replica, IActorRef lane) => _lanes[replica] = lane;
 
     /// <summary>
     /// The coordinator for a key. All requests for a key go to the same coordinator, which runs on the event loop of the key's store.
     /// </summary>
-    public IActorRef CoordinatorOf(Token token) => Coordinators[StoreIndex.Of(token, Stores.Length) % Coordinators.Length];
+    public IActorRef CoordinatorOf(Token token) => Coordinators[StoreIndex.LoopOf(token, Stores.Length, LoopCount)];
 
     /// <summary>The replica that holds a token's rows, if its actor is running on the caller's event loop; otherwise null.</summary>
     public StoreReplica? ReplicaOnThisLoop(Token token) => Replicas.IsEmpty ? null : Replicas[StoreIndex.Of(token, Replicas.Length)].Value;

@@ -29,6 +29,9 @@ internal sealed class PeerHandshake(
     private ImmutableArray<StoreProgress> _reported = [];
     private bool _isReportConfirmed;
 
+    /// <summary>The number of this node's event loops.</summary>
+    public required int Loops { get; init; }
+
     /// <summary>The session of the outbound direction; 0 until a hello is sent.</summary>
     public ulong Session { get; private set; }
 
@@ -101,6 +104,7 @@ internal sealed class PeerHandshake(
         Process = disk.Process,
         LanePort = peers.Addresses.LanePortOf(node.Self),
         Features = peers.Features.Reported,
+        Loops = Loops,
     };
 
     /// <summary>Records the sync progress, lane port, process and clock reading from an accepted hello.</summary>

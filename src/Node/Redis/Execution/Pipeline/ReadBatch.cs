@@ -35,7 +35,7 @@ internal sealed class ReadBatch(RedisSession session, int expectedCalls) : Local
     /// <summary>Returns false if not even the first call has a reply.</summary>
     public override async ValueTask<bool> CommitAsync()
     {
-        if (await Services.CallEngineAsync(_ => ReadAsync()).ConfigureAwait(false) is not KeysRead read) return false;
+        if (await ReadAsync().ConfigureAwait(false) is not KeysRead read) return false;
         await RunAsync(new SnapshotView(Services.Keys, _keys, read)).ConfigureAwait(false);
         ReleaseReplies();
         return AnsweredCount > 0;
@@ -65,7 +65,6 @@ internal sealed class ReadBatch(RedisSession session, int expectedCalls) : Local
         return true;
     }
 
-    /// <summary>Runs on the router's loop.</summary>
     private ValueTask<ClientReply> ReadAsync()
     {
         // Check before the read. Afterward, another client could have settled the write, and this one would miss its effect.

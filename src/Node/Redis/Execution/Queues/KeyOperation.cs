@@ -39,7 +39,7 @@ internal abstract class KeyOperation(byte[] key, KeyAccess access) : ICall, IVal
     public CallResult Result { get; set; }
 
     /// <summary>The next operation in the queue.</summary>
-    public KeyOperation? Next { get; set; }
+    public KeyOperation? Next { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>Returns the completed operation to its caller's loop; null if the caller is on the queue's loop.</summary>
     public LoopChannel<KeyOperation>? ReplyTo { get; set; }

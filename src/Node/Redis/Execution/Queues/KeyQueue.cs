@@ -6,13 +6,14 @@ namespace AkkaKv.Node;
 /// <summary>Runs the operations that wait for one key, in order and in batches. It exists only while it has operations.</summary>
 /// <remarks>
 /// <para>A batch commits as one write (<see cref="OneKeyCommit"/>). It becomes a transaction if it needs the pages of a collection, or if
-/// it would conflict with a transaction of this node.</para>
+/// it would conflict with a transaction of this node. Such a batch runs on the engine's event loop.</para>
 /// <para>After a failure that had no effect, the batch is applied again instead of being resent, because the key's value, its rule and
 /// its clients may have changed. All requests of consecutive attempts share one deadline.</para>
 /// </remarks>
 internal sealed class KeyQueue
 {
     private readonly KeyQueues _queues;
+    private readonly LoopQueues _loop;
     private readonly byte[] _key;
     private readonly WaitingOperations _waiting;
     private readonly OneKeyCommit _oneKey;
@@ -29,11 +30,12 @@ internal sealed class KeyQueue
     /// <summary>The maximum number of operations in a transaction. It shrinks after one that was too large.</summary>
     private int _transactionLimit = CallBatch.CallLimit;
 
-    public KeyQueue(KeyQueues queues, byte[] key)
+    public KeyQueue(KeyQueues queues, LoopQueues loop, byte[] key)
     {
         _queues = queues;
+        _loop = loop;
         _key = key;
-        _waiting = new WaitingOperations(queues);
+        _waiting = new WaitingOperations(loop);
         _oneKey = new OneKeyCommit(queues, key, _waiting);
     }
 
@@ -63,7 +65,7 @@ internal sealed class KeyQueue
         finally
         {
             _oneKey.ReleaseValue();
-            _queues.Remove(_key);
+            _loop.Remove(_key);
         }
     }
 
@@ -84,8 +86,9 @@ internal sealed class KeyQueue
             if (await _oneKey.FenceAsync(_deadline).ConfigureAwait(false) is { } unsettled) return BatchAttempt.Failed(unsettled);
         }
 
-        var wouldConflict = isStrong && first.Access != KeyAccess.Read && _queues.Transactions?.IsWriting(_key) == true;
-        return _needsTransaction || wouldConflict
+        var mayConflict = isStrong && first.Access != KeyAccess.Read;
+        var isTransaction = _needsTransaction || (mayConflict && await _queues.IsInTransactionAsync(_key).ConfigureAwait(false));
+        return isTransaction
             ? await TransactAsync(isStrong).ConfigureAwait(false)
             : await _oneKey.RunAsync(isStrong, _deadline).ConfigureAwait(false);
     }
@@ -98,8 +101,7 @@ internal sealed class KeyQueue
         TransactionKeyView? keys = null;
         var transaction = new Transaction(RunBatchAsync) { Reads = [_key], Writes = needs.MayWrite ? [_key] : [] };
         var timeout = Cluster.TimeoutUntil(Cluster.FinishBy(_deadline));
-        var failure = await _queues.Transactions!.RunAsync(transaction, timeout).ConfigureAwait(false);
-        batch.ReleaseReplies();
+        var failure = await _queues.CallEngineAsync(CommitAsync).ConfigureAwait(false);
         if (failure is TooManyEntries or RequestTooLarge && batch.Count > 1)
         {
             _transactionLimit = batch.Count / 2;
@@ -113,6 +115,13 @@ internal sealed class KeyQueue
         else if (failure is RequestTimeout) _waiting.Fail(Math.Max(1, batch.Count), failure, isSent: true);
         else return BatchAttempt.Failed(failure);
         return BatchAttempt.Answered;
+
+        async ValueTask<RequestFailure?> CommitAsync(TransactionEngine engine)
+        {
+            var outcome = await engine.RunAsync(transaction, timeout).ConfigureAwait(false);
+            batch.ReleaseReplies();
+            return outcome;
+        }
 
         ValueTask RunBatchAsync(TransactionView view)
         {

@@ -1,10 +1,11 @@
-using System.Runtime.InteropServices;
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The queues of all keys that have operations in progress on this node. Used only on the router's event loop.</summary>
-internal sealed class KeyQueues(IClusterClient cluster)
+/// <summary>The queues of all keys that have operations in progress on this node, and the state that they share. Thread-safe.</summary>
+/// <remarks>A key has one queue, on the event loop of its router, coordinator and store (<see cref="LoopQueues"/>).</remarks>
+internal sealed class KeyQueues
 {
     /// <summary>The maximum number of waiting operations. The listener also limits each connection's commands and their size.</summary>
     public const int OperationLimit = 1 << 19;
@@ -12,67 +13,101 @@ internal sealed class KeyQueues(IClusterClient cluster)
     /// <summary>Smaller replies are bounded by the number of operations.</summary>
     public const int SmallReplyBytes = 4 * 1024;
 
-    private static readonly RespValue _full = RespValue.Unavailable(
-        "TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
+    private readonly Traffic? _traffic;
+    private readonly NodeWriter _writer;
+    private readonly Lock _writerGate = new();
 
-    private readonly Dictionary<byte[], KeyQueue> _queues = new(KeyComparer.Instance);
-    private readonly NodeWriter _writer = new(cluster.Time, Guid.NewGuid);
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="traffic">The node's event loops; null to keep all queues on the caller's thread.</param>
+    public KeyQueues(IClusterClient cluster, Traffic? traffic = null)
+    {
+        Cluster = cluster;
+        _traffic = traffic;
+        _writer = new NodeWriter(cluster.Time, Guid.NewGuid);
+        Uncertain = new UncertainKeys(this);
+        var loops = traffic?.Loops.Length ?? 1;
+        ByLoop = [.. ByteBudget.Shared(2L * ReplyBudget.BytesLimit, loops).Select(replies => new LoopQueues(this, replies, loops))];
+    }
 
-    public IClusterClient Cluster => cluster;
+    public IClusterClient Cluster { get; }
 
+    /// <summary>Must be used on its own loop (<see cref="CallEngineAsync"/>).</summary>
     public TransactionEngine? Transactions { get; set; }
 
+    public ImmutableArray<LoopQueues> ByLoop { get; }
+
     /// <summary>The number of keys with operations in progress.</summary>
-    public int Count => _queues.Count;
+    public int Count => ByLoop.Sum(loop => loop.Count);
 
-    /// <summary>The memory for the large replies that wait for their commit.</summary>
-    public ByteBudget UncommittedReplies { get; } = new(2L * ReplyBudget.BytesLimit);
+    /// <summary>The number of operations in all queues.</summary>
+    public int OperationCount => ByLoop.Sum(loop => loop.OperationCount);
 
+    /// <summary>The memory for the large replies that wait for their commit. Return bytes on the loop that took them.</summary>
+    public ByteBudget UncommittedReplies => Here.UncommittedReplies;
+
+    /// <summary>Lock it during each call.</summary>
     public LargeValueBudget LargeValues { get; } = new();
 
-    public UncertainKeys Uncertain => field ??= new(this);
+    public UncertainKeys Uncertain { get; }
 
     public LookupCounts Lookups { get; } = new();
 
-    public TimeSlice Slice { get; } = new();
+    /// <summary>The calling loop's time slice.</summary>
+    public TimeSlice Slice => Here.Slice;
 
-    /// <summary>The number of operations in all queues.</summary>
-    public int OperationCount { get; set; }
+    private LoopQueues Here => ByLoop.Length == 1 ? ByLoop[0] : ByLoop[_traffic!.Loops.IndexOf(LoopAwaiters.CallingLoop)];
 
-    /// <summary>Queues an operation behind the others on its key.</summary>
-    public ValueTask<RespValue> RunAsync(KeyOperation operation)
-    {
-        Add(operation);
-        return operation.Completion;
-    }
+    /// <summary>The index of the loop that has a key's queue.</summary>
+    public int LoopOf(byte[] key) => ByLoop.Length == 1 ? 0 : _traffic!.LoopOf(Token.Of(key));
+
+    /// <summary>
+    /// Queues an operation behind the others on its key, and completes on the calling loop. Connections use a <see cref="KeyQueueLink"/>
+    /// instead, which moves operations in batches.
+    /// </summary>
+    public ValueTask<RespValue> RunAsync(KeyOperation operation) =>
+        ByLoop.Length == 1 ? ByLoop[0].RunAsync(operation) : RunOnLoopAsync(operation);
 
     /// <summary>Settles a key's uncertain write, which its queue does before any operation. Returns an error if that fails.</summary>
     public ValueTask<RespValue> SettleAsync(byte[] key) => RunAsync(new TagOperation(key, ReadLevel.Value));
 
-    public void Add(KeyOperation operation)
-    {
-        if (OperationCount >= OperationLimit)
-        {
-            operation.Complete(CallResult.Aborted(_full));
-            return;
-        }
+    /// <summary>Like <see cref="SettleAsync"/>, but leaves a key that has a queue to that queue.</summary>
+    public ValueTask<RespValue> SettleIfIdleAsync(byte[] key) =>
+        CallLoopOfAsync(key, loop => loop.HasQueue(key) ? new(RespValue.Ok) : loop.RunAsync(new TagOperation(key, ReadLevel.Value)));
 
-        ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(_queues, operation.Key, out var isRunning);
-        var queue = slot ??= new KeyQueue(this, operation.Key);
-        queue.Add(operation);
-        if (!isRunning) queue.Start();
+    /// <summary>Runs a function on the engine's event loop, and completes on the caller's. The simulation has no loops.</summary>
+    public ValueTask<T> CallEngineAsync<T>(Func<TransactionEngine, ValueTask<T>> function) =>
+        EventLoop.Current is null ? function(Transactions!) : Cluster.Loop.CallAsync(function, Transactions!);
+
+    /// <inheritdoc cref="TransactionEngine.IsWriting"/>
+    public ValueTask<bool> IsInTransactionAsync(byte[] key)
+    {
+        // Another loop can read an outdated count. That causes at most a conflict, as a transaction that starts a moment later would.
+        if (Transactions is not { Count: > 0 } engine) return new(false);
+        return ByLoop.Length == 1 ? new(engine.IsWriting(key)) : AskEngineAsync(key);
     }
 
     /// <summary>
     /// Returns the ID for a request to a strong key. A key has at most one write in flight, so all keys share one writer. That keeps
     /// registers small, and each write prevents an earlier one with an unknown outcome from taking effect after it.
     /// </summary>
-    public WriteId NextWriteId() => _writer.Next();
+    public WriteId NextWriteId()
+    {
+        lock (_writerGate) return _writer.Next();
+    }
 
     /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
-    public void Advance(StaleWrite stale) => _writer.Next(stale.Stamp);
+    public void Advance(StaleWrite stale)
+    {
+        lock (_writerGate) _writer.Next(stale.Stamp);
+    }
 
-    public bool HasQueue(byte[] key) => _queues.ContainsKey(key);
+    private ValueTask<RespValue> RunOnLoopAsync(KeyOperation operation) => CallLoopOfAsync(operation.Key, loop => loop.RunAsync(operation));
 
-    public void Remove(byte[] key) => _queues.Remove(key);
+    private ValueTask<bool> AskEngineAsync(byte[] key) => CallEngineAsync<bool>(engine => new(engine.IsWriting(key)));
+
+    private ValueTask<RespValue> CallLoopOfAsync(byte[] key, Func<LoopQueues, ValueTask<RespValue>> function)
+    {
+        var index = LoopOf(key);
+        return _traffic is null ? function(ByLoop[index]) : _traffic.Loops[index].CallAsync(function, ByLoop[index]);
+    }
 }

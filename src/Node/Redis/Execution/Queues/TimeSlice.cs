@@ -5,7 +5,8 @@ namespace AkkaKv.Node;
 
 /// <summary>Limits how long the commands on large values, across all keys, run before the event loop polls its sockets again.</summary>
 /// <remarks>Without an event loop, as in the simulation, a slice never ends.</remarks>
-internal sealed class TimeSlice
+/// <param name="loops">The number of loops, which share the memory for waiting values.</param>
+internal sealed class TimeSlice(int loops = 1)
 {
     /// <summary>Commands on smaller values are cheap, so they do not wait behind the others.</summary>
     public const int LargeValueBytes = 16 * 1024;
@@ -36,7 +37,7 @@ internal sealed class TimeSlice
 
     private async ValueTask<CallResult> ApplyInTurnAsync(EventLoop loop, ICall call, KeyView view, int valueBytes)
     {
-        if (IsOver && _waitingBytes < WaitingBytesLimit)
+        if (IsOver && _waitingBytes < WaitingBytesLimit / loops)
         {
             var turn = new TaskCompletionSource();
             _waiting.Enqueue((turn, valueBytes));

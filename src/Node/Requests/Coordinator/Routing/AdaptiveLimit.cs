@@ -36,9 +36,11 @@ internal sealed class AdaptiveLimit
     /// <param name="inFlight">The items in flight. A decrease starts from this number, because a higher limit has no effect.</param>
     public void RecordLatency(long milliseconds, long inFlight)
     {
+        // Every event loop calls this for every request. Most samples change nothing, and need no lock.
+        var now = Monotonic.Milliseconds(_time);
+        if (now < Volatile.Read(ref _intervalEnd) && milliseconds >= Volatile.Read(ref _fastest)) return;
         lock (_lock)
         {
-            var now = Monotonic.Milliseconds(_time);
             if (now >= _intervalEnd)
             {
                 if (_fastest != long.MaxValue) Adjust(inFlight);
