@@ -9,9 +9,6 @@ internal static class LoopSettings
     private const string Key = "akkakv.loops";
     private const int MaximumLoops = 16;
 
-    /// <summary>Each peer's lane runs on one loop and limits the gain from more.</summary>
-    private const int MaximumAutomaticLoops = 4;
-
     /// <summary>A loop's requests also keep its store's log, flush and compaction threads busy, and the kernel's network stack.</summary>
     private const int CpusPerLoop = 4;
 
@@ -19,7 +16,7 @@ internal static class LoopSettings
     /// <param name="cpus">The CPUs that the process may use.</param>
     /// <param name="storeLimit">The number of stores that the memory budget allows. Each loop needs one.</param>
     public static int Automatic(int cpus, int storeLimit) =>
-        1 << BitOperations.Log2((uint)Math.Clamp(cpus / CpusPerLoop, 1, Math.Min(MaximumAutomaticLoops, storeLimit)));
+        1 << BitOperations.Log2((uint)Math.Clamp(cpus / CpusPerLoop, 1, storeLimit));
 
     public static int Read(SettingsReader read, int cpus, int storeLimit)
     {

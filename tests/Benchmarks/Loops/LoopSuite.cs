@@ -8,7 +8,7 @@ namespace AkkaKv.Benchmarks;
 internal static class LoopSuite
 {
     private const int CpusPerLoop = 4;
-    private const int Rows = 50_000;
+    private const int Rows = 10_000;
     private const int ValueBytes = 100;
     private const int InFlight = 256;
     private const int Quorum = 2;
@@ -21,6 +21,9 @@ internal static class LoopSuite
         public required Func<Task> FillAsync { get; init; }
     }
 
+    /// <summary>Where the results of one cluster go.</summary>
+    private sealed record Column(Report Report, string Table, string System);
+
     public static Task<int> RunAsync(LoopOptions options)
     {
         List<(string Name, string? Program)> systems = [("AkkaKv", options.Program)];
@@ -28,6 +31,7 @@ internal static class LoopSuite
         var report = new Report(new ReportHead(
             [.. options.LoopCounts.Select(TableOf)], [.. systems.Select(system => system.Name)], options.Rounds, options));
         report.AddNote("The busiest thread is that of the first node, which also has all Redis clients. Server CPU covers all nodes.");
+        report.AddNote("Both figures exclude the JIT compiler's thread.");
         var folder = SuiteRun.FolderIn(options.Directory);
         return SuiteRun.RunAsync(report, folder, options.JsonFile, async stop =>
         {
@@ -38,7 +42,7 @@ internal static class LoopSuite
                     await Console.Error.WriteLineAsync($"{name}, {TableOf(loops)}");
                     var launch = new NodeLaunch(program, $"loops = {loops}", options.FirstPort) { Processors = CpusPerLoop * loops };
                     await using var nodes = await RespSuite.StartNodesAsync(launch, Path.Combine(folder, $"{name} {loops}"), stop);
-                    foreach (var figure in await MeasureAsync(nodes, options, stop)) report.Add(TableOf(loops), name, figure);
+                    await MeasureAsync(nodes, options, new Column(report, TableOf(loops), name), stop);
                 }
             }
         });
@@ -46,21 +50,29 @@ internal static class LoopSuite
 
     private static string TableOf(int loops) => loops == 1 ? "1 loop" : $"{loops} loops";
 
-    private static async Task<List<Figure>> MeasureAsync(AkkaKvServers nodes, LoopOptions options, CancellationToken stop)
+    private static async Task MeasureAsync(AkkaKvServers nodes, LoopOptions options, Column column, CancellationToken stop)
     {
         await using var driver = new AkkaKvDriver(nodes, options.Clients);
         var workloads = ClientWorkloads(nodes, driver, stop).Concat(RedisWorkloads(nodes.Nodes[0].RedisPort!.Value, stop))
             .Where(workload => workload.Name.Contains(options.Only, StringComparison.Ordinal)).ToList();
-        foreach (var fill in workloads.Select(workload => workload.FillAsync).Distinct()) await fill();
-
-        List<Figure> figures = [];
+        HashSet<Func<Task>> filled = [];
         foreach (var workload in workloads)
         {
-            await workload.RunAsync(options.WarmUpSeconds);
-            for (var round = 0; round < options.Rounds; round++) figures.AddRange(await RunRoundAsync(nodes, workload, options.Seconds));
+            try
+            {
+                if (filled.Add(workload.FillAsync)) await workload.FillAsync();
+                await workload.RunAsync(options.WarmUpSeconds);
+                for (var round = 0; round < options.Rounds; round++)
+                {
+                    foreach (var figure in await RunRoundAsync(nodes, workload, options.Seconds))
+                        column.Report.Add(column.Table, column.System, figure);
+                }
+            }
+            catch (InvalidOperationException e)
+            {
+                column.Report.AddFailure(column.Table, column.System, workload.Name, e.Message);
+            }
         }
-
-        return figures;
     }
 
     private static async Task<Figure[]> RunRoundAsync(AkkaKvServers nodes, Workload workload, int seconds)
@@ -68,7 +80,8 @@ internal static class LoopSuite
         var meter = new ThreadMeter(nodes);
         var rate = await workload.RunAsync(seconds);
         var (thread, share) = meter.BusiestOf(nodes.ProcessOf(nodes.Nodes[0]));
-        var cpuSeconds = meter.Elapsed().Total;
+        var elapsed = meter.Elapsed();
+        var cpuSeconds = elapsed.Total - elapsed.Jit;
         await Console.Error.WriteLineAsync($"  {workload.Name}: {Report.Text(rate)} ops/s; {thread} has {100 * share:0}%");
         return
         [
@@ -99,7 +112,7 @@ internal static class LoopSuite
 
     private static Workload[] RedisWorkloads(int port, CancellationToken stop)
     {
-        var fill = () => ValkeyBenchmark.RepeatAsync(port, Rows, ValkeyBenchmark.Set, stop);
+        var fill = () => ValkeyBenchmark.RepeatAsync(port, Rows, ValkeyBenchmark.Set, stop, depth: 1);
         return
         [
             Of("Redis SET, 64 connections", ValkeyBenchmark.Set, connections: 64, depth: 1),

@@ -5,6 +5,8 @@ namespace AkkaKv.Benchmarks;
 /// <summary>Measures the CPU time of the nodes' threads from its creation on.</summary>
 internal sealed class ThreadMeter(AkkaKvServers servers)
 {
+    private const string JitThread = ".NET Tiered";
+
     private readonly Dictionary<string, (string Name, double Seconds)> _before = Read(servers);
     private readonly double _totalBefore = servers.CpuSeconds;
 
@@ -14,16 +16,18 @@ internal sealed class ThreadMeter(AkkaKvServers servers)
     {
         var total = servers.CpuSeconds - _totalBefore;
         var threads = Read(servers);
-        return (total, Of("akkakv-loop"), Of("log of"), Of(".NET Tiered"));
+        return (total, Of("akkakv-loop"), Of("log of"), Of(JitThread));
 
         double Of(string prefix) => threads.Where(thread => thread.Value.Name.StartsWith(prefix, StringComparison.Ordinal))
             .Sum(thread => thread.Value.Seconds - _before.GetValueOrDefault(thread.Key).Seconds);
     }
 
     /// <summary>The thread that has used the most CPU time in a process so far, and its fraction of that of all running threads.</summary>
+    /// <remarks>The JIT compiler's thread is left out of both, because it is busy only while the process warms up.</remarks>
     public (string Name, double Share) BusiestOf(ServerProcess process)
     {
         var threads = Read(servers).Where(thread => thread.Key.StartsWith($"/proc/{process.Id}/", StringComparison.Ordinal))
+            .Where(thread => !thread.Value.Name.StartsWith(JitThread, StringComparison.Ordinal))
             .Select(thread => (thread.Value.Name, Seconds: thread.Value.Seconds - _before.GetValueOrDefault(thread.Key).Seconds)).ToList();
         var busiest = threads.MaxBy(thread => thread.Seconds);
         return (busiest.Name.TrimEnd(), busiest.Seconds / threads.Sum(thread => thread.Seconds));

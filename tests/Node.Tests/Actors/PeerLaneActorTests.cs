@@ -504,23 +504,4 @@ public sealed class PeerLaneActorTests : TestKit
         base.AfterAll();
         _node.Dispose();
     }
-
-    private sealed class FakeConnection(TestProbe sent) : LaneConnection
-    {
-        public TestProbe Sent => sent;
-
-        public int Listeners { get; private set; }
-
-        public bool IsDisposed { get; private set; }
-
-        public override void Listen(Action<IProtocolMessage> received, Action<string> ended) => Listeners++;
-
-        public override bool Send(IProtocolMessage message)
-        {
-            sent.Ref.Tell(message is LaneFrame frame ? frame.ToOwned() : message);
-            return true;
-        }
-
-        public override void Dispose() => IsDisposed = true;
-    }
 }

@@ -29,6 +29,41 @@ public sealed class ConnectionGroupTests : IDisposable
     }
 
     [Fact]
+    public async Task Commands_on_keys_of_other_loops_should_be_served_while_the_first_loop_is_blocked()
+    {
+        await using var cluster = await OneNode.StartAsync($"{RedisCluster.Hocon}{RedisCluster.LongTimeouts}akkakv.loops = 4");
+        await ConnectToEachLoopAsync(cluster[0].ConnectRedisAsync, 4);
+        var node = cluster[0].Running.Parts;
+        var own = LoopKeys.Of(node, loop: 1, "redis/0/").First();
+        var other = LoopKeys.Of(node, loop: 2, "redis/0/").First();
+        var release = new TaskCompletionSource();
+        await BlockAsync(node.Traffic.Loops[0], release.Task);
+
+        Assert.Equal("Status OK", await _clients[1].TextAsync("SET", own, "5"));
+        Assert.Equal(1, (await _clients[1].CallAsync("INCR", other)).Number);
+        var values = await _clients[3].CallAsync("MGET", own, other);
+        release.SetResult();
+
+        Assert.Equal(["5", "1"], values.Items.ToArray().Select(value => Encoding.UTF8.GetString(value.Bytes.Span)));
+    }
+
+    [Fact]
+    public async Task Uncertain_keys_of_all_loops_should_be_settled_before_a_command_on_several_keys()
+    {
+        await using var cluster = await OneNode.StartAsync($"{RedisCluster.Hocon}{RedisCluster.LongTimeouts}akkakv.loops = 4");
+        var node = cluster[0].Running.Parts;
+        using var client = await cluster[0].ConnectRedisAsync();
+        var names = Enumerable.Range(0, 4).Select(loop => LoopKeys.Of(node, loop, "redis/0/").First()).ToList();
+        var keys = names.ConvertAll(name => Encoding.UTF8.GetBytes($"redis/0/{name}"));
+        var uncertain = cluster[0].Running.Redis!.Server.Services.Keys.Uncertain;
+        keys.ForEach(uncertain.Add);
+
+        Assert.Equal(4, (await client.CallAsync(["MGET", .. names])).Items.Length);
+
+        Assert.DoesNotContain(keys, key => uncertain.Contains(key));
+    }
+
+    [Fact]
     public async Task Connection_limit_and_statistics_should_cover_all_loops()
     {
         await using var node = await LoneListener.StartAsync("max-connections = 4", loops: 4);

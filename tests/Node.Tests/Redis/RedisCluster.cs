@@ -5,7 +5,7 @@ public sealed class RedisCluster : IAsyncLifetime
 {
     public const string Name = "a cluster with Redis listeners";
 
-    /// <summary>The settings, for tests that start their own nodes. A node's first connection is not on the router's loop.</summary>
+    /// <summary>The settings, for tests that start their own nodes. A node's first connection is not on the first loop.</summary>
     public const string Hocon = """
         akkakv.loops = 2
         akkakv.redis { port = 0, publish-wait = 5s, scripts.time-limit = 1m }

@@ -60,7 +60,13 @@ internal sealed class LoopLaneActor : ActorBase, IWithTimers
         _peer = new LanePeer(peer);
         _connections = new PeerConnections(Self, node.Settings.Security.Remote);
         _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, address, _log);
-        _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring) { PeerName = peer.Name, Delay = delay };
+        _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring)
+        {
+            PeerName = peer.Name,
+            Delay = delay,
+            // Like any other response, a rejection must be relayed while this lane is not open.
+            Reject = response => Self.Tell(response, Self),
+        };
         _route = new LoopLaneRoute(_parent);
         peers.LoopOutboxes[(peer.ReplicaId, loop)] = _lane.Outbox;
     }

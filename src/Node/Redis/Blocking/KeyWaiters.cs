@@ -43,7 +43,7 @@ internal sealed class KeyWaiter(ReadOnlyMemory<byte>[] keys, bool consumes, long
     public bool IsAsleep => Sleep is { Task.IsCompleted: false };
 }
 
-/// <summary>Wakes a node's blocked commands when their keys change. Used only on the router's loop.</summary>
+/// <summary>Wakes a node's blocked commands when their keys change. Used only on the first loop.</summary>
 /// <remarks>
 /// A change signals all readers of a key, but only the consumer that has waited longest. When a signaled consumer leaves, it signals the
 /// next two, so a burst of elements reaches many in a few steps. Each key is also signaled once a second, in case its watch has failed.

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Sends the writes of contended keys to one node, the <em>executor</em>, where they share commits instead of conflicting. Used on the
-/// router's event loop, except where noted.
+/// first event loop, except where noted.
 /// </summary>
 /// <remarks>
 /// <code>

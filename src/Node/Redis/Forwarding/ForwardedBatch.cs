@@ -25,7 +25,7 @@ internal sealed class ForwardedBatch(RedisSession session) : IPipelineBatch
     /// <summary>The route of the first call that has one.</summary>
     public (ReplicaId Executor, Token Group)? Route { get; private set; }
 
-    /// <summary>Completed on the router's loop; with null if the outcome is unknown.</summary>
+    /// <summary>Completed on the first loop; with null if the outcome is unknown.</summary>
     public TaskCompletionSource<Wire.PipelineReplies?> Outcome { get; } = new();
 
     public int Count => _calls.Count;

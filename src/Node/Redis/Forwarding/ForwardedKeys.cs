@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The keys whose writes this node forwards because of a recent conflict. Changed on the router's loop, and read on any.</summary>
+/// <summary>The keys whose writes this node forwards because of a recent conflict. Changed on the first loop, and read on any.</summary>
 internal sealed class ForwardedKeys(TransactionEnvironment environment, IReadOnlyList<ReadOnlyMemory<byte>> prefixes)
 {
     /// <summary>Forwarded writes do not conflict, so only a local one can show that a key is still contended.</summary>

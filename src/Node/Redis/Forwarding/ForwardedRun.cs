@@ -4,7 +4,7 @@ using Wire = AkkaKv.Protocol.Wire;
 
 namespace AkkaKv.Node;
 
-/// <summary>Commits a forwarded request and its receipt in one transaction. Used on the router's event loop.</summary>
+/// <summary>Commits a forwarded request and its receipt in one transaction. Used on the first event loop.</summary>
 internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands request)
 {
     /// <summary>How long after a request was sent its blocked clients are presumed to be connected.</summary>

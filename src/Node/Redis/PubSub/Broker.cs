@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Delivers published messages to this node's subscribers, and answers queries about them. Requests come from every node, including this
-/// one, and run one at a time on the router's event loop.
+/// one, and run one at a time on the first event loop.
 /// </summary>
 /// <remarks>
 /// A response is sent only after the messages are in the subscribers' output buffers. The count that <c>PUBLISH</c> returns is therefore

@@ -5,13 +5,13 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Sends the messages of this node's clients to every broker, through one <see cref="PublishQueue"/> each. Its state belongs to the
-/// router's event loop.
+/// first event loop.
 /// </summary>
 /// <remarks>
 /// Nodes do not tell each other about their subscriptions, so there is no state to lose or to wait for: a subscription is effective
 /// throughout the cluster as soon as its own node has it. In exchange, every node receives every message.
 /// </remarks>
-/// <param name="loop">The router's event loop.</param>
+/// <param name="loop">The first event loop.</param>
 /// <param name="link">Reaches the brokers.</param>
 /// <param name="publishWait">How long a publisher waits for a peer that does not respond.</param>
 /// <param name="meters">Counts dropped messages.</param>

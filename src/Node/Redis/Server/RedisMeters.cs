@@ -35,7 +35,7 @@ internal sealed class RedisMeters
             "By", "Memory held by Redis commands and by unsent replies");
     }
 
-    /// <summary>Changed only on the router's loop.</summary>
+    /// <summary>Changed only on the first loop.</summary>
     public long DroppedMessages { get; set; }
 
     public long this[Rejection reason] => Volatile.Read(ref _rejections[(int)reason]);

@@ -70,6 +70,7 @@ internal sealed class LaneProtocol
         _time = time;
         _ring = ring;
         Outbox = new LaneOutbox(settings);
+        Reject = SendResponse;
     }
 
     /// <summary>A message that the peer sent under a ring that this node may not have yet.</summary>
@@ -80,6 +81,9 @@ internal sealed class LaneProtocol
 
     /// <summary>The outgoing messages. The code that performs the handshake opens and closes it.</summary>
     public LaneOutbox Outbox { get; }
+
+    /// <summary>Sends this type's own rejections of the peer's requests. By default, they go to the outbox.</summary>
+    public Action<WorkResponse> Reject { private get; init; }
 
     public FrameDelay Delay { get; init; } = new();
 
@@ -187,7 +191,7 @@ internal sealed class LaneProtocol
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply or RedisRequest || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);
-        else SendResponse(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
+        else Reject(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
     }
 
     private bool IsStrongWrite(IProtocolMessage message) =>
@@ -217,7 +221,7 @@ internal sealed class LaneProtocol
                 break;
             case ClientRequest or Scan when Routing.TokenOf(message) is { } token:
                 if (_ring() is { } ring && ringEpoch < RingFence.ChangedIn(ring, new TokenRange(token, token)))
-                    SendResponse(new WorkResponse(number, new StaleRing(ring.Epoch)));
+                    Reject(new WorkResponse(number, new StaleRing(ring.Epoch)));
                 else
                     _port.ToCoordinator(token, new CoordinatorWork(number, message, deadline));
                 break;

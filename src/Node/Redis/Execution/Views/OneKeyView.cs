@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A copy of one key, which commits as one write. Used on the router's loop.</summary>
+/// <summary>A copy of one key, which commits as one write. Used on the key's loop.</summary>
 /// <param name="queues">The node's queues.</param>
 /// <param name="onlyKey">The stored key.</param>
 /// <param name="value">The value that was read, or <see cref="KeySnapshot.Unread"/>.</param>
