@@ -25,6 +25,20 @@ public sealed class RouterHandleTests : TestKit
     }
 
     [Fact]
+    public async Task Vector_that_has_waited_for_the_router_should_reach_it_in_an_envelope()
+    {
+        var vector = new StepVector([new ResolveIntent("k"u8.ToArray(), default, isCommitted: true)]);
+        var reply = _handle.AskAsync(vector, Eventually.Limit);
+        var router = CreateTestProbe();
+        _handle.Use(router);
+
+        var routed = await router.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
+        Assert.Same(vector, routed.Request);
+        routed.ReplyTo!.Tell(new StepResults([]), router);
+        Assert.IsType<StepResults>(await Eventually.CompletesAsync(reply, "the reply"));
+    }
+
+    [Fact]
     public async Task Read_that_a_router_left_unanswered_should_be_asked_of_the_next_and_a_write_be_unknown()
     {
         var (first, next) = (CreateTestProbe(), CreateTestProbe());

@@ -102,7 +102,7 @@ internal sealed class RouterHandle
                 var call = new HttpCall(router.Path, reads, resumeOn);
                 if (tenure.Calls.TryAdd(call, deadline) is not { } entry) continue;
                 if (resumeOn is { IsHere: true } && request is ClientRequest single) AddToBatch(resumeOn, router, single, call);
-                else router.Tell(request, call);
+                else router.Tell(NeedsEnvelope(request) ? new RouterRequest(0, request, timeout, call) : request, call);
                 var reply = await call.Reply.ConfigureAwait(false);
                 tenure.Calls.Remove(entry);
                 reply ??= new Registration(routers, tenure.Calls, entry).FailureOf(request);
@@ -138,6 +138,10 @@ internal sealed class RouterHandle
     /// </summary>
     public static bool IsWrite(IProtocolMessage request) =>
         request is WriteRequest or MultiPut or StepVector or Transact { IsReadOnly: false };
+
+    /// <summary>A router accepts bare requests from any actor, so it does not accept those that only this node may send.</summary>
+    private static bool NeedsEnvelope(IProtocolMessage request) =>
+        request is not (ClientRequest or ListKeys or Scan or MultiRequest or Transact);
 
     /// <summary>Sends a request at the end of the iteration, so that requests share a wake-up, frames and log batches.</summary>
     private static void AddToBatch(EventLoop loop, IActorRef router, ClientRequest request, HttpCall call)

@@ -7,6 +7,6 @@ namespace AkkaKv.Node;
 /// <param name="Number">The number that the sender gave this request.</param>
 /// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
 /// <param name="Remaining">The time left until the client's deadline; null for the node's default timeout.</param>
-/// <param name="ReplyTo">If set, receives the bare reply instead. Only for a <see cref="ClientRequest"/>.</param>
+/// <param name="ReplyTo">If set, receives the bare reply instead. Not for a <see cref="MultiRequest"/>.</param>
 internal readonly record struct RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining, IActorRef? ReplyTo = null)
     : INoSerializationVerificationNeeded;
