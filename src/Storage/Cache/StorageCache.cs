@@ -25,6 +25,10 @@ public sealed class StorageCache
     /// <summary>Guards the table count.</summary>
     private readonly Lock _gate = new();
 
+    private readonly bool _hasFixedBlockBytes;
+
+    /// <summary>The temporary limit for data blocks.</summary>
+    private long _shrunkBytes = long.MaxValue;
     private int _tables;
     private long _lastTable;
     private int _lastStore;
@@ -49,6 +53,7 @@ public sealed class StorageCache
             throw new ArgumentOutOfRangeException(nameof(dataBlockBytes), dataBlockBytes, "The size must be from 0 to the capacity.");
 
         CapacityBytes = capacityBytes;
+        _hasFixedBlockBytes = dataBlockBytes is not null;
         Blocks = new BlockCache(dataBlockBytes ?? Math.Max(capacityBytes / 8, Math.Min(capacityBytes, HotBlockBytes)), blockSize);
         Metadata = new ClockCache(capacityBytes - (dataBlockBytes ?? capacityBytes / 8));
         Files = new ClockCache(openFileLimit);
@@ -72,6 +77,27 @@ public sealed class StorageCache
     internal ClockCache Metadata { get; }
 
     internal ClockCache Files { get; }
+
+    /// <summary>
+    /// Frees about this many bytes of data blocks, and keeps the remaining ones from growing until <see cref="Regrow"/>. Data blocks keep
+    /// an eighth of the capacity, or the fixed part that the constructor was given.
+    /// </summary>
+    public void Shrink(long bytes)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(bytes);
+        if (_hasFixedBlockBytes)
+            return;
+
+        Volatile.Write(ref _shrunkBytes, Math.Max(Blocks.UsedBytes - bytes, CapacityBytes / 8));
+        Rebalance();
+    }
+
+    /// <summary>Lets data blocks use the memory that <see cref="Shrink"/> has taken from them.</summary>
+    public void Regrow()
+    {
+        Volatile.Write(ref _shrunkBytes, long.MaxValue);
+        Rebalance();
+    }
 
     /// <summary>Returns the configured cache, or else a new one that does not limit indexes and filters.</summary>
     internal static StorageCache For(StorageOptions options) =>
@@ -100,5 +126,6 @@ public sealed class StorageCache
     }
 
     /// <summary>Gives data blocks the space that indexes and filters do not use.</summary>
-    internal void Rebalance() => Blocks.Resize(CapacityBytes - Math.Min(Metadata.Used, Metadata.Limit));
+    internal void Rebalance() =>
+        Blocks.Resize(Math.Min(CapacityBytes - Math.Min(Metadata.Used, Metadata.Limit), Volatile.Read(ref _shrunkBytes)));
 }

@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace AkkaKv.Storage;
 
 /// <summary>
@@ -12,7 +10,7 @@ internal sealed unsafe class NativeArena
     private const int Alignment = 8;
 
     private readonly int _chunkBytes;
-    private readonly List<nint> _chunks = [];
+    private readonly List<(nint Start, long Bytes)> _chunks = [];
     private byte* _next;
     private long _left;
 
@@ -46,8 +44,8 @@ internal sealed unsafe class NativeArena
     /// <summary>Returns zeroed memory in a dedicated chunk. The OS maps the pages of a large chunk only when they are used.</summary>
     public byte* AllocateZeroed(long bytes)
     {
-        var chunk = (byte*)NativeMemory.AllocZeroed((nuint)bytes);
-        _chunks.Add((nint)chunk);
+        var chunk = NativeBytes.AllocateZeroed(bytes);
+        _chunks.Add(((nint)chunk, bytes));
         UsedBytes += bytes;
         return chunk;
     }
@@ -55,15 +53,15 @@ internal sealed unsafe class NativeArena
     /// <summary>Call only when no reader can access the memory anymore.</summary>
     public void Free()
     {
-        foreach (var chunk in _chunks)
-            NativeMemory.Free((void*)chunk);
+        foreach (var (start, bytes) in _chunks)
+            NativeBytes.Free((byte*)start, bytes);
         _chunks.Clear();
     }
 
     private byte* NewChunk(long bytes)
     {
-        var chunk = (byte*)NativeMemory.Alloc((nuint)bytes);
-        _chunks.Add((nint)chunk);
+        var chunk = NativeBytes.Allocate(bytes);
+        _chunks.Add(((nint)chunk, bytes));
         return chunk;
     }
 }

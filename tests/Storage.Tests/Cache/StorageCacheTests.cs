@@ -58,6 +58,28 @@ public sealed class StorageCacheTests
     }
 
     [Fact]
+    public async Task Shrunk_cache_should_stay_small_until_it_regrows()
+    {
+        var cache = new StorageCache(capacityBytes: 100_000);
+        await using var store = Rows.Open(_files, Manual with { Cache = cache, BlockBytes = 2_048 });
+        await FillAsync(store, tables: 1, rowsPerTable: 2_000);
+        var full = ReadAll();
+
+        cache.Shrink(full / 2);
+        Assert.InRange(ReadAll(), 1, full / 2);
+
+        cache.Regrow();
+        Assert.InRange(ReadAll(), (full / 2) + 1, cache.CapacityBytes);
+
+        long ReadAll()
+        {
+            for (var row = 0; row < 2_000; row++)
+                Assert.NotNull(store.Get(Key(row)));
+            return store.Statistics.Cache.UsedBytes;
+        }
+    }
+
+    [Fact]
     public async Task Filters_that_do_not_fit_should_not_be_reloaded_by_every_lookup()
     {
         // Each filter takes 16 KB and each index under 1 KB.
