@@ -56,6 +56,17 @@ public sealed class ReadBatchTests : RedisScenario
     }
 
     [Fact]
+    public void Values_that_are_too_large_for_a_vector_should_be_read_one_at_a_time()
+    {
+        var value = new string('x', RegisterVectorQuery.MaximumRecordBytes);
+        Client.Run($"SET a {value}; SET b {value}");
+        Server.Requests.Clear();
+
+        Assert.Equal(string.Join("; ", Enumerable.Repeat($"Bulk {value}", 4)), Client.RunTogether("GET a; GET b; GET a; GET b"));
+        Assert.Equal(("ReadKeys(4)", 4), (Steps, Server.Requests.OfType<Get>().Count()));
+    }
+
+    [Fact]
     public void Reads_should_succeed_if_every_vector_fails()
     {
         ChangeVector = _ => new Overloaded(TimeSpan.Zero);

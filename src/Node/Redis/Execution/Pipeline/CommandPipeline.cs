@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -19,6 +20,9 @@ internal sealed class CommandPipeline(RedisSession session)
     /// <summary>After a <see cref="ReadBatch"/> has answered nothing, this many batches do not try one.</summary>
     private const int BatchesAfterFailedRead = 4;
 
+    /// <summary>A batch ends after one or two replies of this size.</summary>
+    private const int LargeReplyBytes = RegisterVectorQuery.MaximumRecordBytes / 2;
+
     private readonly Queue<WaitingCall> _waiting = new();
     private int _running;
 
@@ -34,6 +38,12 @@ internal sealed class CommandPipeline(RedisSession session)
 
     /// <summary>The number of batches that must start before the next <see cref="ReadBatch"/>.</summary>
     private int _batchesUntilRead;
+
+    /// <summary>
+    /// True if the next value is probably large. Reads of one key then run alone: a transaction would load all of their values, and could
+    /// answer only the first.
+    /// </summary>
+    private bool _expectsLargeValue;
 
     /// <summary>Shrinks after a batch that did not fit, and grows again with each call that finishes.</summary>
     private int _batchLimit = LargestBatch;
@@ -97,6 +107,7 @@ internal sealed class CommandPipeline(RedisSession session)
         {
             var reply = await call.RunAloneAsync().ConfigureAwait(false);
             hasFailed = reply.IsClusterFailure;
+            if (call.IsPlainRead) _expectsLargeValue = reply.Bytes.Length >= LargeReplyBytes;
             if (_batchLimit < LargestBatch) _batchLimit++;
             return reply;
         }
@@ -133,6 +144,7 @@ internal sealed class CommandPipeline(RedisSession session)
     private IPipelineBatch? CollectBatch()
     {
         if (CollectRemoteBatch() is { } remote) return remote;
+        if (_expectsLargeValue && _waiting.Peek().Call is { IsPlainRead: true, OnlyKey: not null }) return null;
         if (CollectReads() is { } reads) return reads;
         return CollectTransaction();
     }
@@ -222,8 +234,9 @@ internal sealed class CommandPipeline(RedisSession session)
     /// <summary>Chooses the kind and the size of the next batches from what a batch has achieved.</summary>
     private void AdaptTo(IPipelineBatch batch, int answered)
     {
-        if (batch is ReadBatch)
+        if (batch is ReadBatch reads)
         {
+            _expectsLargeValue = reads.IsFirstKeyUnsettled;
             if (answered == 0) _batchesUntilRead = BatchesAfterFailedRead;
             return;
         }

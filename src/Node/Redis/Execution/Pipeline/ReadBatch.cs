@@ -16,6 +16,9 @@ internal sealed class ReadBatch(RedisSession session, int expectedCalls) : Local
 
     public int KeyCount => _keys.Count;
 
+    /// <summary>True if the snapshot lacks the first key, which is either being written or too large for a vector.</summary>
+    public bool IsFirstKeyUnsettled { get; private set; }
+
     /// <summary>Adds a call, unless it does more than read valid strong keys, or its keys do not fit.</summary>
     public bool TryAdd(DataCall call)
     {
@@ -36,6 +39,7 @@ internal sealed class ReadBatch(RedisSession session, int expectedCalls) : Local
     public override async ValueTask<bool> CommitAsync()
     {
         if (await ReadAsync().ConfigureAwait(false) is not KeysRead read) return false;
+        IsFirstKeyUnsettled = read.Registers[0] is null;
         await RunAsync(new SnapshotView(Services.Keys, _keys, read)).ConfigureAwait(false);
         ReleaseReplies();
         return AnsweredCount > 0;
