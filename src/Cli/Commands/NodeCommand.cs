@@ -74,6 +74,7 @@ internal static class NodeCommand
     private static async Task<bool> RunAsync(NodeSettings settings, Terminal terminal, CancellationToken stop)
     {
         await using var node = await AkkaKvNode.StartAsync(settings, stop);
+        node.LimitProcessMemory();
         terminal.WriteLine($"{settings.Name} started: HTTP {node.HttpAddress}, Akka {node.AkkaAddress}, data {settings.DataDirectory}");
 
         var stopRequested = Task.Delay(Timeout.Infinite, stop);

@@ -26,6 +26,11 @@ public sealed class AkkaKvNode : IAsyncDisposable
     private readonly TaskCompletionSource _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _stopped;
 
+    /// <summary>Guards the start and the end of <see cref="_memoryGuard"/>.</summary>
+    private readonly Lock _gate = new();
+    private ResidentMemoryGuard? _memoryGuard;
+    private bool _isClosing;
+
     private AkkaKvNode(NodeSettings settings, WebApplication app, NodeSystems systems, RedisListener? redis)
     {
         Settings = settings;
@@ -150,6 +155,20 @@ public sealed class AkkaKvNode : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// Applies <c>akkakv.memory</c> to the whole process until the node stops: the node forces a garbage collection whenever the resident
+    /// memory comes close to it. Call this only if the process runs nothing but this node. Idempotent.
+    /// </summary>
+    public void LimitProcessMemory()
+    {
+        lock (_gate)
+        {
+            if (_isClosing) return;
+            var disk = _node.Disk;
+            _memoryGuard ??= new ResidentMemoryGuard(disk.Memory.ResidentBytes, disk.Cache, _node.Context.Meters.ForcedCollections);
+        }
+    }
+
     /// <summary>Stops the node: rejects new requests, finishes those in flight, and closes the stores. Idempotent.</summary>
     public async Task StopAsync()
     {
@@ -164,6 +183,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
     {
         await Task.WhenAny(_stopping.Task, _node.Lifecycle.WhenRefused, _systems.WhenEnded).ConfigureAwait(false);
         await DrainAsync().ConfigureAwait(false);
+        StopMemoryGuard();
         // A Redis command may take several requests, so those in flight get a head start before the router rejects new ones.
         var redis = _redis?.StopAsync(RequestLimit + ConnectionLimit) ?? Task.CompletedTask;
         await redis.WaitAsync(ConnectionLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -186,6 +206,15 @@ public sealed class AkkaKvNode : IAsyncDisposable
         _node.Lifecycle.BeginDrain();
         if (_stopping.Task.IsCompleted && _node.Context.Ring is not null && Settings.DrainTime > TimeSpan.Zero)
             await Task.WhenAny(Task.Delay(Settings.DrainTime, _node.Context.Time), _systems.WhenEnded).ConfigureAwait(false);
+    }
+
+    private void StopMemoryGuard()
+    {
+        lock (_gate)
+        {
+            _isClosing = true;
+            _memoryGuard?.Dispose();
+        }
     }
 
     private static LogLevel Max(LogLevel left, LogLevel right) => left > right ? left : right;

@@ -20,6 +20,7 @@ while (true)
     {
         var settings = NodeSettings.FromFile(args[0], args[1..], NodeSettings.EnvironmentOfThisProcess);
         await using var node = await AkkaKvNode.StartAsync(settings);
+        node.LimitProcessMemory();
         Console.WriteLine($"{node.Settings.Name}: HTTP {node.HttpAddress}, Akka {node.AkkaAddress}");
         await Task.WhenAny(node.WhenStopped, Task.Delay(Timeout.Infinite, stopping.Token));
         await node.StopAsync();

@@ -54,8 +54,11 @@ internal sealed record MemoryBudget
 
     public long TotalBytes => Settings.TotalBytes;
 
-    /// <summary>The managed heap, apart from the leaves. Not enforced: the limits on requests and queues bound the heap.</summary>
+    /// <summary>The managed heap, apart from the leaves.</summary>
     public long HeapBytes { get; }
+
+    /// <summary>The part of the heap that requests share; see <see cref="MemoryAccountant"/>.</summary>
+    public long RequestBytes => HeapBytes * 2 / 3;
 
     /// <summary>The part of the heap that caches the pages of Redis collections.</summary>
     public long PageCacheBytes => HeapBytes / 8;
@@ -98,9 +101,12 @@ internal sealed record MemoryBudget
         ("cache", CacheBytes), ("redis", RedisBytes),
     ];
 
+    /// <summary>The limit for the resident memory: the total, or more if overrides or the number of stores require it.</summary>
+    public long ResidentBytes => Math.Max(TotalBytes, Parts.Sum(part => part.Bytes));
+
     /// <summary>A log-ready warning if overrides or the number of stores make the parts exceed the total; otherwise null.</summary>
-    public string? Warning => Parts.Sum(part => part.Bytes) is var needed && needed > TotalBytes
-        ? $"The node may use {needed / MiB} MiB of memory, but {MemorySettings.Key} is {TotalBytes / MiB} MiB. Raise it, or lower "
+    public string? Warning => ResidentBytes > TotalBytes
+        ? $"The node may use {ResidentBytes / MiB} MiB of memory, but {MemorySettings.Key} is {TotalBytes / MiB} MiB. Raise it, or lower "
             + "akkakv.storage.cache-bytes, akkakv.storage.row-cache-bytes, akkakv.storage.memtable-bytes or akkakv.repair.leaves"
         : null;
 

@@ -48,14 +48,12 @@ internal sealed record MemorySettings(
         const string Files = "akkakv.storage.open-files";
         const string Rows = "akkakv.storage.row-cache-bytes";
         return new MemorySettings(
-            IsAutomatic(read, Key) ? AutomaticBytes(availableBytes) : ReadTotal(read, availableBytes),
-            IsAutomatic(read, Memtable) ? null : (int)read.Bytes(Memtable, 64 * 1024, 1024 * 1024 * 1024),
-            IsAutomatic(read, Cache) ? null : read.Bytes(Cache, 0, 1L << 40),
-            IsAutomatic(read, Files) ? null : ReadOpenFiles(read, Files),
-            IsAutomatic(read, Rows) ? null : read.Bytes(Rows, 0, 1L << 30));
+            read.IsAutomatic(Key) ? AutomaticBytes(availableBytes) : ReadTotal(read, availableBytes),
+            (int?)read.BytesOrAutomatic(Memtable, 64 * 1024, 1024 * 1024 * 1024),
+            read.BytesOrAutomatic(Cache, 0, 1L << 40),
+            read.IsAutomatic(Files) ? null : ReadOpenFiles(read, Files),
+            read.BytesOrAutomatic(Rows, 0, 1L << 30));
     }
-
-    private static bool IsAutomatic(SettingsReader read, string key) => read.Text(key).Equals("auto", StringComparison.OrdinalIgnoreCase);
 
     private static long ReadTotal(SettingsReader read, long availableBytes)
     {

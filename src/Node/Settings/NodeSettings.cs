@@ -28,7 +28,9 @@ public sealed record NodeSettings
         OwnNames = ImmutableHashSet.Create(
             StringComparer.OrdinalIgnoreCase, Name, HttpHost, RemoteHost, PublicHost, Environment.MachineName);
         HttpConnections = read.Number("akkakv.http.max-connections", 1, 1_000_000);
-        UntakenBytes = read.Bytes("akkakv.http.untaken-bytes", 8 * 1024 * 1024, 1L << 40);
+        var untakenBytes = read.BytesOrAutomatic("akkakv.http.untaken-bytes", 8 * 1024 * 1024, 1L << 40);
+        UntakenBytes = untakenBytes ?? (128 * 1024 * 1024);
+        IsUntakenAutomatic = untakenBytes is null;
         DrainTime = read.Duration("akkakv.http.drain-time", TimeSpan.Zero, TimeSpan.FromSeconds(25));
         CatchUpTime = read.Duration("akkakv.http.catch-up-time", TimeSpan.Zero, TimeSpan.FromMinutes(10));
         Redis = RedisSettings.Read(read, HttpHost);
@@ -130,6 +132,9 @@ public sealed record NodeSettings
 
     /// <summary>The maximum total size, in bytes, of responses that clients have not read yet.</summary>
     public long UntakenBytes { get; }
+
+    /// <summary>True if unread responses share the node's request memory.</summary>
+    internal bool IsUntakenAutomatic { get; }
 
     /// <summary>How long a stopping node keeps serving while <c>/health/ready</c> reports that it is not ready.</summary>
     public TimeSpan DrainTime { get; }

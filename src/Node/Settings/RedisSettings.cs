@@ -56,11 +56,23 @@ public sealed record RedisSettings
     /// <summary>The limits of Lua scripts.</summary>
     public required ScriptSettings Scripts { get; init; }
 
+    /// <summary>True if commands share the node's request memory.</summary>
+    internal bool IsInputAutomatic { get; init; }
+
+    /// <summary>True if unread replies share the node's request memory.</summary>
+    internal bool IsOutputAutomatic { get; init; }
+
+    /// <summary>True if subscriptions count toward the node's request memory.</summary>
+    internal bool AreSubscriptionsAutomatic { get; init; }
+
     /// <summary>Validates the settings even if the listener is off, and then returns null.</summary>
     internal static RedisSettings? Read(SettingsReader read, string httpHost)
     {
         var port = ReadPort(read);
         var commandBytes = (int)read.Bytes("akkakv.redis.command-bytes", 64 * 1024, 64 * 1024 * 1024);
+        var inputBytes = read.BytesOrAutomatic("akkakv.redis.input-bytes", 2L * commandBytes, 1L << 40);
+        var outputBytes = read.BytesOrAutomatic("akkakv.redis.output-bytes", 1024 * 1024, 1L << 40);
+        var subscriptionBytes = read.BytesOrAutomatic("akkakv.redis.subscription-bytes", 64 * 1024, 1L << 40);
         var settings = new RedisSettings
         {
             Host = read.Text("akkakv.redis.host").Length > 0 ? read.Host("akkakv.redis.host") : httpHost,
@@ -68,10 +80,13 @@ public sealed record RedisSettings
             Prefixes = ReadPrefixes(read),
             Connections = read.Number("akkakv.redis.max-connections", 1, 1_000_000),
             CommandBytes = commandBytes,
-            InputBytes = read.Bytes("akkakv.redis.input-bytes", 2L * commandBytes, 1L << 40),
-            OutputBytes = read.Bytes("akkakv.redis.output-bytes", 1024 * 1024, 1L << 40),
+            InputBytes = inputBytes ?? Math.Max(64 * 1024 * 1024, 2L * commandBytes),
+            IsInputAutomatic = inputBytes is null,
+            OutputBytes = outputBytes ?? (128 * 1024 * 1024),
+            IsOutputAutomatic = outputBytes is null,
             ClientTimeout = read.Duration("akkakv.redis.client-timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),
-            SubscriptionBytes = read.Bytes("akkakv.redis.subscription-bytes", 64 * 1024, 1L << 40),
+            SubscriptionBytes = subscriptionBytes ?? (64 * 1024 * 1024),
+            AreSubscriptionsAutomatic = subscriptionBytes is null,
             PublishWait = read.Duration("akkakv.redis.publish-wait", TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(5)),
             ChannelPrefix = read.Text("akkakv.redis.prefix").Replace(DatabaseNumber, "channels", StringComparison.Ordinal),
             KeysLimit = read.Number("akkakv.redis.keys-limit", 1_000, 10_000_000),

@@ -135,6 +135,11 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
         return long.Parse(DefaultOf(key), CultureInfo.InvariantCulture);
     }
 
+    public bool IsAutomatic(string key) => Text(key).Equals("auto", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Reads a size in bytes; null for <c>auto</c>.</summary>
+    public long? BytesOrAutomatic(string key, long minimum, long maximum) => IsAutomatic(key) ? null : Bytes(key, minimum, maximum);
+
     /// <summary>Reads a size in bytes, with an optional unit: <c>64MiB</c>.</summary>
     public long Bytes(string key, long minimum, long maximum)
     {

@@ -31,7 +31,7 @@ internal sealed class RespTarget : FuzzTarget
     /// <summary>Returns the commands and errors, encoded as RESP.</summary>
     private static (byte[] Results, bool IsValid) Parse(ReadOnlySpan<byte> input, int readBytes, bool needsLogin)
     {
-        var (budget, results, result) = (new ByteBudget(1 << 20), new ArrayBufferWriter<byte>(), ParseResult.Incomplete);
+        var (budget, results, result) = (new ByteBudget(MemoryAccount.Standalone(1 << 20)), new ArrayBufferWriter<byte>(), ParseResult.Incomplete);
         var parser = new RespParser(CommandBytes, budget);
         while (!input.IsEmpty && result != ParseResult.Malformed)
         {

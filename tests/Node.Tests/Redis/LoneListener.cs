@@ -24,9 +24,11 @@ internal sealed class LoneListener : IAsyncDisposable
     /// <param name="settings">HOCON under <c>akkakv.redis</c>.</param>
     /// <param name="hasRing">False for a node that has not joined a cluster.</param>
     /// <param name="loops">The number of event loops.</param>
-    public static async Task<LoneListener> StartAsync(string settings = "", bool hasRing = true, int loops = 1)
+    /// <param name="memory">The node's budget.</param>
+    public static async Task<LoneListener> StartAsync(string settings = "", bool hasRing = true, int loops = 1, string memory = "auto")
     {
-        var node = new LoneNode($"akkakv.loops = {loops}\nakkakv.request.timeout = 60s\nakkakv.redis {{ port = 0\n{settings} }}", hasRing);
+        var node = new LoneNode(
+            $"akkakv {{ loops = {loops}, memory = {memory}, request.timeout = 60s }}\nakkakv.redis {{ port = 0\n{settings} }}", hasRing);
         node.Time.AdjustTime(DateTimeOffset.UtcNow);
         var started = new LoneListener(node, (await RedisListener.StartAsync(node.Parts, NullLoggerFactory.Instance))!);
         node.Parts.Traffic.Router.Use(started.Router);

@@ -71,7 +71,7 @@ public sealed class RespParserTests
     /// <summary>Returns each command in brackets, and each error without its common prefix.</summary>
     private static string Parse(string text, int readBytes)
     {
-        var (parser, results) = (new RespParser(1 << 20, new ByteBudget(1 << 30)), new StringBuilder());
+        var (parser, results) = (new RespParser(1 << 20, new ByteBudget(MemoryAccount.Standalone(1 << 30))), new StringBuilder());
         for (ReadOnlySpan<byte> input = Encoding.UTF8.GetBytes(text); !input.IsEmpty;)
         {
             var read = input[..Math.Min(readBytes, input.Length)];

@@ -9,7 +9,7 @@ public sealed class UnreadResponsesTests
     private readonly UnreadResponses _unread;
     private readonly List<string> _cut = [];
 
-    public UnreadResponsesTests() => _unread = new UnreadResponses(800, _time);
+    public UnreadResponsesTests() => _unread = new UnreadResponses(MemoryAccount.Standalone(800), _time);
 
     [Fact]
     public void Client_that_takes_nothing_should_be_cut_off_for_others_but_not_at_once()

@@ -11,6 +11,12 @@ public sealed class MemoryBudgetTests
         Assert.Equal(expected * MiB, Budget($"memory = {total}", 1).PromiseCacheBytes);
 
     [Theory]
+    [InlineData("512MiB", 64)]
+    [InlineData("2GiB", 192)]
+    public void Request_memory_should_follow_the_budget(string total, long expected) =>
+        Assert.Equal(expected * MiB, Budget($"memory = {total}", 1).RequestBytes);
+
+    [Theory]
     [InlineData(128, 256)]
     [InlineData(512, 384)]
     [InlineData(2_048, 1_024)]
@@ -86,6 +92,7 @@ public sealed class MemoryBudgetTests
         Assert.True(budget.CacheBytes > settings.BlockCacheBytes, "indexes and filters need space too");
         Assert.Equal(7, budget.CreateCache(descriptorLimit: 1_024).OpenFileLimit);
         Assert.Contains("akkakv.memory is 512 MiB", budget.Warning);
+        Assert.Equal(budget.Parts.Sum(part => part.Bytes), budget.ResidentBytes);
     }
 
     [Theory]

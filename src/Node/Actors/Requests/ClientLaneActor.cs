@@ -403,7 +403,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         if (_large.Count > 0 && _large.Remove(number, out var large)) _traffic.Admission.Return(large.Bytes, Now - large.AdmittedAt);
         var isFull = _outbox.QueuedBytes > Admission.LargeBytes
-            && _traffic.Unread.Bytes + reply.MaximumBytes > _node.Settings.UntakenBytes;
+            && !_traffic.Unread.Memory.HasRoomFor(reply.MaximumBytes, _unread);
         if (isFull && Now - _lastAckAt >= UnreadResponses.Patience.TotalMilliseconds)
         {
             _log.Warning(

@@ -42,6 +42,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> IntentsRecovered => field ??= _meter.CreateCounter<long>(
         "akkakv.transactions.recovered", "{key}", "Keys that this node has released for a transaction that did not finish in time");
 
+    public Counter<long> ForcedCollections => field ??= _meter.CreateCounter<long>(
+        "akkakv.memory.collections", "{collection}", "Garbage collections that the node has forced to stay within its memory budget");
+
     public Counter<long> ClockRefusals => field ??= _meter.CreateCounter<long>(
         "akkakv.clock.refusals", "{request}", "Requests rejected because of clock skew between this node and its peers");
 

@@ -80,8 +80,7 @@ internal abstract class CallBatch(KeyQueues queues)
         _replyBytes += bytes;
         if (bytes <= KeyQueues.SmallReplyBytes || !needsShare) return result;
 
-        if (!queues.UncommittedReplies.HasRoomFor(bytes)) return CallResult.Aborted(RedisFailures.TooManyReplies);
-        queues.UncommittedReplies.Take(bytes);
+        if (!queues.UncommittedReplies.TryTake(bytes, _shareBytes)) return CallResult.Aborted(RedisFailures.TooManyReplies);
         _shareBytes += bytes;
         return result;
     }

@@ -20,10 +20,10 @@ internal sealed class PubSub
     private readonly Lazy<long> _connectDeadline = new(() => Environment.TickCount64 + ConnectWaitMilliseconds);
     private volatile bool _isConnected;
 
-    public PubSub(EventLoop loop, RedisLink link, RedisSettings settings, RedisMeters meters)
+    public PubSub(EventLoop loop, RedisLink link, RedisSettings settings, RedisMeters meters, MemoryAccountant memory)
     {
         _link = link;
-        Table = new SubscriptionTable(settings.SubscriptionBytes);
+        Table = new SubscriptionTable(memory.Open("subscriptions", settings.SubscriptionBytes, settings.AreSubscriptionsAutomatic));
         Rights = new ChannelRights(Encoding.UTF8.GetBytes(settings.ChannelPrefix));
         Publisher = new Publisher(loop, link, settings.PublishWait, meters);
         link.Broker = new Broker(loop, Table, Rights).HandleAsync;

@@ -13,7 +13,7 @@ internal readonly record struct Receiver(Subscriber Subscriber, ReadOnlyMemory<b
 /// Every message is matched against every distinct pattern. The worst case of that work is charged when a client subscribes, so that no
 /// message ever has to be dropped for being too expensive. One connection may use a quarter of each limit.
 /// </remarks>
-internal sealed class SubscriptionTable(long bytesLimit)
+internal sealed class SubscriptionTable(MemoryAccount memory)
 {
     /// <summary>The maximum length of a channel or pattern.</summary>
     public const int MaximumNameBytes = 1024;
@@ -75,9 +75,9 @@ internal sealed class SubscriptionTable(long bytesLimit)
                 var cost = SubscriptionCost.Of(kind, name.Span);
                 connection += cost;
                 node += CountOf(kind, name) == 0 ? cost : cost with { Steps = 0 };
-                if (connection.Bytes > bytesLimit / ConnectionShare)
+                if (connection.Bytes > memory.Limit / ConnectionShare)
                     return "This connection has too many subscriptions. Use another connection, or raise akkakv.redis.subscription-bytes.";
-                if (node.Bytes > bytesLimit)
+                if (node.Bytes > memory.Limit)
                     return "This node has too many subscriptions. Use another node, or raise akkakv.redis.subscription-bytes.";
                 if (connection.Steps > StepsLimit / ConnectionShare || node.Steps > StepsLimit)
                     return "The subscribed patterns are too expensive to match. Use fewer patterns, or ones whose only '*' is at the end.";
@@ -101,7 +101,8 @@ internal sealed class SubscriptionTable(long bytesLimit)
             var cost = SubscriptionCost.Of(kind, name.Span);
             subscriber.Cost += cost;
             Cost += exists ? cost with { Steps = 0 } : cost;
-            Invariant.Assert(Cost.Bytes <= bytesLimit && Cost.Steps <= StepsLimit);
+            memory.Take(cost.Bytes);
+            Invariant.Assert(Cost.Bytes <= memory.Limit && Cost.Steps <= StepsLimit);
         }
     }
 
@@ -116,6 +117,7 @@ internal sealed class SubscriptionTable(long bytesLimit)
             if (subscribers.Count == 0) _subscribers[(int)kind].Remove(name);
             var cost = SubscriptionCost.Of(kind, name.Span);
             subscriber.Cost -= cost;
+            memory.Return(cost.Bytes);
             Cost -= subscribers.Count == 0 ? cost : cost with { Steps = 0 };
         }
     }

@@ -1,48 +1,47 @@
+using System.Numerics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A limit on memory. One thread takes and returns bytes, and any thread may read the total.</summary>
-internal sealed class ByteBudget(long limit)
+/// <summary>One event loop's view of a <see cref="MemoryAccount"/>. That loop takes and returns bytes, and any thread may read.</summary>
+/// <remarks>
+/// Every command changes its loop's view several times. The view charges the account only in whole steps of at most 1/4,096 of the limit,
+/// so small commands rarely write to memory that other loops read. It rounds down, so an idle loop holds nothing.
+/// </remarks>
+internal sealed class ByteBudget(MemoryAccount account)
 {
-    /// <summary>The other threads' views of a shared budget.</summary>
-    private ByteBudget[] _others = [];
+    private const int LargestStepBytes = 32 * 1024;
+
+    private readonly long _stepBytes = 1L << BitOperations.Log2((ulong)Math.Clamp(account.Limit / 4096, 1, LargestStepBytes));
     private long _taken;
 
-    public long Limit => limit;
+    public long Limit => account.Limit;
 
-    public long Used
-    {
-        get
-        {
-            var used = Volatile.Read(ref _taken);
-            foreach (var other in _others) used += Volatile.Read(ref other._taken);
-            return used;
-        }
-    }
+    /// <summary>The bytes of all loops, except for less than a step on each of the others.</summary>
+    public long Used => account.Used + Uncharged;
 
-    /// <summary>True if more than half is in use. Clients that hold memory without making progress then get less time.</summary>
-    public bool IsScarce => Used > limit / 2;
+    /// <summary>True if clients that hold memory without making progress should get less time.</summary>
+    public bool IsScarce => IsScarceFor(heldBytes: 0);
 
-    /// <summary>
-    /// Creates one view of a budget for each thread. Each view has its own counter, so it needs no lock. Threads that check for room at the
-    /// same moment can exceed the limit by one allocation each.
-    /// </summary>
-    public static ByteBudget[] Shared(long limit, int threads)
-    {
-        ByteBudget[] views = [.. Enumerable.Range(0, threads).Select(_ => new ByteBudget(limit))];
-        foreach (var view in views) view._others = [.. views.Where(other => other != view)];
-        return views;
-    }
+    private long Uncharged => Volatile.Read(ref _taken) & (_stepBytes - 1);
 
-    public bool HasRoomFor(long bytes) => Used + bytes <= limit;
+    /// <summary>Like <see cref="IsScarce"/>, but a client's own bytes count only toward the account's own limit.</summary>
+    public bool IsScarceFor(long heldBytes) => Used > Limit / 2 || account.IsUnderPressure(heldBytes);
+
+    public bool HasRoomFor(long bytes) => account.HasRoomFor(Uncharged + bytes);
+
+    /// <summary>True if a large request that holds no memory yet may begin. Otherwise it should wait.</summary>
+    public bool HasRoomToBegin(long bytes) => HasRoomFor(bytes) && !account.IsUnderPressure();
 
     /// <summary>Counts bytes as used, even beyond the limit.</summary>
-    public void Take(long bytes) => Volatile.Write(ref _taken, _taken + bytes);
-
-    public void Return(long bytes)
+    public void Take(long bytes)
     {
-        Take(-bytes);
-        Invariant.Assert(_taken >= 0);
+        var before = _taken;
+        var after = before + bytes;
+        Invariant.Assert(after >= 0);
+        Volatile.Write(ref _taken, after);
+        account.Take((after & -_stepBytes) - (before & -_stepBytes));
     }
+
+    public void Return(long bytes) => Take(-bytes);
 }

@@ -80,7 +80,7 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     }
 
     public static RespValue OutOfMemory { get; } = RespValue.Error(
-        "TRYAGAIN The node is receiving too many large commands (akkakv.redis.input-bytes). The command was not executed.");
+        "TRYAGAIN The node is receiving too many large commands (akkakv.memory, akkakv.redis.input-bytes). The command was not executed.");
 
     /// <summary>True if a command has begun but is not complete.</summary>
     public bool IsInCommand => _state != State.Idle;
@@ -122,12 +122,8 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         return ParseResult.Incomplete;
     }
 
-    /// <summary>Skips the command that is <see cref="ParseResult.Blocked"/>, instead of waiting for room.</summary>
-    public void SkipBlocked()
-    {
-        Skip(OutOfMemory);
-        _state = State.Bulk;
-    }
+    /// <summary>Continues a command that is <see cref="ParseResult.Blocked"/> but must not wait. Skips it if the budget is full.</summary>
+    public void Unblock() => Reserve(hasRoom: false);
 
     /// <summary>Frees an incomplete command.</summary>
     public void Release()
@@ -184,11 +180,17 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     {
         var length = _missing - 2;
         var mayWait = _bytes <= SmallCommandBytes && _bytes + length > SmallCommandBytes && _bytes + length <= commandBytes;
-        if (mayWait && !budget.HasRoomFor(length)) return false;
+        if (mayWait && !budget.HasRoomToBegin(length)) return false;
         // A second check could fail because of another loop, and would reject a command that may wait.
-        if (Charge(length, hasRoom: mayWait)) _arguments[_index] = _bulk = GC.AllocateUninitializedArray<byte>(length);
-        _state = State.Bulk;
+        Reserve(hasRoom: mayWait);
         return true;
+    }
+
+    private void Reserve(bool hasRoom)
+    {
+        var length = _missing - 2;
+        if (Charge(length, hasRoom)) _arguments[_index] = _bulk = GC.AllocateUninitializedArray<byte>(length);
+        _state = State.Bulk;
     }
 
     private string? ReadBulk(ref ReadOnlySpan<byte> input)

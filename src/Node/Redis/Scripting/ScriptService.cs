@@ -7,11 +7,11 @@ namespace AkkaKv.Node;
 /// A script runs on a worker against copies of its keys (<see cref="KeyView"/>), so its commands do not wait for reads. Its batch then
 /// commits the copies, and runs the script again if another writer was faster.
 /// </remarks>
-internal sealed class ScriptService(ScriptSettings settings)
+internal sealed class ScriptService(ScriptSettings settings, MemoryAccountant memory)
 {
     public ScriptCache Cache { get; } = new(settings.CacheEntries, settings.CacheBytes);
 
-    public ScriptWorkers Workers { get; } = new(settings, TimeProvider.System);
+    public ScriptWorkers Workers { get; } = new(settings, TimeProvider.System, memory.Open("scripts", long.MaxValue));
 
     /// <summary>Caches a script before it has been compiled, so that a pipelined <c>EVALSHA</c> finds it.</summary>
     public bool TryAdd(ReadOnlySpan<byte> source, [NotNullWhen(true)] out Script? script, out RespValue error)

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 /// The threads that run scripts, so that no script can delay the event loop or the thread pool. They start on demand and end when they
 /// are idle. While it runs a script, a worker waits only for the pages of collections, and only briefly. Thread-safe.
 /// </summary>
-internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time)
+internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time, MemoryAccount? memory = null)
 {
     private const string ThreadName = "akkakv-script";
 
@@ -50,7 +50,7 @@ internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time)
 
     private void StartThread()
     {
-        var sandbox = new LuaSandbox(settings, time);
+        var sandbox = new LuaSandbox(settings, time, memory);
         new Thread(() => Work(sandbox), LuaSandbox.StackBytes) { Name = ThreadName, IsBackground = true }.UnsafeStart();
         _sandboxes.Add(sandbox);
     }

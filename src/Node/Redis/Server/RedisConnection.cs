@@ -89,8 +89,10 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     private IPAddress Source => Session.Client.Remote.Address;
 
+    private bool IsOutputScarce => _group.Output.IsScarceFor(UnsentBytes);
+
     private bool IsOutputFull =>
-        UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _group.OutputBytesPerClient || _group.Output.IsScarce || Session.NeedsLogin);
+        UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _group.OutputBytesPerClient || IsOutputScarce || Session.NeedsLogin);
 
     private bool CanTakeCommand => !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull;
 
@@ -168,7 +170,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var input = _input.Sample(awaitsInput && holdsInput && _group.Input.IsScarce, _receivedBytes / ProgressBytes, now);
         var output = _output.Sample(isFinished || (IsOutputFull && _socket.UnsentBytes > 0), _socket.SentBytes, now);
         var login = _login.Sample(!_isEnding && (_socket.IsHandshaking || Session.NeedsLogin), 0, now);
-        if (output >= (_group.Output.IsScarce || UnsentBytes == 0 ? shortTimeout : timeout))
+        if (output >= (IsOutputScarce || UnsentBytes == 0 ? shortTimeout : timeout))
             Abort(UnsentBytes > 0 ? Rejection.Output : null);
         else if (login >= timeout && _socket.IsHandshaking)
             Abort(Rejection.Timeout);
@@ -190,7 +192,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             var result = _parser.Parse(ref rest, Session.NeedsLogin, out var parsed);
             if (result is not (ParseResult.Incomplete or ParseResult.Blocked)) Accept(result, parsed);
             // Transactions that wait while they hold memory could block each other.
-            else if (result == ParseResult.Blocked && _transactionBytes > RespParser.SmallCommandBytes) _parser.SkipBlocked();
+            else if (result == ParseResult.Blocked && _transactionBytes > RespParser.SmallCommandBytes) _parser.Unblock();
             else if (result == ParseResult.Blocked) EndTurn(BlockedRetryMilliseconds);
         }
 

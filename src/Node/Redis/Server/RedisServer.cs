@@ -25,19 +25,22 @@ internal sealed class RedisServer
     {
         (Settings, _log, Certificate) = (settings, log, node.Context.Settings.Security.Redis);
         var (firstLoop, loops) = (node.Traffic.Loops[0], node.Traffic.Loops.Length);
-        var (input, output) = (ByteBudget.Shared(settings.InputBytes, loops), ByteBudget.Shared(settings.OutputBytes, loops));
+        var memory = node.Memory;
+        // The reserve covers all that one connection can have in flight.
+        var input = ViewsOf(memory.Open("redis-input", settings.InputBytes, settings.IsInputAutomatic, 2L * settings.CommandBytes), loops);
+        var output = ViewsOf(memory.Open("redis-output", settings.OutputBytes, settings.IsOutputAutomatic), loops);
         OutputLimiter = new OutputLimiter(output[0]);
         Meters = new RedisMeters(node.Context.Meters.Meter, () => ConnectionCount, () => CommandCount, input[0], output[0]);
         var prefixes = settings.Prefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix));
-        Services = new RedisServices(node.Gateway.ClientFor(RequestWindow.Commands), [.. prefixes], node.Traffic)
+        Services = new RedisServices(node.Gateway.ClientFor(RequestWindow.Commands), [.. prefixes], memory, node.Traffic)
         {
             Node = node,
             Transactions = node.Transactions.Engine,
             OrdersPipelines = settings.OrdersPipelines,
             Waiters = new KeyWaiters(node.Transactions.Engine.Environment, new WatchSignals(node.Watches, firstLoop).Start),
             Server = this,
-            PubSub = new PubSub(firstLoop, node.Redis, settings, Meters),
-            Scripts = new ScriptService(settings.Scripts),
+            PubSub = new PubSub(firstLoop, node.Redis, settings, Meters, memory),
+            Scripts = new ScriptService(settings.Scripts, memory),
         };
         Services.Forwarder = settings.ForwardsContendedWrites ? new CommandForwarder(Services, node.Redis) : null;
         node.Redis.Executor = request =>
@@ -111,6 +114,9 @@ internal sealed class RedisServer
         if (MayLog()) _log.LogError(e, "A Redis command failed unexpectedly");
         return InternalError;
     }
+
+    private static ByteBudget[] ViewsOf(MemoryAccount account, int loops) =>
+        [.. Enumerable.Range(0, loops).Select(_ => new ByteBudget(account))];
 
     private bool MayLog()
     {

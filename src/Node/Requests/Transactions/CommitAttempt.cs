@@ -101,7 +101,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private async ValueTask ReleaseAsync()
     {
-        services.HeldBytes -= HeldBytes;
+        services.Values.Return(HeldBytes);
         if (_decision is not null) await services.Decisions.ReturnAsync(_decision).ConfigureAwait(false);
     }
 
@@ -364,8 +364,9 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private void Hold(ref long held, long bytes)
     {
+        if (!services.Values.Admits(bytes, HeldBytes)) Fail(new Overloaded(TimeSpan.FromMilliseconds(100)));
+        services.Values.Take(bytes);
         held += bytes;
-        if ((services.HeldBytes += bytes) > CommitServices.HeldBytesLimit) Fail(new Overloaded(TimeSpan.FromMilliseconds(100)));
     }
 
     /// <summary>Records the first failure. A timeout before the decision is an abort, and must not look like an unknown outcome.</summary>

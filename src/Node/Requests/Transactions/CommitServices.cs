@@ -3,7 +3,7 @@ namespace AkkaKv.Node;
 /// <summary>What the attempts of one node share.</summary>
 internal sealed class CommitServices(TransactionEnvironment environment, StepSender steps)
 {
-    public const long HeldBytesLimit = 64 * 1024 * 1024;
+    private const long HeldBytesLimit = 64 * 1024 * 1024;
 
     public TransactionEnvironment Environment => environment;
 
@@ -19,6 +19,6 @@ internal sealed class CommitServices(TransactionEnvironment environment, StepSen
 
     public PageCache Pages { get; } = new(environment.Collections);
 
-    /// <summary>The size of the values that running attempts have read or will write.</summary>
-    public long HeldBytes { get; set; }
+    /// <summary>The memory of the values that running attempts have read or will write.</summary>
+    public MemoryAccount Values { get; } = environment.Memory.Open("transaction-values", HeldBytesLimit);
 }

@@ -8,7 +8,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
     private const long BytesLimit = 64 * 1024 * 1024;
 
     private readonly TransactionReservations _reservations = new(engine);
-    private long _bytes;
+    private readonly MemoryAccount _memory = engine.Environment.Memory.Open("transaction-requests", BytesLimit);
 
     private IClusterClient Cluster => engine.Environment.Cluster;
 
@@ -18,8 +18,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
     {
         if (Validate(request) is { } invalid) return invalid;
         var (bytes, timeout) = (TransactionLimits.BytesOf(request), remaining ?? request.Timeout ?? Cluster.RequestTimeout);
-        if (_bytes + bytes > BytesLimit) return new Overloaded(TimeSpan.FromMilliseconds(100));
-        _bytes += bytes;
+        if (!_memory.TryTake(bytes)) return new Overloaded(TimeSpan.FromMilliseconds(100));
         try
         {
             var body = new ClientTransaction(request, engine);
@@ -35,7 +34,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
         }
         finally
         {
-            _bytes -= bytes;
+            _memory.Return(bytes);
         }
     }
 

@@ -13,6 +13,8 @@ internal sealed record TransactionEnvironment(
 
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 
+    public MemoryAccountant Memory { get; init; } = MemoryAccountant.Unlimited();
+
     /// <summary>The index of the event loop that coordinates a token on this node.</summary>
     public Func<Token, int> LoopOf { get; init; } = _ => 0;
 

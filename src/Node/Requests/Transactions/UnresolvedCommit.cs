@@ -17,7 +17,7 @@ internal sealed class UnresolvedCommit(
 {
     private Task<bool>? _resolving;
 
-    /// <summary>The part of <see cref="CommitServices.HeldBytes"/> that this commit releases.</summary>
+    /// <summary>The part of <see cref="CommitServices.Values"/> that this commit releases.</summary>
     public required long HeldBytes { get; init; }
 
     /// <summary>The keys that may still have an intent of this attempt.</summary>
@@ -51,7 +51,7 @@ internal sealed class UnresolvedCommit(
         }
         finally
         {
-            services.HeldBytes -= HeldBytes;
+            services.Values.Return(HeldBytes);
             // The next attempt with this key would overwrite the only proof that the remaining intents have committed.
             if (!isResolved) decision.IsAbandoned = true;
             await services.Decisions.ReturnAsync(decision).ConfigureAwait(false);

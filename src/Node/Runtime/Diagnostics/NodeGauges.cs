@@ -22,7 +22,7 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
             "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
-        ShowMemory(meter, parts.Disk);
+        ShowMemory(meter, parts.Disk, parts.Memory);
         ShowDisk(meter, parts);
         ShowSpace(meter, parts);
         ShowCertificates(meter, parts);
@@ -129,7 +129,7 @@ internal static class NodeGauges
         },
         "s", "Time since the latest successful backup began; absent if there has been none");
 
-    private static void ShowMemory(Meter meter, NodeDisk disk)
+    private static void ShowMemory(Meter meter, NodeDisk disk, MemoryAccountant requests)
     {
         meter.CreateObservableGauge("akkakv.memory.limit", () => disk.Memory.TotalBytes, "By", "The node's memory budget");
         meter.CreateObservableGauge(
@@ -138,6 +138,12 @@ internal static class NodeGauges
             "By", "The memory budget by consumer");
         meter.CreateObservableGauge(
             "akkakv.memory.cache_used", () => disk.Cache.UsedBytes, "By", "Size of the cached data blocks, indexes and filters");
+        meter.CreateObservableGauge("akkakv.memory.requests_limit", () => requests.Limit, "By", "The memory that requests share");
+        meter.CreateObservableGauge(
+            "akkakv.memory.requests_used",
+            () => requests.Accounts.Select(
+                account => new Measurement<long>(account.Used, new KeyValuePair<string, object?>("account", account.Name))),
+            "By", "The memory that requests hold, by consumer");
     }
 
     private static void ShowDisk(Meter meter, NodeParts parts)

@@ -38,8 +38,11 @@ internal sealed class RouterGateway
 
     /// <summary>All loops run commands, but only the first runs transactions.</summary>
     private WindowLimits LimitsOf(RequestWindow window) => window == RequestWindow.Commands
-        ? new WindowLimits((_node.Context.Settings.Redis?.OutputBytes ?? 0) / 4, _node.Traffic.Loops.Length)
-        : new WindowLimits(StepReadBytes, Loops: 1);
+        ? new WindowLimits(CommandReadBytes(), _node.Traffic.Loops.Length)
+        : new WindowLimits(Math.Min(StepReadBytes, _node.Memory.ReadWindowBytes), Loops: 1);
+
+    private long CommandReadBytes() =>
+        _node.Context.Settings.Redis is { } redis ? _node.Memory.ReadWindowBytesOf(redis.OutputBytes, redis.IsOutputAutomatic) : 0;
 
     private ValueTask<ClientReply> SendAsync(RequestWindow window, IProtocolMessage request)
     {

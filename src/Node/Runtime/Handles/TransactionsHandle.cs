@@ -19,6 +19,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
         Engine = new TransactionEngine(new(cluster, waiting, EnableAsync)
         {
             Meters = node.Context.Meters,
+            Memory = node.Memory,
             LoopOf = node.Traffic.LoopOf,
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             Report = e => Report(e),

@@ -15,7 +15,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Disk = disk;
         Peers = new PeerTable(context, disk, new PeerProgressFile(files, context.Settings.DataDirectory, context.Time));
         Redis = new RedisLink(context, Peers);
-        Traffic = new Traffic(context, disk);
+        Memory = new MemoryAccountant(disk.Memory.RequestBytes);
+        Traffic = new Traffic(context, disk, Memory);
         Lifecycle = new NodeLifecycle(context, disk, Peers);
         Reports = new MemberReports(context, Peers);
         Findings = new FindingLog(context.Time);
@@ -49,6 +50,9 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
 
     /// <summary>Carries published messages and forwarded commands between nodes.</summary>
     public RedisLink Redis { get; }
+
+    /// <summary>The memory that requests hold.</summary>
+    public MemoryAccountant Memory { get; }
 
     /// <summary>The threads, limits and load statistics for client requests.</summary>
     public Traffic Traffic { get; }

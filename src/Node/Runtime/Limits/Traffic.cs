@@ -18,7 +18,8 @@ internal sealed class Traffic : IDisposable
     /// <summary>Creates the limits from the settings. The event loops start when they are first used.</summary>
     /// <param name="context">This node.</param>
     /// <param name="disk">This node's stores. There is at most one event loop per store.</param>
-    public Traffic(NodeContext context, NodeDisk disk)
+    /// <param name="memory">The memory that requests hold.</param>
+    public Traffic(NodeContext context, NodeDisk disk, MemoryAccountant memory)
     {
         var (settings, time) = (context.Settings, context.Time);
         _starts = disk.Directory.Starts;
@@ -26,8 +27,8 @@ internal sealed class Traffic : IDisposable
         _loops = new(() =>
             [.. Enumerable.Range(0, Math.Min(settings.Loops, disk.Stores.Length)).Select(loop => new EventLoop($"akkakv-loop-{loop}"))]);
         Admission = new Admission(settings.RequestsInFlight, settings.QueueTime, time, settings.BytesInFlight);
-        Unread = new UnreadResponses(settings.UntakenBytes, time);
-        Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadLimiter(settings.UntakenBytes / 4));
+        Unread = new UnreadResponses(memory.Open("unread-responses", settings.UntakenBytes, settings.IsUntakenAutomatic), time);
+        Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadLimiter(Unread.Memory.ReadWindowBytes));
         Load = new RecentLoad(time);
         HotKeys = new HotKeys(time);
     }

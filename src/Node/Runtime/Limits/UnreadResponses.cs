@@ -11,9 +11,9 @@ namespace AkkaKv.Node;
 /// rejected as overload instead, so during a burst, healthy clients retry but keep their connections. Client lanes have their own limits,
 /// but their bytes count toward the total here.
 /// </remarks>
-/// <param name="limit">The total limit in bytes. A single response is accepted regardless of its size.</param>
+/// <param name="memory">The total limit. A single response is accepted regardless of its size.</param>
 /// <param name="time">Monotonic time.</param>
-internal sealed class UnreadResponses(long limit, TimeProvider time)
+internal sealed class UnreadResponses(MemoryAccount memory, TimeProvider time)
 {
     /// <summary>A client that has read nothing for this long may be disconnected.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -23,13 +23,13 @@ internal sealed class UnreadResponses(long limit, TimeProvider time)
     /// <summary>Ordered by when the client last read part of the response, oldest first.</summary>
     private readonly LinkedList<PendingResponse> _waiting = [];
 
-    private long _bytes;
+    public MemoryAccount Memory => memory;
 
     /// <summary>The per-client limit in bytes.</summary>
-    public long ClientLimit => limit / 8;
+    public long ClientLimit => memory.Limit / 8;
 
     /// <summary>The unread bytes of all clients, including those on client lanes.</summary>
-    public long Bytes => Volatile.Read(ref _bytes);
+    public long Bytes => memory.Used;
 
     /// <summary>A response being sent to a client. Dispose it when the client has read it or has disconnected.</summary>
     public sealed class PendingResponse : IDisposable
@@ -68,7 +68,7 @@ internal sealed class UnreadResponses(long limit, TimeProvider time)
     private long Now => Monotonic.Milliseconds(time);
 
     /// <summary>Adjusts the total for bytes queued on a client lane; negative when the client has read some.</summary>
-    public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
+    public void Add(long bytes) => memory.Take(bytes);
 
     /// <summary>Reserves capacity for a response, disconnecting stalled clients if necessary.</summary>
     /// <param name="client">The client's connection ID.</param>
@@ -107,7 +107,7 @@ internal sealed class UnreadResponses(long limit, TimeProvider time)
     {
         Invariant.Assert(_gate.IsHeldByCurrentThread);
         isClientFull = false;
-        if (Bytes + bytes > limit) return Bytes == 0;
+        if (!memory.Admits(bytes)) return Bytes == 0;
         var ofClient = _waiting.Where(waiting => waiting.Client == client).Sum(waiting => waiting.Bytes);
         isClientFull = ofClient > 0 && ofClient + bytes > ClientLimit;
         return !isClientFull;

@@ -62,7 +62,7 @@ public sealed partial class MetricsTests(SharedCluster shared)
         // Most instruments are created on first use.
         using var node = new LoneNode();
         foreach (var property in typeof(NodeMeters).GetProperties(BindingFlags.Public | BindingFlags.Instance)) property.GetValue(node.Parts.Context.Meters);
-        _ = new RedisMeters(node.Parts.Context.Meters.Meter, () => 0, () => 0, new ByteBudget(0), new ByteBudget(0));
+        _ = new RedisMeters(node.Parts.Context.Meters.Meter, () => 0, () => 0, new ByteBudget(MemoryAccount.Standalone(0)), new ByteBudget(MemoryAccount.Standalone(0)));
 
         lock (there)
         {

@@ -6,9 +6,11 @@ namespace AkkaKv.Node.Tests;
 public sealed class LargeValueBudgetTests
 {
     private const int Clients = 4;
-    private const int KeysPerClient = 25;
+    private const int KeysPerClient = 3;
     private const int Keys = Clients * KeysPerClient;
-    private const int Admitted = LargeValueBudget.BytesLimit / LargeValueBudget.LargestShareBytes;
+
+    /// <summary>A budget of 512 MiB has room for 8 MiB of large values.</summary>
+    private const int Admitted = 8;
 
     private static readonly Found Large = new([new VersionedValue(new byte[1_000_000], "", false, "")], default, "etag", "", false);
 
@@ -17,7 +19,7 @@ public sealed class LargeValueBudgetTests
     [InlineData("SETRANGE {0} 1000000 x", false)]
     public async Task Writes_of_large_values_should_wait_for_the_budget_while_other_commands_run(string command, bool exists)
     {
-        await using var node = await LoneListener.StartAsync();
+        await using var node = await LoneListener.StartAsync(memory: "512MiB");
         node.UseStrongRing();
         var budget = node.Server.Services.Keys.LargeValues;
         var clients = await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => node.ConnectAsync()));

@@ -14,7 +14,7 @@ public sealed class BrokerTests
         using var brokerLoop = new EventLoop("broker");
         using var otherLoop = new EventLoop("subscribers");
         var loop = isOnOtherLoop ? otherLoop : brokerLoop;
-        var (table, pushes) = (new SubscriptionTable(bytesLimit: 1 << 20), new List<string>());
+        var (table, pushes) = (new SubscriptionTable(MemoryAccount.Standalone(1 << 20)), new List<string>());
         var (kind, name) = (isPattern ? SubscriptionKind.Pattern : SubscriptionKind.Channel, "news"u8.ToArray());
         var leaving = Subscriber(loop, () => pushes.Add("leaving"));
         var first = Subscriber(loop, () => loop.Post(_ => table.Remove(leaving, kind, name), this));

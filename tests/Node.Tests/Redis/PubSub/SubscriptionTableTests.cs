@@ -8,7 +8,7 @@ public sealed class SubscriptionTableTests
     [Fact]
     public void Connection_should_get_a_quarter_of_the_memory_and_return_it()
     {
-        var table = new SubscriptionTable(bytesLimit: 4 * 1024);
+        var table = new SubscriptionTable(MemoryAccount.Standalone(4 * 1024));
         var subscribers = Enumerable.Range(0, 6).Select(_ => new Subscriber(null!)).ToList();
         Assert.StartsWith("This connection", table.Validate(subscribers[0], SubscriptionKind.Channel, Names("a", "b", "c", "d")));
         foreach (var subscriber in subscribers.Take(5)) Subscribe(table, subscriber, SubscriptionKind.Channel, "a", "b", "c", "a");
@@ -23,7 +23,7 @@ public sealed class SubscriptionTableTests
     [Fact]
     public void Connection_should_not_keep_the_memory_of_its_former_subscriptions()
     {
-        var (table, subscriber) = (new SubscriptionTable(bytesLimit: 1 << 30), new Subscriber(null!));
+        var (table, subscriber) = (new SubscriptionTable(MemoryAccount.Standalone(1 << 30)), new Subscriber(null!));
         string[] names = [.. Enumerable.Range(0, 10_000).Select(number => $"{number}")];
         Subscribe(table, subscriber, SubscriptionKind.Channel, names);
 
@@ -35,7 +35,7 @@ public sealed class SubscriptionTableTests
     [Fact]
     public void Worst_channel_should_cost_no_more_than_the_limit()
     {
-        var table = new SubscriptionTable(bytesLimit: 1 << 30);
+        var table = new SubscriptionTable(MemoryAccount.Standalone(1 << 30));
         var patterns = Enumerable.Range(0, 1000).Select(number => $"*{new string('a', 500)}{number}")
             .TakeWhile(pattern => table.Validate(new Subscriber(null!), SubscriptionKind.Pattern, Names(pattern)) is null);
         foreach (var pattern in patterns) Subscribe(table, new Subscriber(null!), SubscriptionKind.Pattern, pattern);
@@ -47,7 +47,7 @@ public sealed class SubscriptionTableTests
     [Fact]
     public void Shared_pattern_should_be_charged_to_the_node_once()
     {
-        var table = new SubscriptionTable(bytesLimit: 1 << 30);
+        var table = new SubscriptionTable(MemoryAccount.Standalone(1 << 30));
         var subscribers = Enumerable.Range(0, 5_000).Select(_ => new Subscriber(null!)).ToList();
         foreach (var subscriber in subscribers) Subscribe(table, subscriber, SubscriptionKind.Pattern, "user:*:events");
 

@@ -18,15 +18,18 @@ internal sealed class KeyQueues
     private readonly Lock _writerGate = new();
 
     /// <param name="cluster">The cluster.</param>
+    /// <param name="memory">The node's request memory.</param>
     /// <param name="traffic">The node's event loops; null to keep all queues on the caller's thread.</param>
-    public KeyQueues(IClusterClient cluster, Traffic? traffic = null)
+    public KeyQueues(IClusterClient cluster, MemoryAccountant memory, Traffic? traffic = null)
     {
         Cluster = cluster;
         _traffic = traffic;
         _writer = new NodeWriter(cluster.Time, Guid.NewGuid);
         Uncertain = new UncertainKeys(this);
+        UncommittedReplies = memory.Open("uncommitted-replies", 2L * ReplyBudget.BytesLimit);
+        LargeValues = new LargeValueBudget(memory);
         var loops = traffic?.Loops.Length ?? 1;
-        ByLoop = [.. ByteBudget.Shared(2L * ReplyBudget.BytesLimit, loops).Select(replies => new LoopQueues(this, replies, loops))];
+        ByLoop = [.. Enumerable.Range(0, loops).Select(_ => new LoopQueues(this, loops))];
     }
 
     public IClusterClient Cluster { get; }
@@ -42,11 +45,10 @@ internal sealed class KeyQueues
     /// <summary>The number of operations in all queues.</summary>
     public int OperationCount => ByLoop.Sum(loop => loop.OperationCount);
 
-    /// <summary>The memory for the large replies that wait for their commit. Return bytes on the loop that took them.</summary>
-    public ByteBudget UncommittedReplies => Here.UncommittedReplies;
+    /// <summary>The memory for the large replies that wait for their commit.</summary>
+    public MemoryAccount UncommittedReplies { get; }
 
-    /// <summary>Lock it during each call.</summary>
-    public LargeValueBudget LargeValues { get; } = new();
+    public LargeValueBudget LargeValues { get; }
 
     public UncertainKeys Uncertain { get; }
 

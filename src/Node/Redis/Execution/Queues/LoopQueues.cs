@@ -5,9 +5,8 @@ namespace AkkaKv.Node;
 
 /// <summary>The queues of the keys that belong to one event loop. Used only on that loop.</summary>
 /// <param name="queues">The state that all loops share.</param>
-/// <param name="uncommittedReplies">This loop's view of the node's budget.</param>
-/// <param name="loops">The number of loops, which get equal parts of the other limits.</param>
-internal sealed class LoopQueues(KeyQueues queues, ByteBudget uncommittedReplies, int loops)
+/// <param name="loops">The number of loops, which get equal parts of the limits.</param>
+internal sealed class LoopQueues(KeyQueues queues, int loops)
 {
     private static readonly RespValue _full = RespValue.Unavailable(
         "TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
@@ -20,8 +19,6 @@ internal sealed class LoopQueues(KeyQueues queues, ByteBudget uncommittedReplies
 
     /// <summary>The number of operations in this loop's queues.</summary>
     public int OperationCount { get; set; }
-
-    public ByteBudget UncommittedReplies => uncommittedReplies;
 
     public TimeSlice Slice { get; } = new(loops);
 

@@ -42,7 +42,7 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
         if (response is RequestFailure unread) return BatchAttempt.Failed(unread);
 
         var value = response is null ? KeySnapshot.Unread : KeySnapshot.Of(response);
-        if (needs.HoldsValue && !TryCover(value)) return BatchAttempt.NeedsMemory;
+        if (needs.HoldsValue && !queues.LargeValues.TryCover(ref _shareBytes, value.Value.Length)) return BatchAttempt.NeedsMemory;
 
         var version = response is null ? default : KeyVersion.Of(response);
         var isReserved = read is Reserve { Duration.Ticks: > 0 };
@@ -59,7 +59,7 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
             }
 
             // A short command such as SETRANGE can create a large value.
-            if (!TryCover(view.Value)) return BatchAttempt.NeedsMemory;
+            if (!queues.LargeValues.TryCover(ref _shareBytes, view.Value.Value.Length)) return BatchAttempt.NeedsMemory;
             if (FindObstacle(view.Value, isStrong) is { } obstacle) return BatchAttempt.Failed(obstacle);
 
             // The operation that is now first has made the first change, and all later ones build on it.
@@ -89,26 +89,13 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
     }
 
     /// <summary>Returns the memory of the attempt that has ended.</summary>
-    public void ReleaseValue()
-    {
-        if (_shareBytes == 0) return;
-        lock (queues.LargeValues) queues.LargeValues.Release(ref _shareBytes);
-    }
+    public void ReleaseValue() => queues.LargeValues.Release(ref _shareBytes);
 
     /// <summary>Waits until the next attempt has memory for any value.</summary>
     public async ValueTask WaitForMemoryAsync()
     {
         Invariant.Assert(_shareBytes == 0);
-        ValueTask<int> share;
-        lock (queues.LargeValues) share = queues.LargeValues.WaitForShareAsync(LoopAwaiters.CallingLoop);
-        _shareBytes = await share.ConfigureAwait(false);
-    }
-
-    /// <summary>Takes memory for a value. Returns false if the batch must wait. A small value takes neither memory nor a lock.</summary>
-    private bool TryCover(KeySnapshot value)
-    {
-        if (value.Value.Length < TimeSlice.LargeValueBytes) return true;
-        lock (queues.LargeValues) return queues.LargeValues.TryCover(ref _shareBytes, value.Value.Length);
+        _shareBytes = await queues.LargeValues.WaitForShareAsync(LoopAwaiters.CallingLoop).ConfigureAwait(false);
     }
 
     /// <summary>Chooses the cheapest read that serves the operations.</summary>

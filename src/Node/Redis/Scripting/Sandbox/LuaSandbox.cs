@@ -13,7 +13,7 @@ namespace AkkaKv.Node;
 /// Every recursion on the thread's stack has a fixed limit: the compiler, calls from library functions into Lua, patterns, JSON,
 /// MessagePack and replies. A thread with <see cref="StackBytes"/> holds the deepest combination several times over.
 /// </remarks>
-internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time)
+internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time, MemoryAccount? memory = null)
 {
     public const int StackBytes = 16 << 20;
 
@@ -62,7 +62,7 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time)
     {
         if (!script.TryCompile(out var function, out var compileError)) return new(compileError);
         var (state, variables) = (_state ?? CreateState(), LuaTables.Contents(Globals));
-        var budget = new ScriptBudget(settings, time);
+        var budget = new ScriptBudget(settings, time, memory);
         var run = new ScriptRun(budget, Globals, commands);
         budget.CreatingHugeString += () =>
         {
@@ -88,6 +88,7 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time)
             (variables["KEYS"], variables["ARGV"], _running) = (LuaValue.Nil, LuaValue.Nil, null);
             if (budget.AllocatedBytes > RetainedBytesLimit) ClearPools();
             ScriptRun.Current = null;
+            budget.Release();
         }
     }
 

@@ -8,14 +8,16 @@ namespace AkkaKv.Node;
 /// The VM calls <see cref="Check"/> every few instructions. A library function must call <see cref="Reserve"/> before an allocation whose
 /// size the script chooses, and <see cref="Step"/> in every loop whose length the script chooses.
 /// </remarks>
-internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time)
+internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, MemoryAccount? memory = null)
 {
     private const int StepsPerCheck = 4096;
+    private const int ChargeStepBytes = 1 << 20;
     private const int HugeStringLength = 2 << 20;
 
     private readonly long _startedAt = time.GetTimestamp();
     private long _allocationBase = GC.GetAllocatedBytesForCurrentThread();
     private long _steps;
+    private long _chargedBytes;
     private volatile bool _isKilled;
 
     /// <summary>Raised before the script creates its first huge string.</summary>
@@ -74,6 +76,19 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time)
             throw Stop($"ERR Script exceeded the memory limit of {settings.MemoryLimitBytes} bytes "
                 + "(akkakv.redis.scripts.memory-limit) and changed nothing.");
         }
+
+        // The node's account never stops a script, but makes large requests wait for it.
+        var uncharged = AllocatedBytes + moreBytes - _chargedBytes;
+        if (uncharged < ChargeStepBytes) return;
+        memory?.Take(uncharged);
+        _chargedBytes += uncharged;
+    }
+
+    /// <summary>Returns the memory of a run that has ended to the node's account.</summary>
+    public void Release()
+    {
+        memory?.Return(_chargedBytes);
+        _chargedBytes = 0;
     }
 
     /// <summary>Marks the script as stopped, and returns the error that the caller must throw.</summary>
