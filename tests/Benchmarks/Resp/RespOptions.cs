@@ -6,12 +6,15 @@ namespace AkkaKv.Benchmarks;
 internal sealed record RespOptions
 {
     public const string Usage = """
-        redis [--rounds N] [--seconds N] [--warm-up N] [--only throughput|pipelines|memory] [--release PATH] [--json FILE] [--directory DIR]
+        redis [--rounds N] [--seconds N] [--warm-up N] [--only throughput|pipelines|memory|budget] [--release PATH] [--port N]
+              [--json FILE] [--directory DIR]
           --rounds     Number of rounds; each system runs each command once per round (default 3)
           --seconds    Measurement time (default 10)
           --warm-up    Seconds of load on AkkaKv before the first round (default 20)
-          --only       Run one part: single commands; pipelines, MGET and a multiplexer; or the memory with 5,000 connections
-          --release    Also measure the throughput of another build (akkakv.dll or akkakv)
+          --only       Run one part: single commands; pipelines, MGET and a multiplexer; the memory with 5,000 connections; or the
+                       memory with 1 MiB values, under overload and during a restore
+          --release    Also measure the throughput and the budget of another build (akkakv.dll or akkakv)
+          --port       The first port of the nodes in the budget part (default: free ports)
           --json       Also write the results to a JSON file
           --directory  Data directory (default: the temporary directory)
         """;
@@ -27,6 +30,8 @@ internal sealed record RespOptions
 
     public string? ReleaseProgram { get; init; }
 
+    public int? FirstPort { get; init; }
+
     public string? JsonFile { get; init; }
 
     public string Directory { get; init; } = Path.GetTempPath();
@@ -41,8 +46,9 @@ internal sealed record RespOptions
                 ("--rounds", { } text) => options with { Rounds = Number(text) },
                 ("--seconds", { } text) => options with { Seconds = Number(text) },
                 ("--warm-up", { } text) => options with { WarmUpSeconds = Number(text) },
-                ("--only", ("throughput" or "pipelines" or "memory") and var part) => options with { Only = part },
+                ("--only", ("throughput" or "pipelines" or "memory" or "budget") and var part) => options with { Only = part },
                 ("--release", { } path) => options with { ReleaseProgram = ExistingFile(path) },
+                ("--port", { } text) => options with { FirstPort = Number(text, 1_024, 65_000) },
                 ("--json", { } file) => options with { JsonFile = file },
                 ("--directory", { } directory) => options with { Directory = directory },
                 _ => throw new ArgumentException($"Unknown or incomplete option {args[at]}.\n{Usage}"),

@@ -20,7 +20,7 @@ internal static class RespSuite
     public static Task<int> RunAsync(RespOptions options)
     {
         string[] systems = options.ReleaseProgram is null ? [AkkaKv, Unordered, Valkey] : [AkkaKv, Unordered, Release, Valkey];
-        var report = new Report(new ReportHead([Throughput, Pipelines, Memory], systems, options.Rounds, options));
+        var report = new Report(new ReportHead([Throughput, Pipelines, Memory, BudgetCheck.Table], systems, options.Rounds, options));
         report.AddNote("Outside pipelines, each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
         var folder = SuiteRun.FolderIn(options.Directory);
         return SuiteRun.RunAsync(report, folder, options.JsonFile, async stop =>
@@ -28,7 +28,15 @@ internal static class RespSuite
             if (options.Only is null or "throughput") await CompareAsync(report, options, Path.Combine(folder, "throughput"), stop);
             if (options.Only is null or "pipelines") await ComparePipelinesAsync(report, options, Path.Combine(folder, "pipelines"), stop);
             if (options.Only is null or "memory") await MeasureMemoryAsync(report, options, Path.Combine(folder, "memory"), stop);
+            if (options.Only is null or "budget") await CheckBudgetAsync(report, options, Path.Combine(folder, "budget"), stop);
         });
+    }
+
+    private static async Task CheckBudgetAsync(Report report, RespOptions options, string folder, CancellationToken stop)
+    {
+        await new BudgetCheck(report, options, AkkaKv, program: null, stop).RunAsync(folder);
+        if (options.ReleaseProgram is { } release)
+            await new BudgetCheck(report, options, Release, release, stop).RunAsync(Path.Combine(folder, "release"));
     }
 
     private static async Task CompareAsync(Report report, RespOptions options, string folder, CancellationToken stop)

@@ -7,6 +7,7 @@ internal static class ValkeyBenchmark
 {
     public const int Keys = 200_000;
 
+    private const int ValueBytes = 100;
     private const string Program = "valkey-benchmark";
 
     public static string[] Set => ["SET", "key:__rand_int__", "__data__"];
@@ -29,12 +30,13 @@ internal static class ValkeyBenchmark
         RunAsync(port, ["-c", "16", "-P", Text(depth), "-n", Text(count), "-r", Text(count), "--sequential"], command, stop);
 
     /// <summary>Sends a command, or a sequence that counts as one operation, with random keys. Returns operations per second.</summary>
-    public static Task<double> RunAsync(int port, int connections, int seconds, string[] commands, CancellationToken stop, int depth = 1, int keys = Keys) =>
-        RunAsync(port, ["-c", Text(connections), "-P", Text(depth), "--duration", Text(seconds), "-r", Text(keys)], commands, stop);
+    public static Task<double> RunAsync(
+        int port, int connections, int seconds, string[] commands, CancellationToken stop, int depth = 1, int keys = Keys, int valueBytes = ValueBytes) =>
+        RunAsync(port, ["-c", Text(connections), "-P", Text(depth), "--duration", Text(seconds), "-r", Text(keys)], commands, stop, valueBytes);
 
-    private static async Task<double> RunAsync(int port, string[] options, string[] commands, CancellationToken stop)
+    private static async Task<double> RunAsync(int port, string[] options, string[] commands, CancellationToken stop, int valueBytes = ValueBytes)
     {
-        var output = await LoadProgram.RunAsync(Program, ["-h", "127.0.0.1", "-p", Text(port), "-d", "100", "--csv", .. options, .. commands], stop);
+        var output = await LoadProgram.RunAsync(Program, ["-h", "127.0.0.1", "-p", Text(port), "-d", Text(valueBytes), "--csv", .. options, .. commands], stop);
         if (output.Split('\n') is not [var header, var values]) throw new InvalidOperationException($"{Program} failed: {output}");
         var fields = Fields(header).Zip(Fields(values)).ToDictionary();
 
