@@ -3,17 +3,19 @@ namespace AkkaKv.Node;
 /// <summary>The state that a node's connections share. Any event loop may use it, except where noted.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="prefixes">The key prefix of each database.</param>
+/// <param name="scheduler">The node's scheduler, which its transactions also use.</param>
 /// <param name="memory">The node's request memory; null for no shared limit.</param>
 /// <param name="traffic">The node's event loops; null to keep all key queues on one thread.</param>
 internal sealed class RedisServices(
-    IClusterClient cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes, MemoryAccountant? memory = null, Traffic? traffic = null)
+    IClusterClient cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes, KeyScheduler scheduler, MemoryAccountant? memory = null,
+    Traffic? traffic = null)
 {
     private int _asyncFlushes;
 
     public IClusterClient Cluster => cluster;
 
     /// <summary>Commands call <see cref="RedisSession.RunInQueueAsync"/>.</summary>
-    public KeyQueues Keys { get; } = new(cluster, memory ?? MemoryAccountant.Unlimited(), traffic);
+    public KeyQueues Keys { get; } = new(cluster, scheduler, memory ?? MemoryAccountant.Unlimited(), traffic);
 
     /// <summary>Commits operations on several keys. Used only on the first loop.</summary>
     public TransactionEngine? Transactions { get => Keys.Transactions; init => Keys.Transactions = value; }

@@ -55,12 +55,12 @@ public sealed class ConnectionGroupTests : IDisposable
         using var client = await cluster[0].ConnectRedisAsync();
         var names = Enumerable.Range(0, 4).Select(loop => LoopKeys.Of(node, loop, "redis/0/").First()).ToList();
         var keys = names.ConvertAll(name => Encoding.UTF8.GetBytes($"redis/0/{name}"));
-        var uncertain = cluster[0].Running.Redis!.Server.Services.Keys.Uncertain;
-        keys.ForEach(uncertain.Add);
+        var queues = cluster[0].Running.Redis!.Server.Services.Keys;
+        keys.ForEach(queues.Settler.Add);
 
         Assert.Equal(4, (await client.CallAsync(["MGET", .. names])).Items.Length);
 
-        Assert.DoesNotContain(keys, key => uncertain.Contains(key));
+        Assert.DoesNotContain(keys, key => queues.Scheduler.IsUncertain(key));
     }
 
     [Fact]

@@ -270,7 +270,7 @@ public sealed class KeyQueueTests : RedisScenario
 
     private void FillUncertainKeys()
     {
-        for (var number = 0; number <= UncertainKeys.BytesLimit / FillerKeyBytes; number++)
-            Server.Services.Keys.Uncertain.Add(System.Text.Encoding.ASCII.GetBytes($"{number}".PadRight(FillerKeyBytes, '-')));
+        for (var number = 0; number <= KeySettler.BytesLimit / FillerKeyBytes; number++)
+            Server.Services.Keys.Settler.Add(System.Text.Encoding.ASCII.GetBytes($"{number}".PadRight(FillerKeyBytes, '-')));
     }
 }

@@ -131,7 +131,7 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
     [Fact]
     public void Uncertain_write_should_be_settled_before_a_transaction_on_its_key()
     {
-        Server.Services.Keys.Uncertain.Add("redis/0/a"u8.ToArray());
+        Server.Services.Keys.Settler.Add("redis/0/a"u8.ToArray());
         Assert.EndsWith("Array [Integer 1, Integer 1]", Client.Run("MULTI; INCR a; INCR b; EXEC"), StringComparison.Ordinal);
         Assert.Equal("Delete Get", Server.Sent);
     }

@@ -12,7 +12,8 @@ internal sealed class SimRedisServer : IClusterClient
     public SimRedisServer(SimNode node, bool hasTransactions = false, bool ordersPipelines = true, bool hasPrefixes = true)
     {
         (_node, _incarnation) = (node, node.Incarnation);
-        Services = new RedisServices(this, [.. Enumerable.Range(0, 16).Select(number => UnicodeText.ToUtf8(hasPrefixes ? $"redis/{number}/" : ""))])
+        var prefixes = Enumerable.Range(0, 16).Select(number => UnicodeText.ToUtf8(hasPrefixes ? $"redis/{number}/" : ""));
+        Services = new RedisServices(this, [.. prefixes], hasTransactions ? node.Transactions.Engine.Scheduler : new KeyScheduler())
         {
             Transactions = hasTransactions ? node.Transactions.Engine : null,
             OrdersPipelines = ordersPipelines,

@@ -72,7 +72,7 @@ internal sealed class CommandForwarder
     public void Send(ForwardedBatch batch, (ReplicaId Executor, Token Group) route)
     {
         // The executor does not know this node's uncertain writes, which must not take effect after the batch.
-        if (Services.Keys.Uncertain.StartSettling()) batch.Decline();
+        if (Services.Keys.Settler.StartSettling()) batch.Decline();
         else if (_busy.TryGetValue(route, out var queue)) queue.Add(batch);
         else if (_busy.Count + _unsettled.Count < QueueLimit) Environment.Detach(DrainAsync(batch, route));
         else batch.Decline();

@@ -32,7 +32,8 @@ internal sealed class RedisServer
         OutputLimiter = new OutputLimiter(output[0]);
         Meters = new RedisMeters(node.Context.Meters.Meter, () => ConnectionCount, () => CommandCount, input[0], output[0]);
         var prefixes = settings.Prefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix));
-        Services = new RedisServices(node.Gateway.ClientFor(RequestWindow.Commands), [.. prefixes], memory, node.Traffic)
+        var cluster = node.Gateway.ClientFor(RequestWindow.Commands);
+        Services = new RedisServices(cluster, [.. prefixes], node.Transactions.Engine.Scheduler, memory, node.Traffic)
         {
             Node = node,
             Transactions = node.Transactions.Engine,

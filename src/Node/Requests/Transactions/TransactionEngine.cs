@@ -5,8 +5,8 @@ namespace AkkaKv.Node;
 /// <summary>Runs a node's transactions. It has no threads or sockets, and must be used on one event loop.</summary>
 /// <remarks>
 /// Transactions on different keys commit in parallel, each with its own <see cref="TransactionExecutor"/>. One that uses a key which
-/// another is going to write joins that executor's queue, so a hot key gets batches instead of conflicts. A busy node also gathers
-/// unrelated writes into batches, which share a decision. Safety depends on neither.
+/// another is going to write joins that executor's queue (<see cref="KeyScheduler"/>), so a hot key gets batches instead of conflicts.
+/// A busy node also gathers unrelated writes into batches, which share a decision. Safety depends on neither.
 /// </remarks>
 internal sealed class TransactionEngine
 {
@@ -22,11 +22,6 @@ internal sealed class TransactionEngine
     private const int TickMilliseconds = 100;
 
     private readonly List<TransactionExecutor> _executors = [];
-
-    /// <summary>For each key that is going to be written, the last such transaction and its executor.</summary>
-    private readonly Dictionary<ReadOnlyMemory<byte>, (SubmittedTransaction Last, TransactionExecutor Executor)> _writers =
-        new(KeyComparer.Instance);
-
     private readonly CommitServices _services;
     private readonly TransactionAdmission _admission = new();
 
@@ -48,6 +43,8 @@ internal sealed class TransactionEngine
 
     public TransactionEnvironment Environment { get; }
 
+    public KeyScheduler Scheduler => Environment.Scheduler;
+
     public IntentRecovery Recovery { get; }
 
     public StepSender Steps => _services.Steps;
@@ -68,9 +65,6 @@ internal sealed class TransactionEngine
     /// <summary>True once the ring excludes the releases without transactions.</summary>
     public bool IsEnabled => Environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) == true;
 
-    /// <summary>True if a transaction of this node may write the key, so that a write outside the engine would conflict with it.</summary>
-    public bool IsWriting(ReadOnlyMemory<byte> key) => _writers.Count > 0 && _writers.ContainsKey(key);
-
     /// <summary>Runs a transaction. The caller checks access rights, and must await the task only once.</summary>
     /// <returns>
     /// Null if the last run of the body has committed, and <see cref="RequestTimeout"/> if it may have. After any other failure, nothing
@@ -85,7 +79,7 @@ internal sealed class TransactionEngine
         var executor = running ?? new TransactionExecutor(_services);
         executor.Enqueue(member);
         Count++;
-        foreach (var key in transaction.Writes) _writers[key] = (member, executor);
+        Scheduler.AddTransaction(member, executor);
         if (running is null) Environment.Detach(ExecuteAsync(executor));
         if (!_isTicking) Environment.Detach(TickAsync());
         return member.Task;
@@ -109,11 +103,7 @@ internal sealed class TransactionEngine
 
     private TransactionExecutor? FindExecutor(Transaction transaction)
     {
-        foreach (var key in transaction.Writes.Concat(transaction.Reads))
-        {
-            if (_writers.TryGetValue(key, out var writer)) return writer.Executor;
-        }
-
+        if (Scheduler.ExecutorFor(transaction) is { } writer) return writer;
         return _executors.Count < ExecutorLimit ? null : _executors.MinBy(executor => executor.QueueLength);
     }
 
@@ -150,10 +140,7 @@ internal sealed class TransactionEngine
         if (member.Task.Result is null) _admission.RecordCompletion();
         var outcome = member.Task.Result switch { null => "completed", RequestTimeout => "unknown", _ => "aborted" };
         Environment.Meters.Transactions.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
-        foreach (var key in member.Transaction.Writes)
-        {
-            if (_writers.TryGetValue(key, out var writer) && writer.Last == member) _writers.Remove(key);
-        }
+        Scheduler.RemoveTransaction(member);
     }
 
     private async Task TickAsync()

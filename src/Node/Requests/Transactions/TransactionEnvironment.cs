@@ -18,6 +18,9 @@ internal sealed record TransactionEnvironment(
     /// <summary>The index of the event loop that coordinates a token on this node.</summary>
     public Func<Token, int> LoopOf { get; init; } = _ => 0;
 
+    /// <summary>Shared with the queues of single keys.</summary>
+    public KeyScheduler Scheduler { get; init; } = new();
+
     public CollectionLimits Collections { get; init; } = new();
 
     /// <summary>Tells whether a restore may have replaced a transaction's writes. Completes on the event loop.</summary>

@@ -21,6 +21,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
             Meters = node.Context.Meters,
             Memory = node.Memory,
             LoopOf = node.Traffic.LoopOf,
+            Scheduler = new KeyScheduler(node.Traffic.LoopCount, node.Traffic.LoopOf),
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             Report = e => Report(e),
             MayRestoreHaveUndoneAsync = MayRestoreHaveUndoneAsync,

@@ -24,8 +24,8 @@ internal sealed class Traffic : IDisposable
         var (settings, time) = (context.Settings, context.Time);
         _starts = disk.Directory.Starts;
         _stores = disk.Stores.Length;
-        _loops = new(() =>
-            [.. Enumerable.Range(0, Math.Min(settings.Loops, disk.Stores.Length)).Select(loop => new EventLoop($"akkakv-loop-{loop}"))]);
+        LoopCount = Math.Min(settings.Loops, disk.Stores.Length);
+        _loops = new(() => [.. Enumerable.Range(0, LoopCount).Select(loop => new EventLoop($"akkakv-loop-{loop}"))]);
         Admission = new Admission(settings.RequestsInFlight, settings.QueueTime, time, settings.BytesInFlight);
         Unread = new UnreadResponses(memory.Open("unread-responses", settings.UntakenBytes, settings.IsUntakenAutomatic), time);
         Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadLimiter(Unread.Memory.ReadWindowBytes));
@@ -35,6 +35,9 @@ internal sealed class Traffic : IDisposable
 
     /// <summary>The threads that run the actors of the request path. Each store, and so each key, belongs to one of them.</summary>
     public ImmutableArray<EventLoop> Loops => _loops.Value;
+
+    /// <summary>The number of <see cref="Loops"/>. Reading it does not start them.</summary>
+    public int LoopCount { get; }
 
     /// <summary>The file descriptors that the process has left.</summary>
     public Descriptors Descriptors { get; } = Descriptors.OfThisProcess();
@@ -58,7 +61,7 @@ internal sealed class Traffic : IDisposable
     public LoadHistory History { get; } = new();
 
     /// <inheritdoc cref="StoreIndex.LoopOf"/>
-    public int LoopOf(Token token) => StoreIndex.LoopOf(token, _stores, Loops.Length);
+    public int LoopOf(Token token) => StoreIndex.LoopOf(token, _stores, LoopCount);
 
     /// <summary>
     /// Returns a new mark for an actor's request numbers. It differs from the marks of the actor's previous incarnations, in this process

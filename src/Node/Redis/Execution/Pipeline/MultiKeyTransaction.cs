@@ -98,7 +98,7 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     }
 
     private List<byte[]> UncertainAmong(IEnumerable<ReadOnlyMemory<byte>> keys) =>
-        [.. keys.Where(Services.Keys.Uncertain.Contains).Select(key => key.ToArray())];
+        [.. keys.Where(Services.Keys.Scheduler.IsUncertain).Select(key => key.ToArray())];
 
     private async ValueTask RunBodyAsync(TransactionView view)
     {

@@ -72,7 +72,8 @@ internal sealed class ReadBatch(RedisSession session, int expectedCalls) : Local
     private ValueTask<ClientReply> ReadAsync()
     {
         // Check before the read. Afterward, another client could have settled the write, and this one would miss its effect.
-        return Services.Keys.Uncertain.ContainsAny(_keys)
+        var scheduler = Services.Keys.Scheduler;
+        return scheduler.UncertainBytes > 0 && _keys.Exists(scheduler.IsUncertain)
             ? new(new NotReady("an earlier write of a key is unconfirmed"))
             : Services.Cluster.SendAsync(new ReadKeys(_keys) { IsSnapshot = true });
     }

@@ -10,11 +10,10 @@ namespace AkkaKv.Node;
 /// <para>After a failure that had no effect, the batch is applied again instead of being resent, because the key's value, its rule and
 /// its clients may have changed. All requests of consecutive attempts share one deadline.</para>
 /// </remarks>
-internal sealed class KeyQueue
+internal sealed class KeyQueue : OneKeyQueue
 {
     private readonly KeyQueues _queues;
     private readonly LoopQueues _loop;
-    private readonly byte[] _key;
     private readonly WaitingOperations _waiting;
     private readonly OneKeyCommit _oneKey;
 
@@ -31,10 +30,10 @@ internal sealed class KeyQueue
     private int _transactionLimit = CallBatch.CallLimit;
 
     public KeyQueue(KeyQueues queues, LoopQueues loop, byte[] key)
+        : base(key)
     {
         _queues = queues;
         _loop = loop;
-        _key = key;
         _waiting = new WaitingOperations(loop);
         _oneKey = new OneKeyCommit(queues, key, _waiting);
     }
@@ -65,7 +64,7 @@ internal sealed class KeyQueue
         finally
         {
             _oneKey.ReleaseValue();
-            _loop.Remove(_key);
+            _loop.Remove(this);
         }
     }
 
@@ -74,21 +73,24 @@ internal sealed class KeyQueue
     {
         var first = _waiting.First!;
         var ring = Cluster.Ring;
-        var isStrong = ring?.Conflicts.IsStrong(_key) == true;
+        var isStrong = ring?.Conflicts.IsStrong(Key) == true;
         if (first.NeedsStrongKey && !isStrong)
         {
             var reason = ring is null ? "it has no ring yet" : "the consistency of the keys with this prefix is changing";
             return BatchAttempt.Failed(new NotReady(reason));
         }
 
-        if (isStrong && _queues.Uncertain.Contains(_key))
+        var turn = isStrong ? _queues.Scheduler.TurnOf(Key) : KeyTurn.Free;
+        if (turn == KeyTurn.Uncertain)
         {
             if (await _oneKey.FenceAsync(_deadline).ConfigureAwait(false) is { } unsettled) return BatchAttempt.Failed(unsettled);
+            turn = _queues.Scheduler.TurnOf(Key);
         }
 
-        var mayConflict = isStrong && first.Access != KeyAccess.Read;
-        var isTransaction = _needsTransaction || (mayConflict && await _queues.IsInTransactionAsync(_key).ConfigureAwait(false));
-        return isTransaction
+        // Only this queue can make its key uncertain.
+        Invariant.Assert(turn != KeyTurn.Uncertain);
+        var wouldConflict = turn == KeyTurn.InTransaction && first.Access != KeyAccess.Read;
+        return _needsTransaction || wouldConflict
             ? await TransactAsync(isStrong).ConfigureAwait(false)
             : await _oneKey.RunAsync(isStrong, _deadline).ConfigureAwait(false);
     }
@@ -99,7 +101,7 @@ internal sealed class KeyQueue
         var needs = _waiting.NeedsOfFirst(_transactionLimit);
         var batch = new QueuedBatch(_queues, _waiting, needs.Count, isStrong) { Limit = _transactionLimit };
         TransactionKeyView? keys = null;
-        var transaction = new Transaction(RunBatchAsync) { Reads = [_key], Writes = needs.MayWrite ? [_key] : [] };
+        var transaction = new Transaction(RunBatchAsync) { Reads = [Key], Writes = needs.MayWrite ? [Key] : [] };
         var timeout = Cluster.TimeoutUntil(Cluster.FinishBy(_deadline));
         var failure = await _queues.CallEngineAsync(CommitAsync).ConfigureAwait(false);
         if (failure is TooManyEntries or RequestTooLarge && batch.Count > 1)
@@ -125,7 +127,7 @@ internal sealed class KeyQueue
 
         ValueTask RunBatchAsync(TransactionView view)
         {
-            keys = new TransactionKeyView(_queues, view) { OnlyKey = _key };
+            keys = new TransactionKeyView(_queues, view) { OnlyKey = Key };
             return batch.RunAsync(keys);
         }
     }

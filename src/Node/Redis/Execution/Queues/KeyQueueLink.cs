@@ -28,7 +28,7 @@ internal sealed class KeyQueueLink
     /// <inheritdoc cref="LoopQueues.RunAsync"/>
     public ValueTask<RespValue> RunAsync(KeyOperation operation)
     {
-        var target = _queues.LoopOf(operation.Key);
+        var target = _queues.Scheduler.LoopOf(operation.Key);
         if (target == _index) return _queues.ByLoop[target].RunAsync(operation);
 
         var completion = operation.Completion;

@@ -18,14 +18,16 @@ internal sealed class KeyQueues
     private readonly Lock _writerGate = new();
 
     /// <param name="cluster">The cluster.</param>
+    /// <param name="scheduler">The node's scheduler, which its transactions also use.</param>
     /// <param name="memory">The node's request memory.</param>
     /// <param name="traffic">The node's event loops; null to keep all queues on the caller's thread.</param>
-    public KeyQueues(IClusterClient cluster, MemoryAccountant memory, Traffic? traffic = null)
+    public KeyQueues(IClusterClient cluster, KeyScheduler scheduler, MemoryAccountant memory, Traffic? traffic = null)
     {
         Cluster = cluster;
+        Scheduler = scheduler;
         _traffic = traffic;
         _writer = new NodeWriter(cluster.Time, Guid.NewGuid);
-        Uncertain = new UncertainKeys(this);
+        Settler = new KeySettler(this);
         UncommittedReplies = memory.Open("uncommitted-replies", 2L * ReplyBudget.BytesLimit);
         LargeValues = new LargeValueBudget(memory);
         var loops = traffic?.Loops.Length ?? 1;
@@ -33,6 +35,8 @@ internal sealed class KeyQueues
     }
 
     public IClusterClient Cluster { get; }
+
+    public KeyScheduler Scheduler { get; }
 
     /// <summary>Must be used on its own loop (<see cref="CallEngineAsync"/>).</summary>
     public TransactionEngine? Transactions { get; set; }
@@ -50,7 +54,7 @@ internal sealed class KeyQueues
 
     public LargeValueBudget LargeValues { get; }
 
-    public UncertainKeys Uncertain { get; }
+    public KeySettler Settler { get; }
 
     public LookupCounts Lookups { get; } = new();
 
@@ -58,9 +62,6 @@ internal sealed class KeyQueues
     public TimeSlice Slice => Here.Slice;
 
     private LoopQueues Here => ByLoop.Length == 1 ? ByLoop[0] : ByLoop[_traffic!.Loops.IndexOf(LoopAwaiters.CallingLoop)];
-
-    /// <summary>The index of the loop that has a key's queue.</summary>
-    public int LoopOf(byte[] key) => ByLoop.Length == 1 ? 0 : _traffic!.LoopOf(Token.Of(key));
 
     /// <summary>
     /// Queues an operation behind the others on its key, and completes on the calling loop. Connections use a <see cref="KeyQueueLink"/>
@@ -72,21 +73,9 @@ internal sealed class KeyQueues
     /// <summary>Settles a key's uncertain write, which its queue does before any operation. Returns an error if that fails.</summary>
     public ValueTask<RespValue> SettleAsync(byte[] key) => RunAsync(new TagOperation(key, ReadLevel.Value));
 
-    /// <summary>Like <see cref="SettleAsync"/>, but leaves a key that has a queue to that queue.</summary>
-    public ValueTask<RespValue> SettleIfIdleAsync(byte[] key) =>
-        CallLoopOfAsync(key, loop => loop.HasQueue(key) ? new(RespValue.Ok) : loop.RunAsync(new TagOperation(key, ReadLevel.Value)));
-
     /// <summary>Runs a function on the engine's event loop, and completes on the caller's. The simulation has no loops.</summary>
     public ValueTask<T> CallEngineAsync<T>(Func<TransactionEngine, ValueTask<T>> function) =>
         EventLoop.Current is null ? function(Transactions!) : Cluster.Loop.CallAsync(function, Transactions!);
-
-    /// <inheritdoc cref="TransactionEngine.IsWriting"/>
-    public ValueTask<bool> IsInTransactionAsync(byte[] key)
-    {
-        // Another loop can read an outdated count. That causes at most a conflict, as a transaction that starts a moment later would.
-        if (Transactions is not { Count: > 0 } engine) return new(false);
-        return ByLoop.Length == 1 ? new(engine.IsWriting(key)) : AskEngineAsync(key);
-    }
 
     /// <summary>
     /// Returns the ID for a request to a strong key. A key has at most one write in flight, so all keys share one writer. That keeps
@@ -103,13 +92,9 @@ internal sealed class KeyQueues
         lock (_writerGate) _writer.Next(stale.Stamp);
     }
 
-    private ValueTask<RespValue> RunOnLoopAsync(KeyOperation operation) => CallLoopOfAsync(operation.Key, loop => loop.RunAsync(operation));
-
-    private ValueTask<bool> AskEngineAsync(byte[] key) => CallEngineAsync<bool>(engine => new(engine.IsWriting(key)));
-
-    private ValueTask<RespValue> CallLoopOfAsync(byte[] key, Func<LoopQueues, ValueTask<RespValue>> function)
+    private ValueTask<RespValue> RunOnLoopAsync(KeyOperation operation)
     {
-        var index = LoopOf(key);
-        return _traffic is null ? function(ByLoop[index]) : _traffic.Loops[index].CallAsync(function, ByLoop[index]);
+        var index = Scheduler.LoopOf(operation.Key);
+        return _traffic!.Loops[index].CallAsync(ByLoop[index].RunAsync, operation);
     }
 }

@@ -84,7 +84,7 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
         var fence = new Delete(key) { Condition = WriteCondition.Never, WriteId = id, Timeout = TimeoutUntil(deadline) };
         var failure = (RequestFailure)await Cluster.SendAsync(fence).ConfigureAwait(false);
         if (failure.Outcome != AttemptOutcome.Final) return failure;
-        queues.Uncertain.MarkSettled(key);
+        queues.Scheduler.MarkSettled(key);
         return null;
     }
 
@@ -116,7 +116,7 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
     {
         // Expiry times come from this node's clock, which the coordinator does not check.
         if (value.ExpiresAt is not null && Cluster.ClockFault is { } off) return off;
-        return isStrong && queues.Uncertain.IsFull ? UncertainKeys.Full : null;
+        return isStrong && queues.Settler.IsFull ? KeySettler.Full : null;
     }
 
     /// <summary>Returns <see cref="RequestTimeout"/> if the outcome is unknown.</summary>
@@ -130,7 +130,7 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
         if (outcome is not RequestTimeout || !isStrong) return outcome;
 
         outcome = await Cluster.ResolveAsync(write, finishBy).ConfigureAwait(false);
-        if (outcome is RequestTimeout) queues.Uncertain.Add(key);
+        if (outcome is RequestTimeout) queues.Settler.Add(key);
         return outcome;
     }
 
