@@ -24,5 +24,6 @@ internal sealed class LookupCounts
         Interlocked.Increment(ref _counts[(stripe * StripeLength) + (key.Exists ? HitsOffset : MissesOffset)]);
     }
 
-    private long Sum(int offset) => Enumerable.Range(0, Stripes).Sum(stripe => Volatile.Read(ref _counts[(stripe * StripeLength) + offset]));
+    private long Sum(int offset) =>
+        Enumerable.Range(0, Stripes).Sum(stripe => Volatile.Read(ref _counts[(stripe * StripeLength) + offset]));
 }
