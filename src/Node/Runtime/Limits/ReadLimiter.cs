@@ -53,7 +53,9 @@ internal sealed class ReadLimiter
     public long RecordResponse(ClientReply response)
     {
         var bytes = BytesOf(response);
-        lock (_gate) _estimate += bytes > _estimate ? (bytes - _estimate + 1) / 2 : (bytes - _estimate) / 16;
+        // Every event loop calls this for every read. The estimate rarely changes, and needs no lock then.
+        if (CorrectionFor(bytes) == 0) return bytes;
+        lock (_gate) _estimate += CorrectionFor(bytes);
         return bytes;
     }
 
@@ -68,6 +70,12 @@ internal sealed class ReadLimiter
                 if (next.TrySetResult()) _reading++;
             }
         }
+    }
+
+    private long CorrectionFor(long responseBytes)
+    {
+        var difference = responseBytes - Volatile.Read(ref _estimate);
+        return difference > 0 ? (difference + 1) / 2 : difference / 16;
     }
 
     private static async Task<bool> WaitAsync(TaskCompletionSource waiter, TimeSpan timeout)
