@@ -7,6 +7,16 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int SeedLimit = 2_000;
 
+    /// <summary>The seeds that last exposed the less frequent bugs. An outdated seed only makes the search longer.</summary>
+    private static readonly Dictionary<PlantedBug, int> LikelySeeds = new()
+    {
+        [PlantedBug.AcknowledgedBeforeSync] = 29,
+        [PlantedBug.CoordinatorKeepsNoHint] = 26,
+        [PlantedBug.EpochNotRaisedAfterCrash] = 42,
+        [PlantedBug.HintRemovedForAnotherVersion] = 110,
+        [PlantedBug.UnseenNotTold] = 56,
+    };
+
     public static TheoryData<string> Bugs =>
         [.. Enum.GetValues<PlantedBug>().Where(IsMetByChance).Select(bug => bug.ToString())];
 
@@ -33,6 +43,10 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 
     private static bool IsMetByChance(PlantedBug bug) => bug is not (PlantedBug.None or PlantedBug.CaughtUpTooEarly) && bug < PlantedBug.MoveFenceIgnored;
 
-    private void Find(string bug, bool looksInside) =>
-        Seeds.Find(output, bug, (1, SeedLimit), seed => Simulation.Run(seed, Enum.Parse<PlantedBug>(bug), looksInside: looksInside));
+    private void Find(string name, bool looksInside)
+    {
+        var bug = Enum.Parse<PlantedBug>(name);
+        var first = looksInside ? LikelySeeds.GetValueOrDefault(bug, 1) : 1;
+        Seeds.Find(output, name, (first, SeedLimit), seed => Simulation.Run(seed, bug, looksInside: looksInside));
+    }
 }

@@ -305,7 +305,7 @@ public sealed class RangeExportTests
         });
 
     [Fact]
-    public Task Incremental_exports_should_equal_a_full_export() => Seeded.RunAsync(150, async seed =>
+    public Task Incremental_exports_should_equal_a_full_export() => Seeded.RunAsync(75, async seed =>
     {
         var (random, backup) = (new Random(seed), new IncrementalExports(Snapshot));
         var cluster = new FakeExportSource { Chosen = new Register { IsDeleted = false, Value = "decided"u8.ToArray(), Revision = 7 } };

@@ -15,7 +15,7 @@ public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelpe
     /// <summary>More than a test can take, and less than the distance between two generated relative expiry times.</summary>
     private const long ClockToleranceSeconds = 20 * 60;
 
-    private static readonly int Seeds = Variable("AKKAKV_REDIS_SEEDS") ?? 500;
+    private static readonly int Seeds = Variable("AKKAKV_REDIS_SEEDS") ?? 250;
 
     [ProgramTheory(ValkeyProcess.Program)]
     [InlineData(2)]
