@@ -117,7 +117,12 @@ public sealed class ChainedBatchTests
     private ulong AcceptedRoundOf(string key) =>
         RegisterCodec.Decode(A.Disk.RowOf(RowKey.Of(Encoding.UTF8.GetBytes(key)))!.Value).Accepted.Round;
 
-    private Task<ClientReply> Begin(params ClientRequest[] operations) => A.Transactions.Handler.RunAsync(new Transact([], [.. operations]), Timeout);
+    private Task<ClientReply> Begin(params ClientRequest[] operations)
+    {
+        // The first step is sent from here. Under xUnit's context, an interceptor would continue outside the simulation's thread.
+        SynchronizationContext.SetSynchronizationContext(null);
+        return A.Transactions.Handler.RunAsync(new Transact([], [.. operations]), Timeout);
+    }
 
     private T Wait<T>(Task<T> task)
     {

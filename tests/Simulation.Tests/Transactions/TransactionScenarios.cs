@@ -224,7 +224,12 @@ public sealed class TransactionScenarios
         return cluster;
     }
 
-    private static Task<ClientReply> Begin(SimNode node, Transact request) => node.Transactions.Handler.RunAsync(request, Timeout);
+    private static Task<ClientReply> Begin(SimNode node, Transact request)
+    {
+        // The first step is sent from here. Under xUnit's context, an interceptor would continue outside the simulation's thread.
+        SynchronizationContext.SetSynchronizationContext(null);
+        return node.Transactions.Handler.RunAsync(request, Timeout);
+    }
 
     private void Commit(RuleEdit edit)
     {
