@@ -37,7 +37,8 @@ public sealed class MonitoringTests
 
         var settings = Path.Combine(temporary, "prometheus.yaml");
         await File.WriteAllTextAsync(settings, Files.Text("docker/monitoring/prometheus.yaml")
-            .Replace("15s", "200ms", StringComparison.Ordinal)
+            // By default, the first evaluation of the rules can take as long as this test's limit.
+            .Replace("scrape_interval: 15s", "scrape_interval: 200ms\n  evaluation_interval: 5s", StringComparison.Ordinal)
             .Replace("alerts.yaml", Path.Combine(Folder, "alerts.yaml"), StringComparison.Ordinal)
             .Replace("\"127.0.0.1:8081\", \"127.0.0.1:8082\", \"127.0.0.1:8083\"", $"\"127.0.0.1:{http}\"", StringComparison.Ordinal));
         var start = new ProcessStartInfo("prometheus", [$"--config.file={settings}", $"--storage.tsdb.path={temporary}/data", $"--web.listen-address=127.0.0.1:{prometheus}", "--log.level=error"]);
@@ -51,9 +52,10 @@ public sealed class MonitoringTests
                 var title = panel.GetProperty("title").GetString()!;
                 foreach (var target in panel.GetProperty("targets").EnumerateArray())
                 {
-                    var found = await AskAsync(target.GetProperty("expr").GetString()!
-                        .Replace("$__rate_interval", "2s", StringComparison.Ordinal).Replace("$job", ".+", StringComparison.Ordinal));
-                    Assert.True(found.GetProperty("result").GetArrayLength() > 0, $"{title} shows nothing.");
+                    var query = target.GetProperty("expr").GetString()!
+                        .Replace("$__rate_interval", "2s", StringComparison.Ordinal).Replace("$job", ".+", StringComparison.Ordinal);
+                    // A scrape that exceeds the short interval fails, and Prometheus then hides all series until the next one.
+                    await UntilAsync(async () => (await AskAsync(query)).GetProperty("result").GetArrayLength() > 0, $"{title} shows nothing.");
                 }
             }
 
@@ -88,13 +90,13 @@ public sealed class MonitoringTests
             return json.RootElement.GetProperty("data").Clone();
         }
 
-        async Task UntilAsync(Func<Task<bool>> condition)
+        async Task UntilAsync(Func<Task<bool>> condition, string? failure = null)
         {
             var watch = Stopwatch.StartNew();
             using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
             while (!await HoldsAsync())
             {
-                Assert.True(watch.Elapsed < Limit && !server.HasExited, $"Prometheus did not reach the expected state within {Limit}.");
+                Assert.True(watch.Elapsed < Limit && !server.HasExited, failure ?? $"Prometheus did not reach the expected state within {Limit}.");
                 await looks.WaitForNextTickAsync();
             }
 
