@@ -105,6 +105,31 @@ public sealed class ChainedBatchTests
         Assert.DoesNotContain(sent, request => request is StageIntent or ResolveIntent);
     }
 
+    [Fact]
+    public void Key_should_remember_one_writer_for_the_vectored_and_the_single_steps_of_a_node()
+    {
+        Wait(IncrementInTurnAsync(batches: 10));
+        _cluster.HasStepVectors = false;
+        Wait(IncrementInTurnAsync(batches: 2));
+        _cluster.Wait(100);
+
+        Assert.Single(RecordOf("hot").Register.Remembered);
+    }
+
+    [Fact]
+    public void Retry_of_a_vectored_stage_should_find_its_intent()
+    {
+        var intent = new Intent(new AttemptId(_cluster.Chance.Guid(), 1)) { Changes = 1 };
+        var id = new NodeWriter(A.Time, _cluster.Chance.Guid).Next();
+        var stage = new StageIntent("hot"u8.ToArray(), intent) { WriteId = id, IsFromNode = true };
+        var first = Assert.IsType<StepResults>(Wait(A.Transactions.RouteAsync(new StepVector([stage]))));
+        Assert.Equal(StepOutcome.Done, Assert.Single(first.Results).Outcome);
+
+        var retry = Wait(A.Transactions.RouteAsync(stage with { WriteId = id.AsRetry() }));
+
+        Assert.Equal(StepStatus.Done, Assert.IsType<KeyRead>(retry).Status);
+    }
+
     private static string ValueOf(ClientReply reply) => Encoding.UTF8.GetString(Assert.IsType<Found>(reply).Value.Span);
 
     /// <summary>Each increment is submitted as soon as the previous one has its response.</summary>
@@ -114,8 +139,9 @@ public sealed class ChainedBatchTests
             Assert.IsType<Transacted>(await Begin(new Add("hot", 1), new Add("warm", 1)).ConfigureAwait(false));
     }
 
-    private ulong AcceptedRoundOf(string key) =>
-        RegisterCodec.Decode(A.Disk.RowOf(RowKey.Of(Encoding.UTF8.GetBytes(key)))!.Value).Accepted.Round;
+    private ulong AcceptedRoundOf(string key) => RecordOf(key).Accepted.Round;
+
+    private RegisterRecord RecordOf(string key) => RegisterCodec.Decode(A.Disk.RowOf(RowKey.Of(Encoding.UTF8.GetBytes(key)))!.Value);
 
     private Task<ClientReply> Begin(params ClientRequest[] operations)
     {

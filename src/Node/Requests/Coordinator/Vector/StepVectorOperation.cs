@@ -77,7 +77,13 @@ internal sealed class StepVectorOperation(Coordinator coordinator, ulong ticket,
 
     private bool IsValid(WriteRequest step) => RegisterWriters.HasTimestamp(step.WriteId) && RequestCheck.ValidateRule(step, Ring) is null;
 
-    private RegisterCall CallOf(int index) => new(vector.Steps[index], reply => Answer(index, ResultOf(reply))) { Deadline = Deadline };
+    /// <summary>Converts the write ID as the router does for a single step. Otherwise a key would remember a new writer for each.</summary>
+    private RegisterCall CallOf(int index)
+    {
+        var step = vector.Steps[index];
+        var stored = step with { WriteId = step.WriteId!.Value.StoredForm };
+        return new RegisterCall(stored, reply => Answer(index, ResultOf(reply))) { Deadline = Deadline };
+    }
 
     private void Answer(int index, StepResult result)
     {
