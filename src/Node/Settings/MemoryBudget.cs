@@ -60,6 +60,9 @@ internal sealed record MemoryBudget
     /// <summary>The part of the heap that requests share; see <see cref="MemoryAccountant"/>.</summary>
     public long RequestBytes => HeapBytes * 2 / 3;
 
+    /// <summary>The limit of the <see cref="LargeReadWindow"/>. A read holds about three copies of its row.</summary>
+    public long LargeReadBytes => RequestBytes / 4;
+
     /// <summary>The part of the heap that caches the pages of Redis collections.</summary>
     public long PageCacheBytes => HeapBytes / 8;
 

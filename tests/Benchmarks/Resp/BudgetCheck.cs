@@ -46,6 +46,9 @@ internal sealed class BudgetCheck(Report report, RespOptions options, string sys
         await RequestWithoutReadingAsync(port);
         await AddPeakAsync("pipelines and stalled readers", nodes);
 
+        await AddAsync(new Figure("answered in a burst", await ReadInBurstAsync(port), "reads", MoreIsBetter: true));
+        await AddPeakAsync("a burst of reads", nodes);
+
         await AddAsync(new Figure("small SET after", await RunSmallAsync(port, options.Seconds), "ops/s", MoreIsBetter: true));
     }
 
@@ -83,6 +86,33 @@ internal sealed class BudgetCheck(Report report, RespOptions options, string sys
         finally
         {
             foreach (var client in clients) client.Dispose();
+        }
+    }
+
+    /// <summary>Reads all large values at once, on a node that expects small ones. Returns how many of those reads succeed.</summary>
+    private async Task<int> ReadInBurstAsync(int port)
+    {
+        await ValkeyBenchmark.RunAsync(port, Connections, seconds: 1, ["GET", "small:__rand_int__"], stop, keys: SmallKeys);
+        var results = await Task.WhenAll(Enumerable.Range(0, LargeKeys).Select(key => TryReadAsync(port, key)));
+        return results.Count(isAnswered => isAnswered);
+    }
+
+    private async Task<bool> TryReadAsync(int port, int key)
+    {
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, port, stop);
+        var stream = client.GetStream();
+        try
+        {
+            await stream.WriteAsync(Encoding.ASCII.GetBytes($"GET key:{key:D12}\r\nQUIT\r\n"), stop);
+            using var replies = new MemoryStream();
+            await stream.CopyToAsync(replies, stop);
+            return replies.Length > LargeBytes;
+        }
+        catch (IOException)
+        {
+            // The node has disconnected a client that read too slowly.
+            return false;
         }
     }
 

@@ -12,7 +12,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <code>
-/// CoordinatorWork   a new request            -> WorkResponse(ClientReply) to its sender
+/// CoordinatorWork   a new request            -> WorkResponse(ClientReply) to its sender; a large read may wait (LargeReadWindow)
 /// WorkResponse      a replica response       -> the operation that sent the request
 /// Batch             of either
 /// SettleRegister    from partition moves and strong key rebuilds
@@ -34,6 +34,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly RequestPath _path;
     private readonly Coordinator _coordinator;
     private readonly Dictionary<ulong, (IActorRef Sender, ulong Number, RequestKind Kind, long StartedAt)> _clients = [];
+    private readonly LargeReadWindow _largeReads;
     private readonly RecentLoad.Part _load;
     private readonly ReplicaTimer _replicaTimer;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -43,6 +44,9 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(10));
     private Task _adoption = Task.CompletedTask;
     private ulong _lastTicket;
+
+    /// <summary>The ticket of the large read that is starting; otherwise null.</summary>
+    private ulong? _startingRead;
     private long _lastWarning = long.MinValue / 2;
 
     /// <summary>Creates a coordinator.</summary>
@@ -60,6 +64,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _path = path;
         _self = Self;
         _replicas = new ReplicaSender(path, node.Self, _self, loop: sender - 1);
+        _largeReads = new LargeReadWindow(disk.Memory.LargeReadBytes / traffic.LoopCount, node.Settings.RequestsInFlight);
         _load = traffic.Load.NewPart();
         _replicaTimer = new ReplicaTimer(node.Meters.ReplicaDuration, node.Time);
         _coordinator = new Coordinator(
@@ -108,6 +113,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
         _replicaTimer.Begin(number, replica == _node.Self);
+        if (_startingRead is { } ticket && replica == _node.Self) _largeReads.OnLocalRead(ticket, number);
         _replicas.Enqueue(replica, _mark | number, request, deadline, ringEpoch);
     }
 
@@ -121,6 +127,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     /// <inheritdoc/>
     public void Reply(ulong ticket, ClientReply reply)
     {
+        _largeReads.OnAnswered(ticket);
         if (_clients.Remove(ticket, out var client))
         {
             _toClients.Add(client.Sender, new WorkResponse(client.Number, reply));
@@ -172,6 +179,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 return false;
         }
 
+        StartLargeReads();
         _replicas.Flush();
         _toClients.Flush(_self);
         if (!_coordinator.IsIdle) _sweeper.Begin(Context);
@@ -201,7 +209,32 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             if (work.Request is ReadKeys vector) SampleKeys(vector.Keys, static key => key);
             if (work.Request is StepVector steps) SampleKeys(steps.Steps, static step => step.Key);
             _clients.Add(ticket, (sender, work.Number, KindOf(work.Request), now));
+            Start(ticket, work);
+        }
+    }
+
+    private void Start(ulong ticket, in CoordinatorWork work)
+    {
+        var bytes = work.Request is ClientRequest read && LargeReadWindow.AppliesTo(read) ? ExpectedBytesOf(RowId.Of(read.Key)) : 0;
+        if (bytes < Admission.LargeBytes)
             _coordinator.Start(ticket, work.Request, work.Deadline);
+        else if (!_largeReads.TryEnqueue(new LargeRead(ticket, work.Request, work.Deadline, bytes)))
+            Reply(ticket, new Overloaded(TimeSpan.FromMilliseconds(100)));
+    }
+
+    /// <summary>Only the row cache tells a size without copying the row. An outdated size does no harm.</summary>
+    private int ExpectedBytesOf(RowId row) =>
+        _path.ReplicaOnThisLoop(row.Token) is { } replica && replica.Cache.TryGet(row, out var record, out _)
+            ? record.Length
+            : _node.Settings.ValueBytesLimit;
+
+    private void StartLargeReads()
+    {
+        while (_largeReads.HasWaiting && _largeReads.TryStart(_coordinator.Now, out var read))
+        {
+            _startingRead = read.Ticket;
+            _coordinator.Start(read.Ticket, read.Request, read.Deadline);
+            _startingRead = null;
         }
     }
 
@@ -279,7 +312,10 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private void OnResponse(WorkResponse response)
     {
         if (!SenderMark.IsOf(response.Number, _mark)) return;
-        _replicaTimer.End(SenderMark.CountOf(response.Number));
-        _coordinator.OnResponse(SenderMark.CountOf(response.Number), (ReplicaReply)response.Message);
+        var number = SenderMark.CountOf(response.Number);
+        var reply = (ReplicaReply)response.Message;
+        _replicaTimer.End(number);
+        _largeReads.OnResponse(number, reply);
+        _coordinator.OnResponse(number, reply);
     }
 }

@@ -1,0 +1,92 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>A client's read that must pass through the <see cref="LargeReadWindow"/>.</summary>
+/// <param name="Ticket">Identifies the read at its coordinator.</param>
+/// <param name="Request">The request.</param>
+/// <param name="Deadline">Monotonic milliseconds.</param>
+/// <param name="Bytes">The size of the row, or the largest size of a value if that is unknown.</param>
+internal readonly record struct LargeRead(ulong Ticket, IProtocolMessage Request, long Deadline, long Bytes);
+
+/// <summary>Bounds the size of the rows that one coordinator is reading. Further reads wait, in order. Not thread-safe.</summary>
+/// <remarks>
+/// <para>Listeners limit their reads by the size of recent responses, which says nothing about the next ones. Without this window, a burst
+/// of large reads would make every replica load all of the values at once.</para>
+/// <para>A coordinator is nearly always one of the key's replicas, so its own copy tells the size. A small row in the row cache bypasses
+/// the window. Any other counts as the largest value, but only until the local replica has read it.</para>
+/// </remarks>
+/// <param name="limitBytes">The limit. One read is admitted regardless of its size.</param>
+/// <param name="waitingLimit">The maximum number of waiting reads.</param>
+internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
+{
+    private readonly Queue<LargeRead> _waiting = new();
+
+    /// <summary>The bytes of each running read, by its ticket.</summary>
+    private readonly Dictionary<ulong, long> _shares = [];
+
+    /// <summary>The ticket of each request to the local replica that will reveal a row's size, by the request's number.</summary>
+    private readonly Dictionary<ulong, ulong> _localReads = [];
+
+    public long UsedBytes { get; private set; }
+
+    public bool HasWaiting => _waiting.Count > 0;
+
+    /// <summary>
+    /// True for the requests that return a value. The other steps of a transaction, and its reads of hidden keys, must not wait: the reads
+    /// in the window may be waiting for its intents.
+    /// </summary>
+    public static bool AppliesTo(ClientRequest request) =>
+        request is Get or ReadKey { IsValidation: false } && !TransactionKeys.Contains(request.Key.Span);
+
+    /// <summary>Returns false if too many reads are waiting.</summary>
+    public bool TryEnqueue(LargeRead read)
+    {
+        if (_waiting.Count >= waitingLimit) return false;
+        _waiting.Enqueue(read);
+        return true;
+    }
+
+    /// <summary>Takes the next read if it fits, or if it has expired. <see cref="OnAnswered"/> must follow.</summary>
+    public bool TryStart(long now, out LargeRead read)
+    {
+        if (!_waiting.TryPeek(out read)) return false;
+        var fits = UsedBytes == 0 || UsedBytes + read.Bytes <= limitBytes;
+        if (!fits && now < read.Deadline) return false;
+        _waiting.Dequeue();
+        _shares.Add(read.Ticket, read.Bytes);
+        UsedBytes += read.Bytes;
+        return true;
+    }
+
+    /// <summary>Records the number of a read's request to the local replica.</summary>
+    public void OnLocalRead(ulong ticket, ulong number) => _localReads[number] = ticket;
+
+    /// <summary>Shrinks a read's share to the size of its row, if this is the local replica's response.</summary>
+    public void OnResponse(ulong number, ReplicaReply reply)
+    {
+        if (_localReads.Count == 0 || !_localReads.Remove(number, out var ticket)) return;
+        if (RowBytesOf(reply) is not { } bytes || !_shares.TryGetValue(ticket, out var share)) return;
+        var needed = bytes < Admission.LargeBytes ? 0 : Math.Min(bytes, share);
+        _shares[ticket] = needed;
+        UsedBytes -= share - needed;
+    }
+
+    /// <summary>Frees the share of a request that has its response, if it has one.</summary>
+    public void OnAnswered(ulong ticket)
+    {
+        if (_shares.Count == 0 || !_shares.Remove(ticket, out var share)) return;
+        UsedBytes -= share;
+        Invariant.Assert(UsedBytes >= 0);
+
+        // A store that restarts loses its requests.
+        if (_shares.Count == 0) _localReads.Clear();
+    }
+
+    private static int? RowBytesOf(ReplicaReply reply) => reply switch
+    {
+        ReplicaRecord read => read.Record.Length,
+        RegisterVote { IsGranted: true } vote => vote.Record.Length,
+        _ => null,
+    };
+}
