@@ -29,7 +29,7 @@ namespace AkkaKv.Node;
 /// ConnectionEnded      closes the lane if it used that connection   -> LoopLaneLost to the parent
 /// </code>
 /// </remarks>
-internal sealed class LoopLaneActor : ActorBase, IWithTimers
+internal sealed class LoopLaneActor : LaneActor
 {
     private const long ReconnectMilliseconds = 2_000;
 
@@ -81,9 +81,6 @@ internal sealed class LoopLaneActor : ActorBase, IWithTimers
         Open,
     }
 
-    /// <inheritdoc/>
-    public ITimerScheduler Timers { get; set; } = null!;
-
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     public static Props Props(
@@ -93,39 +90,18 @@ internal sealed class LoopLaneActor : ActorBase, IWithTimers
     /// <inheritdoc/>
     protected override bool Receive(object message)
     {
-        // The most frequent messages come first.
+        if (_state == State.Open || message is not (Batch<LaneWork> or LaneWork or Batch<WorkResponse> or WorkResponse))
+            return base.Receive(message);
+        _route.Relay.Forward(message);
+        ConnectIfDue();
+        return true;
+    }
+
+    /// <inheritdoc/>
+    protected override bool ReceiveControl(object message)
+    {
         switch (message)
         {
-            case LaneFrame frame:
-                OnFrame(frame);
-                return true;
-            case Batch<LaneWork> or LaneWork or Batch<WorkResponse> or WorkResponse when _state != State.Open:
-                _route.Relay.Forward(message);
-                ConnectIfDue();
-                return true;
-            case Batch<LaneWork> batch:
-                foreach (var work in batch.Span) OnWork(work);
-                batch.Dispose();
-                return true;
-            case LaneWork work:
-                OnWork(work);
-                return true;
-            case Batch<WorkResponse> batch:
-                foreach (var response in batch.Span) _lane.SendResponse(response);
-                batch.Dispose();
-                return true;
-            case WorkResponse response:
-                _lane.SendResponse(response);
-                return true;
-            case LanePump:
-                while (_lane.NextFrame(_node.Clock.Next(), _node.Clocks.PhysicalMilliseconds) is { } frame) Send(frame);
-                return true;
-            case LaneAck ack:
-                OnAck(ack);
-                return true;
-            case LaneTick:
-                OnTick();
-                return true;
             case LoopLaneRoute route:
                 OnRoute(route);
                 return true;
@@ -212,7 +188,7 @@ internal sealed class LoopLaneActor : ActorBase, IWithTimers
         SendHeartbeat();
     }
 
-    private void OnAck(LaneAck ack)
+    protected override void OnAck(LaneAck ack)
     {
         if (ack.Session != _lane.Outbox.Session || !_lane.Outbox.IsOpen) return;
         _state = State.Open;
@@ -221,7 +197,7 @@ internal sealed class LoopLaneActor : ActorBase, IWithTimers
         _lane.Received(ack);
     }
 
-    private void OnWork(in LaneWork work)
+    protected override void OnWork(in LaneWork work)
     {
         if (_lane.SendRequest(work) is { } rejection) Sender.Tell(new WorkResponse(work.Number, rejection));
         // The write may have been relayed before this lane opened.
@@ -229,7 +205,14 @@ internal sealed class LoopLaneActor : ActorBase, IWithTimers
         else _peer.Activity.RequestSent(work.Deadline);
     }
 
-    private void OnFrame(LaneFrame frame)
+    protected override void OnResponse(WorkResponse response) => _lane.SendResponse(response);
+
+    protected override void OnPump()
+    {
+        while (_lane.NextFrame(_node.Clock.Next(), _node.Clocks.PhysicalMilliseconds) is { } frame) Send(frame);
+    }
+
+    protected override void OnFrame(LaneFrame frame)
     {
         if (frame.Session != _inboundSession) return;
         if (!_node.Clock.Observe(frame.Clock)) _node.Meters.StampsNotFollowed.Add(1);
@@ -246,7 +229,7 @@ internal sealed class LoopLaneActor : ActorBase, IWithTimers
         _delivery.Flush();
     }
 
-    private void OnTick()
+    protected override void OnTick()
     {
         _lane.Elapse();
         if (!_lane.Outbox.IsOpen) return;

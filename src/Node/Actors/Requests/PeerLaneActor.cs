@@ -39,7 +39,7 @@ namespace AkkaKv.Node;
 /// LoopLaneLost        closes the outbound direction
 /// </code>
 /// </remarks>
-internal sealed class PeerLaneActor : ActorBase, IWithTimers
+internal sealed class PeerLaneActor : LaneActor
 {
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
@@ -80,9 +80,6 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         peers.States[peer.ReplicaId] = new PeerState(false, "no contact yet");
     }
 
-    /// <inheritdoc/>
-    public ITimerScheduler Timers { get; set; } = null!;
-
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
@@ -99,37 +96,10 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         Akka.Actor.Props.Create(() => new PeerLaneActor(node, disk, peers, life, receivers, peer));
 
     /// <inheritdoc/>
-    protected override bool Receive(object message)
+    protected override bool ReceiveControl(object message)
     {
-        // The most frequent messages come first.
         switch (message)
         {
-            case LaneFrame frame:
-                OnFrame(frame);
-                return true;
-            case Batch<LaneWork> batch:
-                foreach (var work in batch.Span) OnWork(work);
-                batch.Dispose();
-                return true;
-            case LaneWork work:
-                OnWork(work);
-                return true;
-            case Batch<WorkResponse> batch:
-                foreach (var response in batch.Span) OnResponse(response);
-                batch.Dispose();
-                return true;
-            case WorkResponse response:
-                OnResponse(response);
-                return true;
-            case LanePump:
-                OnPump();
-                return true;
-            case LaneAck ack:
-                OnAck(ack);
-                return true;
-            case LaneTick:
-                OnTick();
-                return true;
             case LaneHello hello:
                 OnHello(hello);
                 return true;
@@ -325,25 +295,25 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _handshake.OnRefused(refused);
     }
 
-    private void OnWork(in LaneWork work)
+    protected override void OnWork(in LaneWork work)
     {
         if (_lane.SendRequest(work) is { } rejection) Sender.Tell(new WorkResponse(work.Number, rejection));
         else _peer.Activity.RequestSent(work.Deadline);
     }
 
-    private void OnResponse(WorkResponse response)
+    protected override void OnResponse(WorkResponse response)
     {
         if (IsOutboundOpen) _lane.SendResponse(response);
         else _heldResponses.Add(response);
     }
 
-    private void OnPump()
+    protected override void OnPump()
     {
         if (_fallback.IsSwitching) return;
         while (_lane.NextFrame(_node.Clock.Next(), _node.Clocks.PhysicalMilliseconds) is { } frame) Send(frame);
     }
 
-    private void OnAck(LaneAck ack)
+    protected override void OnAck(LaneAck ack)
     {
         _peer.ReceivedAt = Now;
         _peers.Liveness.Responded(_peer.ReplicaId, _peer.ReceivedAt);
@@ -355,7 +325,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         OnPump();
     }
 
-    private void OnFrame(LaneFrame frame)
+    protected override void OnFrame(LaneFrame frame)
     {
         if (frame.Session != _inboundSession)
         {
@@ -385,7 +355,7 @@ internal sealed class PeerLaneActor : ActorBase, IWithTimers
         _delivery.Flush();
     }
 
-    private void OnTick()
+    protected override void OnTick()
     {
         _lane.Elapse();
         _handshake.OnTick();
