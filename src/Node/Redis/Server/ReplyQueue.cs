@@ -26,7 +26,10 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
 {
     private const int CommandLimit = 1024;
     private const int CommandBytesLimit = 4 * 1024 * 1024;
-    private const int ReadLimit = 128;
+
+    /// <summary>Leaves room for a whole batch to gather while another is running.</summary>
+    private const int ReadLimit = 512;
+
     private const int InitialReadLimit = 16;
 
     /// <summary>The target for the total size of the replies to the reads in flight.</summary>
