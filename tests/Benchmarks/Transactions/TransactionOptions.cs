@@ -6,12 +6,14 @@ namespace AkkaKv.Benchmarks;
 internal sealed record TransactionOptions
 {
     public const string Usage = """
-        transactions [--rounds N] [--seconds N] [--warm-up N] [--churn MINUTES] [--rate N] [--json FILE] [--directory DIR]
+        transactions [--rounds N] [--seconds N] [--warm-up N] [--churn MINUTES] [--rate N] [--release PATH]
+                     [--json FILE] [--directory DIR]
           --rounds     Number of rounds; each system runs each workload once per round (default 3)
           --seconds    Measurement time (default 10)
           --warm-up    Seconds of load on AkkaKv before the first round (default 45)
           --churn      Instead of comparing with etcd, create and delete keys for this long, and report each minute
           --rate       Transactions per second for --churn (default 500)
+          --release    Also measure the nodes of another build (akkakv.dll or akkakv)
           --json       Also write the results to a JSON file
           --directory  Data directory (default: the temporary directory)
         """;
@@ -25,6 +27,8 @@ internal sealed record TransactionOptions
     public int ChurnMinutes { get; init; }
 
     public int Rate { get; init; } = 500;
+
+    public string? ReleaseProgram { get; init; }
 
     public string? JsonFile { get; init; }
 
@@ -42,6 +46,7 @@ internal sealed record TransactionOptions
                 ("--warm-up", { } text) => options with { WarmUpSeconds = Number(text) },
                 ("--churn", { } text) => options with { ChurnMinutes = Number(text), Rounds = 1 },
                 ("--rate", { } text) => options with { Rate = Number(text) },
+                ("--release", { } path) => options with { ReleaseProgram = ExistingFile(path) },
                 ("--json", { } file) => options with { JsonFile = file },
                 ("--directory", { } directory) => options with { Directory = directory },
                 _ => throw new ArgumentException($"Unknown or incomplete option {args[at]}.\n{Usage}"),

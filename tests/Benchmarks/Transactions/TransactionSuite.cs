@@ -6,22 +6,35 @@ internal static class TransactionSuite
     public const string Prefix = "txn/";
 
     private const string Table = "Transactions", AkkaKv = "AkkaKv", Additions = "AkkaKv additions", Etcd = "etcd";
+    private const string Release = "AkkaKv release", ReleaseAdditions = "AkkaKv release additions";
 
     private static readonly ClusterWorkload _uncontended = new("uncontended", WriteShare: 1, W: 2, R: 2, Bank.Lanes);
     private static readonly ClusterWorkload _contended = _uncontended with { Name = $"{Bank.HotAccounts} hot keys" };
 
     public static Task<int> RunAsync(TransactionOptions options)
     {
-        var report = new Report(new ReportHead([Table], options.ChurnMinutes > 0 ? [AkkaKv] : [AkkaKv, Additions, Etcd], options.Rounds, options));
+        var report = new Report(new ReportHead([Table], SystemsOf(options), options.Rounds, options));
         var folder = SuiteRun.FolderIn(options.Directory);
         return SuiteRun.RunAsync(report, folder, options.JsonFile, async stop =>
         {
-            var settings = $"cluster.consistency.strong = [\"{Prefix}\"]\n{(options.ChurnMinutes > 0 ? SteadyState.Settings : "")}";
-            await using var nodes = await AkkaKvServers.StartAsync(new NodeLaunch(null, settings), folder, stop);
-            await nodes.WaitUntilHealthyAsync(stop);
+            await using var nodes = await StartNodesAsync(options, program: null, folder, stop);
             await using var driver = new AkkaKvDriver(nodes, clients: 1);
             await (options.ChurnMinutes > 0 ? ChurnAsync(report, options, nodes, driver, stop) : CompareAsync(report, options, nodes, driver, folder, stop));
         });
+    }
+
+    private static string[] SystemsOf(TransactionOptions options)
+    {
+        if (options.ChurnMinutes > 0) return [AkkaKv];
+        return options.ReleaseProgram is null ? [AkkaKv, Additions, Etcd] : [AkkaKv, Additions, Release, ReleaseAdditions, Etcd];
+    }
+
+    private static async Task<AkkaKvServers> StartNodesAsync(TransactionOptions options, string? program, string folder, CancellationToken stop)
+    {
+        var settings = $"cluster.consistency.strong = [\"{Prefix}\"]\n{(options.ChurnMinutes > 0 ? SteadyState.Settings : "")}";
+        var nodes = await AkkaKvServers.StartAsync(new NodeLaunch(program, settings), folder, stop);
+        await nodes.WaitUntilHealthyAsync(stop);
+        return nodes;
     }
 
     private static async Task CompareAsync(
@@ -29,18 +42,28 @@ internal static class TransactionSuite
     {
         await using var etcd = (EtcdServers)await EtcdServers.StartAsync(folder, stop);
         await using var etcdDriver = new EtcdDriver(etcd, IClusterDriver.Timeout);
-        (string Name, Bank Bank, ServerGroup Servers)[] systems =
+        await using var release = options.ReleaseProgram is null ? null
+            : await StartNodesAsync(options, options.ReleaseProgram, Path.Combine(folder, "release"), stop);
+        await using var releaseDriver = release is null ? null : new AkkaKvDriver(release, clients: 1);
+        List<(string Name, Bank Bank, ServerGroup Servers)> systems =
         [
             (AkkaKv, new AkkaKvBank(driver, readsInClient: true), nodes), (Additions, new AkkaKvBank(driver, readsInClient: false), nodes),
             (Etcd, new EtcdBank(etcdDriver), etcd),
         ];
         await new Load(systems[2].Bank, etcd).RunClosedAsync(_uncontended, Bank.Lanes, Length(0, options.WarmUpSeconds / 6), stop);
         await new Load(systems[0].Bank, nodes).RunClosedAsync(_uncontended, Bank.Lanes, Length(0, options.WarmUpSeconds), stop);
+        if (release is not null && releaseDriver is not null)
+        {
+            systems.Add((Release, new AkkaKvBank(releaseDriver, readsInClient: true), release));
+            systems.Add((ReleaseAdditions, new AkkaKvBank(releaseDriver, readsInClient: false), release));
+            await new Load(systems[^2].Bank, release).RunClosedAsync(_uncontended, Bank.Lanes, Length(0, options.WarmUpSeconds), stop);
+        }
+
         foreach (var workload in new[] { _uncontended, _contended })
         {
-            for (var run = 0; run < options.Rounds * systems.Length; run++)
+            for (var run = 0; run < options.Rounds * systems.Count; run++)
             {
-                var (name, bank, servers) = systems[(run + (run / systems.Length)) % systems.Length];
+                var (name, bank, servers) = systems[(run + (run / systems.Count)) % systems.Count];
                 bank.IsContended = workload == _contended;
                 var result = await new Load(bank, servers).RunClosedAsync(workload, Bank.Lanes, Length(1, options.Seconds), stop);
                 await Console.Error.WriteLineAsync($"{name}, {workload.Name}: {Report.Text(result.Steady.DonePerSecond)} per second");
