@@ -5,19 +5,17 @@ namespace AkkaKv.Node;
 /// <param name="prefixes">The key prefix of each database.</param>
 /// <param name="scheduler">The node's scheduler, which its transactions also use.</param>
 /// <param name="memory">The node's request memory; null for no shared limit.</param>
-/// <param name="traffic">The node's event loops; null to keep all key queues on one thread.</param>
 internal sealed class RedisServices(
-    IClusterClient cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes, KeyScheduler scheduler, MemoryAccountant? memory = null,
-    Traffic? traffic = null)
+    IClusterClient cluster, IReadOnlyList<ReadOnlyMemory<byte>> prefixes, KeyScheduler scheduler, MemoryAccountant? memory = null)
 {
     private int _asyncFlushes;
 
     public IClusterClient Cluster => cluster;
 
     /// <summary>Commands call <see cref="RedisSession.RunInQueueAsync"/>.</summary>
-    public KeyQueues Keys { get; } = new(cluster, scheduler, memory ?? MemoryAccountant.Unlimited(), traffic);
+    public KeyQueues Keys { get; } = new(cluster, scheduler, memory ?? MemoryAccountant.Unlimited());
 
-    /// <summary>Commits operations on several keys. Used only on the first loop.</summary>
+    /// <summary>Commits operations on several keys.</summary>
     public TransactionEngine? Transactions { get => Keys.Transactions; init => Keys.Transactions = value; }
 
     /// <summary>The blocked commands. Used only on the first loop.</summary>
@@ -49,8 +47,8 @@ internal sealed class RedisServices(
     /// <summary>The key prefix of each database.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Prefixes => prefixes;
 
-    /// <inheritdoc cref="KeyQueues.CallEngineAsync"/>
-    public ValueTask<T> CallEngineAsync<T>(Func<TransactionEngine, ValueTask<T>> function) => Keys.CallEngineAsync(function);
+    /// <summary>Runs a function on the first event loop, and completes on the caller's.</summary>
+    public ValueTask<T> CallFirstLoopAsync<T>(Func<ValueTask<T>> function) => Keys.Loops.CallAsync(0, static run => run(), function);
 
     public bool TryBeginAsyncFlush(int limit)
     {

@@ -22,7 +22,7 @@ internal interface IClusterClient
     /// <summary>Completes on the calling event loop after a delay.</summary>
     ValueTask DelayAsync(int milliseconds);
 
-    /// <summary>The first event loop, which runs the transactions.</summary>
+    /// <summary>The first event loop.</summary>
     EventLoop Loop { get; }
 
     /// <summary>Whether every member supports a feature.</summary>

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Creates write IDs that strong keys store under one writer. Not thread-safe.</summary>
+/// <summary>Creates write IDs that strong keys store under one writer. Thread-safe.</summary>
 internal sealed class NodeWriter(TimeProvider time, Func<Guid> newId)
 {
     private WriteIdSource _source = new(newId()) { Time = time };
@@ -13,9 +13,12 @@ internal sealed class NodeWriter(TimeProvider time, Func<Guid> newId)
     /// <param name="above">A stamp that this and all later IDs must exceed.</param>
     public WriteId Next(ulong above = 0)
     {
-        var id = _source.NextStamp(above);
+        var source = Volatile.Read(ref _source);
+        var id = source.NextStamp(above);
+        if (RegisterWriters.ValidateLead(id, time) is null) return id.StoredForm;
+
         // A writer's stamps never decrease, so a corrected clock needs a new writer.
-        if (RegisterWriters.ValidateLead(id, time) is not null) id = (_source = new WriteIdSource(newId()) { Time = time }).NextStamp();
-        return id.StoredForm;
+        Interlocked.CompareExchange(ref _source, new WriteIdSource(newId()) { Time = time }, source);
+        return Volatile.Read(ref _source).NextStamp().StoredForm;
     }
 }

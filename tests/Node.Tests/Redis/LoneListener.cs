@@ -31,7 +31,7 @@ internal sealed class LoneListener : IAsyncDisposable
             $"akkakv {{ loops = {loops}, memory = {memory}, request.timeout = 60s }}\nakkakv.redis {{ port = 0\n{settings} }}", hasRing);
         node.Time.AdjustTime(DateTimeOffset.UtcNow);
         var started = new LoneListener(node, (await RedisListener.StartAsync(node.Parts, NullLoggerFactory.Instance))!);
-        node.Parts.Traffic.Router.Use(started.Router);
+        node.Parts.Traffic.Router.Use(new Routers([started.Router], stores: 1));
         return started;
     }
 

@@ -135,7 +135,7 @@ public sealed class PipelineTests
         abandoned[0].Complete();
         await client.SendAsync("SET", "c", 1);
         var next = new ScriptedRouter();
-        node.Parts.Traffic.Router.Use(next);
+        node.Parts.Traffic.Router.Use(new Routers([next], stores: 1));
         var repeated = await next.NextAsync(2);
         foreach (var call in repeated) call.Complete();
 

@@ -18,7 +18,7 @@ public sealed class RouterHandleTests : TestKit
         var reply = _handle.AskAsync(new Get("k"), Eventually.Limit);
         Assert.False(reply.IsCompleted);
         var router = CreateTestProbe();
-        _handle.Use(router);
+        _handle.Use(new Routers([router], stores: 1));
         await router.ExpectMsgAsync<Get>(Eventually.Limit);
         router.Reply(new NotFound(default));
         Assert.IsType<NotFound>(await Eventually.CompletesAsync(reply, "the reply"));
@@ -30,7 +30,7 @@ public sealed class RouterHandleTests : TestKit
         var vector = new StepVector([new ResolveIntent("k"u8.ToArray(), default, isCommitted: true)]);
         var reply = _handle.AskAsync(vector, Eventually.Limit);
         var router = CreateTestProbe();
-        _handle.Use(router);
+        _handle.Use(new Routers([router], stores: 1));
 
         var routed = await router.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
         Assert.Same(vector, routed.Request);
@@ -42,7 +42,7 @@ public sealed class RouterHandleTests : TestKit
     public async Task Read_that_a_router_left_unanswered_should_be_asked_of_the_next_and_a_write_be_unknown()
     {
         var (first, next) = (CreateTestProbe(), CreateTestProbe());
-        _handle.Use(first);
+        _handle.Use(new Routers([first], stores: 1));
         var read = _handle.AskAsync(new Get("k"), Eventually.Limit);
         var write = _handle.AskAsync(new Put("k", "v"), Eventually.Limit);
         await first.ExpectMsgAsync<Get>(Eventually.Limit);
@@ -50,7 +50,7 @@ public sealed class RouterHandleTests : TestKit
 
         await Eventually.CompletesAsync(_handle.WithdrawAsync(TimeSpan.Zero), "the first one is withdrawn");
         Assert.IsType<RequestTimeout>(await Eventually.CompletesAsync(write, "the reply to the write"));
-        _handle.Use(next);
+        _handle.Use(new Routers([next], stores: 1));
         await next.ExpectMsgAsync<Get>(Eventually.Limit);
         next.Reply(new NotFound(default));
         Assert.IsType<NotFound>(await Eventually.CompletesAsync(read, "the reply to the read"));
@@ -61,7 +61,7 @@ public sealed class RouterHandleTests : TestKit
     {
         using var loop = new EventLoop("test");
         var router = CreateTestProbe();
-        _handle.Use(router);
+        _handle.Use(new Routers([router], stores: 1));
         Task<ClientReply>[] replies = [];
         loop.Post(_ => replies = [_handle.AskAsync(new Get("a"), Eventually.Limit, loop), _handle.AskAsync(new Put("b", "v"), Eventually.Limit, loop)], this);
         var calls = (await router.ExpectMsgAsync<Batch<RouterRequest>>(Eventually.Limit)).Span.ToArray();
@@ -82,7 +82,7 @@ public sealed class RouterHandleTests : TestKit
     public async Task Withdrawal_should_wait_for_in_flight_requests()
     {
         var router = CreateTestProbe();
-        _handle.Use(router);
+        _handle.Use(new Routers([router], stores: 1));
         var write = _handle.AskAsync(new Put("k", "v"), Eventually.Limit);
         await router.ExpectMsgAsync<Put>(Eventually.Limit);
         var withdrawal = _handle.WithdrawAsync(Eventually.Limit);
@@ -95,7 +95,7 @@ public sealed class RouterHandleTests : TestKit
     public async Task Close_should_fail_in_flight_requests_and_reject_new_ones()
     {
         var router = CreateTestProbe();
-        _handle.Use(router);
+        _handle.Use(new Routers([router], stores: 1));
         var read = _handle.AskAsync(new Get("k"), Eventually.Limit);
         var write = _handle.AskAsync(new Put("k", "v"), Eventually.Limit);
         await router.ExpectMsgAsync<Get>(Eventually.Limit);
@@ -111,7 +111,7 @@ public sealed class RouterHandleTests : TestKit
     public async Task Request_should_time_out_if_the_router_is_missing_or_silent()
     {
         Assert.IsType<NotReady>(await _handle.AskAsync(new Get("k"), TimeSpan.FromMilliseconds(50)));
-        _handle.Use(Sys.DeadLetters);
+        _handle.Use(new Routers([Sys.DeadLetters], stores: 1));
         Assert.IsType<NotReady>(await _handle.AskAsync(new Get("k"), TimeSpan.FromMilliseconds(50)));
         Assert.IsType<RequestTimeout>(await _handle.AskAsync(new Put("k", "v"), TimeSpan.FromMilliseconds(50)));
     }

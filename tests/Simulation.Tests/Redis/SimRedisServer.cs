@@ -13,7 +13,7 @@ internal sealed class SimRedisServer : IClusterClient
     {
         (_node, _incarnation) = (node, node.Incarnation);
         var prefixes = Enumerable.Range(0, 16).Select(number => UnicodeText.ToUtf8(hasPrefixes ? $"redis/{number}/" : ""));
-        Services = new RedisServices(this, [.. prefixes], hasTransactions ? node.Transactions.Engine.Scheduler : new KeyScheduler())
+        Services = new RedisServices(this, [.. prefixes], hasTransactions ? node.Transactions.Engine.Scheduler : new KeyScheduler(OneLoop.Instance))
         {
             Transactions = hasTransactions ? node.Transactions.Engine : null,
             OrdersPipelines = ordersPipelines,

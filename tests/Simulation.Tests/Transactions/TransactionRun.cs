@@ -39,6 +39,7 @@ internal sealed class TransactionRun
         // Some runs have a member of an earlier release, and read key by key.
         Simulation.HasVectorReads = bug == TransactionBug.None ? shape.Of(0.75) : Bugs.IsInVectorReads || Bugs.IsInChains;
         Simulation.HasStepVectors = bug == TransactionBug.None ? shape.Of(0.75) : Bugs.IsInChains;
+        if (bug == TransactionBug.None) Simulation.LoopCount = shape.OneOf([1, 3]);
         var steps = new StepFaults(this, Chance);
         Simulation.InterceptStep = async (node, request, send) =>
         {

@@ -138,6 +138,9 @@ internal sealed class Simulation
     /// <summary>False to act as if a member ran a release without vectors of steps. Batches are then not chained either.</summary>
     public bool HasStepVectors { get; set; } = true;
 
+    /// <summary>The event loops on which each process runs transactions and key queues. Set it before the first of those.</summary>
+    public int LoopCount { get; set; } = 1;
+
     public StepInterceptor InterceptStep { get; set; } = (_, request, send) => send(request);
 
     /// <summary>The ring without its conflict rules, for <see cref="PlantedBug.PolicyForgotten"/>.</summary>

@@ -50,7 +50,7 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
     {
         var keys = CommandKeys.Of(session, command, arguments).Take(Rule.Moves ? 1 : Transaction.MaximumKeys).Select(use => use.Key);
         var waiter = new KeyWaiter([.. keys], Rule.Consumes, timeout);
-        if (!await Services.CallEngineAsync(_ => Services.Waiters.TryAddAsync(waiter)).ConfigureAwait(false)) return KeyWaiters.Full;
+        if (!await Services.CallFirstLoopAsync(() => Services.Waiters.TryAddAsync(waiter)).ConfigureAwait(false)) return KeyWaiters.Full;
         try
         {
             var reply = await RepeatAsync(waiter).ConfigureAwait(false);
@@ -60,7 +60,7 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
         }
         finally
         {
-            await Services.CallEngineAsync<bool>(_ => new(Services.Waiters.Remove(waiter))).ConfigureAwait(false);
+            await Services.CallFirstLoopAsync<bool>(() => new(Services.Waiters.Remove(waiter))).ConfigureAwait(false);
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
         var reply = await AttemptAsync(command, arguments).ConfigureAwait(false);
         while (IsNil(reply))
         {
-            var cause = await Services.CallEngineAsync(_ => Services.Waiters.WaitAsync(waiter)).ConfigureAwait(false);
+            var cause = await Services.CallFirstLoopAsync(() => Services.Waiters.WaitAsync(waiter)).ConfigureAwait(false);
             if (cause == WakeCause.Timeout || session.IsClosed || session.Connection.HasClientLeft) return RespValue.NullArray;
             if (cause == WakeCause.Tick) continue;
             reply = await AttemptAsync(command, arguments).ConfigureAwait(false);

@@ -74,8 +74,8 @@ internal static class WatchKeysCommand
     {
         if (session.Services.HasTransactions)
         {
-            var step = await session.Services
-                .CallEngineAsync(engine => engine.Steps.ReadAsync(key, engine.Environment.DefaultDeadline)).ConfigureAwait(false);
+            var engine = session.Services.Transactions!;
+            var step = await engine.Steps.ReadAsync(key, engine.Environment.DefaultDeadline).ConfigureAwait(false);
             return step?.Tag;
         }
 

@@ -33,7 +33,7 @@ internal sealed class CommandForwarder
     {
         (Services, Peers) = (services, peers);
         Keys = new ForwardedKeys(Environment, services.Prefixes);
-        services.Transactions!.Contended.Added += Keys.Add;
+        services.Transactions!.Contended.Added += key => Environment.Detach(OnConflictAsync(key));
     }
 
     public RedisServices Services { get; }
@@ -99,6 +99,13 @@ internal sealed class CommandForwarder
         await Services.Cluster.DelayAsync(SuspensionMilliseconds).ConfigureAwait(false);
         _suspended = _suspended.Remove(executor);
     }
+
+    /// <summary>Any loop may call it.</summary>
+    private Task<bool> OnConflictAsync(ReadOnlyMemory<byte> key) => Services.CallFirstLoopAsync(() =>
+    {
+        Keys.Add(key);
+        return ValueTask.FromResult(true);
+    }).AsTask();
 
     private async Task DrainAsync(ForwardedBatch first, (ReplicaId Executor, Token Group) route)
     {

@@ -57,7 +57,7 @@ internal sealed class ForwardedBatch(RedisSession session) : IPipelineBatch
 
     public async ValueTask<bool> CommitAsync()
     {
-        _replies = await session.Services.CallEngineAsync<Wire.PipelineReplies?>(_ =>
+        _replies = await session.Services.CallFirstLoopAsync<Wire.PipelineReplies?>(() =>
         {
             session.Services.Forwarder!.Send(this, Route!.Value);
             return new(Outcome.Task);

@@ -33,7 +33,7 @@ internal sealed class RedisServer
         Meters = new RedisMeters(node.Context.Meters.Meter, () => ConnectionCount, () => CommandCount, input[0], output[0]);
         var prefixes = settings.Prefixes.Select(prefix => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(prefix));
         var cluster = node.Gateway.ClientFor(RequestWindow.Commands);
-        Services = new RedisServices(cluster, [.. prefixes], node.Transactions.Engine.Scheduler, memory, node.Traffic)
+        Services = new RedisServices(cluster, [.. prefixes], node.Transactions.Engine.Scheduler, memory)
         {
             Node = node,
             Transactions = node.Transactions.Engine,
@@ -77,7 +77,7 @@ internal sealed class RedisServer
         {
             if (ConnectionCount < Settings.Connections && Services.Node.Traffic.Descriptors.AllowClient)
             {
-                // The first loop also runs the transactions, so it loses a tie.
+                // The first loop has other work too, so it loses a tie.
                 Groups.MinBy(group => (group.Count, -group.Index))!.Accept(socket, ++AcceptedCount);
                 return;
             }

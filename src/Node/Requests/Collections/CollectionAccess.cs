@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <param name="Head">The key, as of this response.</param>
 internal sealed record ExportedElements(CollectionType Type, List<ReadOnlyMemory<byte>[]> Elements, ulong Next, KeyRead Head) : ClientReply;
 
-/// <summary>Serves collections outside the Redis protocol, on the engine's event loop. The caller checks access rights.</summary>
+/// <summary>Serves collections outside the Redis protocol, on an event loop. The caller checks access rights.</summary>
 internal sealed class CollectionAccess(TransactionEngine engine)
 {
     private const int ExportBytes = 4 * 1024 * 1024;

@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <param name="Revision">The key's revision. The sums add up only if it is the same in all steps.</param>
 internal sealed record PartialDigest(ulong Sum, long Next, ulong Revision) : ClientReply;
 
-/// <summary>Runs the transactions that a restore needs for collections, on the engine's event loop.</summary>
+/// <summary>Runs the transactions that a restore needs for collections, on an event loop.</summary>
 internal sealed class CollectionRestore(TransactionEngine engine)
 {
     private const int DigestBytes = 2 * 1024 * 1024;

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Finds a collection whose key a rule change would make ordinary. Used on the engine's event loop.</summary>
+/// <summary>Finds a collection whose key a rule change would make ordinary. Used on an event loop.</summary>
 /// <remarks>Collections with pages are found through their anchors. Finding the others takes a listing of all affected keys.</remarks>
 /// <param name="engine">The node's transactions.</param>
 /// <param name="ring">A ring with <see cref="RingDocument.DeferredRules"/>.</param>

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 internal sealed record ExportedDelta(CollectionType Type, CollectionDelta Delta) : ClientReply;
 
-/// <summary>Reads a <see cref="CollectionDelta"/> in a transaction, on the engine's event loop. The caller checks access rights.</summary>
+/// <summary>Reads a <see cref="CollectionDelta"/> in a transaction, on an event loop. The caller checks access rights.</summary>
 internal sealed class DeltaReader(TransactionEngine engine)
 {
     private const int DeltaBytes = 4 * 1024 * 1024;

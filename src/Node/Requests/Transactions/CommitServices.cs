@@ -1,24 +1,47 @@
 namespace AkkaKv.Node;
 
-/// <summary>What the attempts of one node share.</summary>
-internal sealed class CommitServices(TransactionEnvironment environment, StepSender steps)
+/// <summary>What the attempts of one event loop use. All loops share these services, except where noted.</summary>
+internal sealed record CommitServices
 {
     private const long HeldBytesLimit = 64 * 1024 * 1024;
 
-    public TransactionEnvironment Environment => environment;
+    public CommitServices(TransactionEnvironment environment)
+    {
+        Environment = environment;
+        Steps = new StepSender(environment);
+        Decisions = new DecisionPool(environment, Steps);
+        Snapshot = new SnapshotMarker(environment, Steps);
+        Contended = new ContendedKeys(environment);
+        Pages = new PageCache(environment.Collections);
+        Values = environment.Memory.Open("transaction-values", HeldBytesLimit);
+    }
 
-    public StepSender Steps => steps;
+    /// <summary>The index of the loop.</summary>
+    public int Loop { get; private init; }
 
-    public DecisionPool Decisions { get; } = new(environment, steps);
+    public TransactionEnvironment Environment { get; }
 
-    public SnapshotMarker Snapshot { get; } = new(environment, steps);
+    public StepSender Steps { get; }
 
-    public ContendedKeys Contended { get; } = new(environment);
+    /// <summary>The loop's own.</summary>
+    public DecisionPool Decisions { get; private init; }
+
+    /// <summary>The loop's own.</summary>
+    public SnapshotMarker Snapshot { get; private init; }
+
+    public ContendedKeys Contended { get; }
 
     public RecentValues Recent { get; } = new();
 
-    public PageCache Pages { get; } = new(environment.Collections);
+    public PageCache Pages { get; }
 
     /// <summary>The memory of the values that running attempts have read or will write.</summary>
-    public MemoryAccount Values { get; } = environment.Memory.Open("transaction-values", HeldBytesLimit);
+    public MemoryAccount Values { get; }
+
+    public CommitServices ForLoop(int loop) => this with
+    {
+        Loop = loop,
+        Decisions = new DecisionPool(Environment, Steps),
+        Snapshot = new SnapshotMarker(Environment, Steps),
+    };
 }

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Reuses a node's decision keys, so that a commit is one write of a warm key and leaves no tombstone.</summary>
+/// <summary>Reuses a loop's decision keys, so that a commit is one write of a warm key and leaves no tombstone.</summary>
 internal sealed class DecisionPool(TransactionEnvironment environment, StepSender steps)
 {
     /// <summary>The owner deletes a decision key that has been unused for this long.</summary>

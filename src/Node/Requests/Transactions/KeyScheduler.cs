@@ -35,21 +35,21 @@ internal abstract class OneKeyQueue(byte[] key)
 /// <para>A key has an entry only while it has one of the three. There is one shard for each event loop, so the queues of different loops do
 /// not contend for a lock.</para>
 /// </remarks>
-/// <param name="loops">The number of event loops.</param>
-/// <param name="loopOf">The index of a token's loop; null if there is only one.</param>
-internal sealed class KeyScheduler(int loops = 1, Func<Token, int>? loopOf = null)
+internal sealed class KeyScheduler(IEventLoops loops)
 {
     /// <summary>The memory of an entry besides its key.</summary>
     private const int EntryBytes = 64;
 
-    private readonly Shard[] _shards = [.. Enumerable.Range(0, loops).Select(_ => new Shard())];
+    private readonly Shard[] _shards = [.. Enumerable.Range(0, loops.LoopCount).Select(_ => new Shard())];
     private long _uncertainBytes;
+
+    public IEventLoops Loops => loops;
 
     /// <summary>The memory of the keys with an uncertain write. It is nearly always zero.</summary>
     public long UncertainBytes => Volatile.Read(ref _uncertainBytes);
 
     /// <summary>The index of the loop that has a key's queue.</summary>
-    public int LoopOf(ReadOnlyMemory<byte> key) => _shards.Length == 1 ? 0 : loopOf!(Token.Of(key.Span));
+    public int LoopOf(ReadOnlyMemory<byte> key) => _shards.Length == 1 ? 0 : loops.LoopOf(Token.Of(key.Span));
 
     public KeyTurn TurnOf(ReadOnlyMemory<byte> key) => Find(key) switch
     {
@@ -60,12 +60,18 @@ internal sealed class KeyScheduler(int loops = 1, Func<Token, int>? loopOf = nul
 
     public OneKeyQueue? QueueOf(ReadOnlyMemory<byte> key) => Find(key).Queue;
 
-    /// <summary>Must be called on the key's loop.</summary>
-    public void AddQueue(OneKeyQueue queue) => Update(queue.Key, queue, static (entry, queue) =>
+    /// <summary>Returns a key's queue, and creates it if there is none. Must be called on the key's loop.</summary>
+    public OneKeyQueue GetOrAddQueue(byte[] key, Func<byte[], OneKeyQueue> create)
     {
-        Invariant.Assert(entry.Queue is null);
-        return entry with { Queue = queue };
-    });
+        var shard = _shards[LoopOf(key)];
+        lock (shard.Gate)
+        {
+            ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(shard.Entries, key, out _);
+            var queue = entry.Queue ?? create(key);
+            entry = entry with { Queue = queue };
+            return queue;
+        }
+    }
 
     public void RemoveQueue(OneKeyQueue queue) => Update(queue.Key, queue, static (entry, queue) =>
     {

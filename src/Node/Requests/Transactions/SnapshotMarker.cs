@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Reads <see cref="TransactionKeys.Snapshot"/>. Every writing attempt does so, so a node's attempts share their reads.</summary>
+/// <summary>Reads <see cref="TransactionKeys.Snapshot"/>. Every writing attempt does so, so a loop's attempts share their reads.</summary>
 internal sealed class SnapshotMarker(TransactionEnvironment environment, StepSender steps)
 {
     private List<TaskCompletionSource<ClientReply>> _waiting = [];
@@ -22,9 +22,11 @@ internal sealed class SnapshotMarker(TransactionEnvironment environment, StepSen
 
     private async Task ServeAsync()
     {
-        for (_isReading = true; _waiting.Count > 0;)
+        _isReading = true;
+        while (_waiting.Count > 0)
         {
-            (var readers, _waiting) = (_waiting, []);
+            var readers = _waiting;
+            _waiting = [];
             var reply = await steps.SendAsync(new ReadKey(TransactionKeys.Snapshot), environment.DefaultDeadline).ConfigureAwait(false);
             if (reply is KeyRead read) LastSeen = TransactionKeys.SnapshotOf(read.Value);
             foreach (var reader in readers) reader.SetResult(reply);

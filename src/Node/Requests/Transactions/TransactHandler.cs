@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Validates and runs <see cref="Transact"/> requests, on the engine's event loop. The caller checks access rights.</summary>
+/// <summary>Validates and runs <see cref="Transact"/> requests. The caller checks access rights.</summary>
 internal sealed class TransactHandler(TransactionEngine engine)
 {
     private const long BytesLimit = 64 * 1024 * 1024;
@@ -11,6 +11,14 @@ internal sealed class TransactHandler(TransactionEngine engine)
     private readonly MemoryAccount _memory = engine.Environment.Memory.Open("transaction-requests", BytesLimit);
 
     private IClusterClient Cluster => engine.Environment.Cluster;
+
+    /// <summary>The event loop on which a request must run. The first has all reservations.</summary>
+    public int LoopOf(Transact request)
+    {
+        var loops = engine.Environment.Loops;
+        if (loops.LoopCount == 1 || request.ReservesFor > TimeSpan.Zero || request.Reservation != Guid.Empty) return 0;
+        return loops.LoopOf(Token.Of(request.Keys.FirstOrDefault().Span));
+    }
 
     /// <param name="request">The request.</param>
     /// <param name="remaining">The time until the client's deadline; null for the request's timeout, or else the node's default.</param>
@@ -22,10 +30,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
         try
         {
             var body = new ClientTransaction(request, engine);
-            var running = request is { ReservesFor.Ticks: > 0, IsReadOnly: true }
-                ? _reservations.ReserveAsync(request, body, timeout)
-                : _reservations.TryContinue(request.Reservation, body) ?? engine.RunAsync(body.ToTransaction(), timeout);
-            if (await running.ConfigureAwait(false) is { } failure) return failure;
+            if (await CommitAsync(request, body, timeout).ConfigureAwait(false) is { } failure) return failure;
 
             // The restore may or may not have kept the transaction's effects, so neither success nor running it again would be safe.
             if (body.Replaced is { } replaced && await engine.Environment.MayRestoreHaveUndoneAsync(replaced).ConfigureAwait(false))
@@ -36,6 +41,13 @@ internal sealed class TransactHandler(TransactionEngine engine)
         {
             _memory.Return(bytes);
         }
+    }
+
+    private Task<RequestFailure?> CommitAsync(Transact request, ClientTransaction body, TimeSpan timeout)
+    {
+        if (request is { ReservesFor.Ticks: > 0, IsReadOnly: true }) return _reservations.ReserveAsync(request, body, timeout);
+        if (request.Reservation != Guid.Empty && _reservations.TryContinue(request.Reservation, body) is { } reserved) return reserved;
+        return engine.RunAsync(body.ToTransaction(), timeout);
     }
 
     private RequestFailure? Validate(Transact request)

@@ -5,7 +5,8 @@ namespace AkkaKv.Node;
 /// <summary>A function that runs atomically on strong keys.</summary>
 /// <param name="Body">
 /// May run several times, and on values that are inconsistent or only guessed, so it must have no effect outside the view. Only its last
-/// run counts, and only if the transaction succeeds. It may move to another thread, but must complete on the one that called it.
+/// run counts, and only if the transaction succeeds. It is called on any event loop. It may move to another thread, but must complete on
+/// the one that called it.
 /// </param>
 internal sealed record Transaction(Func<TransactionView, ValueTask> Body)
 {
@@ -25,7 +26,9 @@ internal sealed record Transaction(Func<TransactionView, ValueTask> Body)
     /// <summary>Keys that the body may write. The node's other transactions on them queue behind this one instead of conflicting.</summary>
     public IReadOnlyCollection<ReadOnlyMemory<byte>> Writes { get; init; } = [];
 
-    /// <summary>True to lock the keys before the body reads them, even if there has been no conflict.</summary>
+    /// <summary>
+    /// True to lock the keys before the body reads them, even if there has been no conflict. The body then runs on the caller's loop.
+    /// </summary>
     public bool LocksKeys { get; init; }
 
     /// <summary>True if the body takes little time, so that it may share a batch with unrelated transactions.</summary>

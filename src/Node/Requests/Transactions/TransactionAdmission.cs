@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>Admits the transactions that a node can finish in about a second, so that overload does not time out all of them.</summary>
+/// <summary>Admits the transactions that a loop can finish in about a second, so that overload does not time out all of them.</summary>
 internal sealed class TransactionAdmission
 {
     public const int Minimum = 1_024;

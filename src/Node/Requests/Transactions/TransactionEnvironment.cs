@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The node services that transactions use.</summary>
+/// <summary>The node services that transactions use. Any event loop may call them, and they complete on it.</summary>
 /// <param name="Cluster">Sends the steps that never wait for an intent.</param>
 /// <param name="WaitingCluster">Sends the other steps. It has its own window, so that they cannot hold up the first kind.</param>
 /// <param name="EnableAsync">Makes the ring require <see cref="NodeFeature.Transactions"/>. Returns the failure, if any.</param>
@@ -15,15 +15,14 @@ internal sealed record TransactionEnvironment(
 
     public MemoryAccountant Memory { get; init; } = MemoryAccountant.Unlimited();
 
-    /// <summary>The index of the event loop that coordinates a token on this node.</summary>
-    public Func<Token, int> LoopOf { get; init; } = _ => 0;
+    public IEventLoops Loops { get; init; } = OneLoop.Instance;
 
     /// <summary>Shared with the queues of single keys.</summary>
-    public KeyScheduler Scheduler { get; init; } = new();
+    public KeyScheduler Scheduler { get; init; } = new(OneLoop.Instance);
 
     public CollectionLimits Collections { get; init; } = new();
 
-    /// <summary>Tells whether a restore may have replaced a transaction's writes. Completes on the event loop.</summary>
+    /// <summary>Tells whether a restore may have replaced a transaction's writes.</summary>
     public Func<ReplacedWrites, Task<bool>> MayRestoreHaveUndoneAsync { get; init; } = _ => Task.FromResult(false);
 
     /// <summary>Receives an unexpected exception of background work.</summary>

@@ -14,6 +14,9 @@ internal sealed class TransactionExecutor(CommitServices services)
 
     private readonly List<SubmittedTransaction> _queue = [];
 
+    /// <summary>The index of the only event loop that may use this executor.</summary>
+    public int Loop => services.Loop;
+
     public int QueueLength => _queue.Count;
 
     /// <summary>True if the transactions may be unrelated, so that a blocked key splits their batch.</summary>

@@ -36,10 +36,11 @@ internal sealed class RouterGateway
 
     private RouterLink CreateLink(EventLoop loop) => new(_node.Traffic, loop, Enum.GetValues<RequestWindow>().Select(LimitsOf));
 
-    /// <summary>All loops run commands, but only the first runs transactions.</summary>
-    private WindowLimits LimitsOf(RequestWindow window) => window == RequestWindow.Commands
-        ? new WindowLimits(CommandReadBytes(), _node.Traffic.Loops.Length)
-        : new WindowLimits(Math.Min(StepReadBytes, _node.Memory.ReadWindowBytes), Loops: 1);
+    private WindowLimits LimitsOf(RequestWindow window)
+    {
+        var readBytes = window == RequestWindow.Commands ? CommandReadBytes() : Math.Min(StepReadBytes, _node.Memory.ReadWindowBytes);
+        return new WindowLimits(readBytes, _node.Traffic.LoopCount);
+    }
 
     private long CommandReadBytes() =>
         _node.Context.Settings.Redis is { } redis ? _node.Memory.ReadWindowBytesOf(redis.OutputBytes, redis.IsOutputAutomatic) : 0;

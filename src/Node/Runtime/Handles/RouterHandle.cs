@@ -46,9 +46,6 @@ internal sealed class RouterHandle
     /// <summary>Sends new and waiting requests to these routers.</summary>
     public void Use(Routers routers) => _tenure.Router.TrySetResult(routers);
 
-    /// <summary>Sends new and waiting requests for all keys to one router.</summary>
-    public void Use(IActorRef router) => Use(new Routers([router], stores: 1));
-
     /// <summary>
     /// Detaches the router, which is about to stop. New requests wait for the next router. In-flight requests get a grace period; after it,
     /// reads also wait for the next router, and writes fail with a timeout.

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Runs the node's transactions on the first event loop. They outlive actor system restarts.</summary>
+/// <summary>Gives other threads access to the node's transactions, which outlive actor system restarts.</summary>
 internal sealed class TransactionsHandle : IRestoreTransactions
 {
     private const int SweepMilliseconds = 1_000;
@@ -20,8 +20,8 @@ internal sealed class TransactionsHandle : IRestoreTransactions
         {
             Meters = node.Context.Meters,
             Memory = node.Memory,
-            LoopOf = node.Traffic.LoopOf,
-            Scheduler = new KeyScheduler(node.Traffic.LoopCount, node.Traffic.LoopOf),
+            Loops = node.Traffic,
+            Scheduler = new KeyScheduler(node.Traffic),
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             Report = e => Report(e),
             MayRestoreHaveUndoneAsync = MayRestoreHaveUndoneAsync,
@@ -29,20 +29,22 @@ internal sealed class TransactionsHandle : IRestoreTransactions
         _handler = new TransactHandler(Engine);
     }
 
-    /// <summary>Must be used on <see cref="Loop"/>.</summary>
+    /// <summary>Must be used on an event loop.</summary>
     public TransactionEngine Engine { get; }
 
     /// <inheritdoc/>
     public bool IsSupported => Engine.IsSupported;
 
+    /// <summary>The first event loop, which runs recoveries, sweeps and the work of administrative requests.</summary>
     public EventLoop Loop => Engine.Environment.Cluster.Loop;
 
     /// <summary>Logs an unexpected exception. Set by each actor system.</summary>
     public Action<Exception> Report { get; set; } = _ => { };
 
-    /// <summary>Runs a request from any thread, and responds on <see cref="Loop"/>. The caller checks access rights.</summary>
+    /// <summary>Runs a request from any thread, and responds on an event loop. The caller checks access rights.</summary>
     public void Run(Transact request, TimeSpan? remaining, Action<ClientReply> respond) =>
-        Start(async () => respond(await _handler.RunAsync(request, remaining).ConfigureAwait(false)));
+        Start(_node.Traffic.Loops[_handler.LoopOf(request)], async () =>
+            respond(await _handler.RunAsync(request, remaining).ConfigureAwait(false)));
 
     /// <summary>Starts to resolve an intent that blocks a request. Any thread may call it.</summary>
     public void Recover(ReadOnlyMemory<byte> key, AttemptId attempt) => Loop.Post(_ => Engine.Recovery.Begin(key, attempt), this);
@@ -88,13 +90,16 @@ internal sealed class TransactionsHandle : IRestoreTransactions
     }
 
     /// <summary>Starts background work on <see cref="Loop"/>, outside the caller's actor.</summary>
-    public void Start(Func<Task> work) => Loop.Post(_ => Engine.Environment.Detach(work()), this);
+    public void Start(Func<Task> work) => Start(Loop, work);
 
-    /// <summary>Makes the ring require the feature. Completes on <see cref="Loop"/>.</summary>
+    /// <summary>Makes the ring require the feature. Completes on the calling loop.</summary>
     public Task<RequestFailure?> EnableAsync() => ProposeAsync(RuleChange.RequireTransactions);
+
+    private void Start(EventLoop loop, Func<Task> work) => loop.Post(_ => Engine.Environment.Detach(work()), this);
 
     private async Task<RequestFailure?> ProposeAsync(RingUpdate change)
     {
+        var caller = LoopAwaiters.CallingLoop;
         try
         {
             await _node.RingChanges.ProposeAsync(change).WaitAsync(_node.Context.Settings.RequestTimeout).ConfigureAwait(false);
@@ -106,15 +111,16 @@ internal sealed class TransactionsHandle : IRestoreTransactions
         }
         finally
         {
-            await Loop.Resume();
+            await caller.Resume();
         }
     }
 
     private async Task<bool> MayRestoreHaveUndoneAsync(ReplacedWrites writes)
     {
         if (_node.Backups.Restores is not { } restores) return true;
+        var caller = LoopAwaiters.CallingLoop;
         var mayHaveUndone = await restores.MayHaveUndoneAsync(writes).ConfigureAwait(false);
-        await Loop.Resume();
+        await caller.Resume();
         return mayHaveUndone;
     }
 

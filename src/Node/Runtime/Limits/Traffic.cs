@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The threads, limits and load statistics for client requests. Outlives the node's actor systems.</summary>
-internal sealed class Traffic : IDisposable
+internal sealed class Traffic : IEventLoops, IDisposable
 {
     /// <summary>Far more marks than an actor uses in one run of the process, so each run starts with fresh ones.</summary>
     private const int MarksPerStart = 16;
@@ -39,6 +39,9 @@ internal sealed class Traffic : IDisposable
     /// <summary>The number of <see cref="Loops"/>. Reading it does not start them.</summary>
     public int LoopCount { get; }
 
+    /// <inheritdoc/>
+    public int CallingLoop => LoopCount == 1 ? 0 : Loops.IndexOf(LoopAwaiters.CallingLoop);
+
     /// <summary>The file descriptors that the process has left.</summary>
     public Descriptors Descriptors { get; } = Descriptors.OfThisProcess();
 
@@ -62,6 +65,10 @@ internal sealed class Traffic : IDisposable
 
     /// <inheritdoc cref="StoreIndex.LoopOf"/>
     public int LoopOf(Token token) => StoreIndex.LoopOf(token, _stores, LoopCount);
+
+    /// <inheritdoc/>
+    public ValueTask<TResult> CallAsync<T, TResult>(int loop, Func<T, ValueTask<TResult>> function, T argument) =>
+        Loops[loop].CallAsync(function, argument);
 
     /// <summary>
     /// Returns a new mark for an actor's request numbers. It differs from the marks of the actor's previous incarnations, in this process

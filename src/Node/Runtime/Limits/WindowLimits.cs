@@ -2,7 +2,7 @@ namespace AkkaKv.Node;
 
 /// <summary>Limits the requests that one event loop has in flight in a <see cref="RequestWindow"/>.</summary>
 /// <param name="ReadBytes">The memory for the responses to the window's reads, on all loops together.</param>
-/// <param name="Loops">The number of loops that use the window. Each gets an equal part.</param>
+/// <param name="Loops">The number of loops. Each gets an equal part.</param>
 internal sealed record WindowLimits(long ReadBytes, int Loops)
 {
     /// <summary>How many more requests the loop may send. It is positive if none is in flight, so no loop waits for another.</summary>

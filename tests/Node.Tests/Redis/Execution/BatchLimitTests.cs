@@ -12,7 +12,7 @@ public sealed class BatchLimitTests : IClusterClient, IDisposable
     private int _reads;
     private int _writes;
 
-    public BatchLimitTests() => _queues = new KeyQueues(this, new KeyScheduler(), MemoryAccountant.Unlimited());
+    public BatchLimitTests() => _queues = new KeyQueues(this, new KeyScheduler(OneLoop.Instance), MemoryAccountant.Unlimited());
 
     Ring? IClusterClient.Ring => null;
 

@@ -20,7 +20,7 @@ public sealed class FlushTests : IClusterClient, IRedisConnection, IDisposable
     private int _inFlight;
     private int _mostInFlight;
 
-    public FlushTests() => _session = new RedisSession(new RedisServices(this, ["redis/0/"u8.ToArray()], new KeyScheduler()), this);
+    public FlushTests() => _session = new RedisSession(new RedisServices(this, ["redis/0/"u8.ToArray()], new KeyScheduler(OneLoop.Instance)), this);
 
     Ring? IClusterClient.Ring => null;
 

@@ -1,12 +1,11 @@
 using System.Text;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
 public sealed class KeySchedulerTests
 {
-    private const int Loops = 4;
-
-    private readonly KeyScheduler _scheduler = new(Loops, token => (int)(token.Value % Loops));
+    private readonly KeyScheduler _scheduler = new(new FourLoops());
 
     /// <summary>The scheduler never runs an executor.</summary>
     private readonly TransactionExecutor _executor = new(null!);
@@ -28,12 +27,11 @@ public sealed class KeySchedulerTests
     [Fact]
     public void Uncertain_write_should_come_before_a_transaction_and_outlive_it_and_the_queue()
     {
-        var queue = new IdleQueue(Key("a"));
-        _scheduler.AddQueue(queue);
+        var queue = _scheduler.GetOrAddQueue(Key("a"), key => new IdleQueue(key));
         var transaction = Submit("a");
         _scheduler.MarkUncertain(Key("a"));
         Assert.Equal(KeyTurn.Uncertain, _scheduler.TurnOf(Key("a")));
-        Assert.Same(queue, _scheduler.QueueOf(Key("a")));
+        Assert.Same(queue, _scheduler.GetOrAddQueue(Key("a"), key => new IdleQueue(key)));
 
         _scheduler.RemoveTransaction(transaction);
         _scheduler.RemoveQueue(queue);
@@ -70,4 +68,16 @@ public sealed class KeySchedulerTests
     }
 
     private sealed class IdleQueue(byte[] key) : OneKeyQueue(key);
+
+    private sealed class FourLoops : IEventLoops
+    {
+        public int LoopCount => 4;
+
+        public int CallingLoop => throw new NotSupportedException();
+
+        public int LoopOf(Token token) => (int)(token.Value % 4);
+
+        public ValueTask<TResult> CallAsync<T, TResult>(int loop, Func<T, ValueTask<TResult>> function, T argument) =>
+            throw new NotSupportedException();
+    }
 }

@@ -60,12 +60,12 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
 
     public override async ValueTask<bool> CommitAsync()
     {
-        if (await Services.CallEngineAsync(CommitAsync).ConfigureAwait(false) is not { } failure) return true;
+        if (await TransactAsync(Services.Transactions!).ConfigureAwait(false) is not { } failure) return true;
         FailAll(call => RedisFailures.ToError(failure, call.MayWrite));
         return failure is RequestTimeout || !(failure is TooManyEntries or RequestTooLarge || _hasOrdinaryKey);
     }
 
-    private async ValueTask<RequestFailure?> CommitAsync(TransactionEngine engine)
+    private async ValueTask<RequestFailure?> TransactAsync(TransactionEngine engine)
     {
         var cluster = Services.Cluster;
         var deadline = cluster.DefaultDeadline;

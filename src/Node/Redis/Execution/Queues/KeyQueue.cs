@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>Runs the operations that wait for one key, in order and in batches. It exists only while it has operations.</summary>
 /// <remarks>
 /// <para>A batch commits as one write (<see cref="OneKeyCommit"/>). It becomes a transaction if it needs the pages of a collection, or if
-/// it would conflict with a transaction of this node. Such a batch runs on the engine's event loop.</para>
+/// it would conflict with a transaction of this node. Such a batch may run on another event loop.</para>
 /// <para>After a failure that had no effect, the batch is applied again instead of being resent, because the key's value, its rule and
 /// its clients may have changed. All requests of consecutive attempts share one deadline.</para>
 /// </remarks>
@@ -16,6 +16,7 @@ internal sealed class KeyQueue : OneKeyQueue
     private readonly LoopQueues _loop;
     private readonly WaitingOperations _waiting;
     private readonly OneKeyCommit _oneKey;
+    private bool _hasStarted;
 
     /// <summary>The number of consecutive attempts that have failed.</summary>
     private int _failures;
@@ -40,9 +41,14 @@ internal sealed class KeyQueue : OneKeyQueue
 
     private IClusterClient Cluster => _queues.Cluster;
 
-    public void Add(KeyOperation operation) => _waiting.Add(operation);
-
-    public void Start() => _ = RunAsync();
+    /// <summary>The first operation starts the queue.</summary>
+    public void Add(KeyOperation operation)
+    {
+        _waiting.Add(operation);
+        if (_hasStarted) return;
+        _hasStarted = true;
+        _ = RunAsync();
+    }
 
     private async Task RunAsync()
     {
@@ -103,7 +109,8 @@ internal sealed class KeyQueue : OneKeyQueue
         TransactionKeyView? keys = null;
         var transaction = new Transaction(RunBatchAsync) { Reads = [Key], Writes = needs.MayWrite ? [Key] : [] };
         var timeout = Cluster.TimeoutUntil(Cluster.FinishBy(_deadline));
-        var failure = await _queues.CallEngineAsync(CommitAsync).ConfigureAwait(false);
+        var failure = await _queues.Transactions!.RunAsync(transaction, timeout).ConfigureAwait(false);
+        batch.ReleaseReplies();
         if (failure is TooManyEntries or RequestTooLarge && batch.Count > 1)
         {
             _transactionLimit = batch.Count / 2;
@@ -117,13 +124,6 @@ internal sealed class KeyQueue : OneKeyQueue
         else if (failure is RequestTimeout) _waiting.Fail(Math.Max(1, batch.Count), failure, isSent: true);
         else return BatchAttempt.Failed(failure);
         return BatchAttempt.Answered;
-
-        async ValueTask<RequestFailure?> CommitAsync(TransactionEngine engine)
-        {
-            var outcome = await engine.RunAsync(transaction, timeout).ConfigureAwait(false);
-            batch.ReleaseReplies();
-            return outcome;
-        }
 
         ValueTask RunBatchAsync(TransactionView view)
         {

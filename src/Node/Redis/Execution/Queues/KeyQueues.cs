@@ -13,32 +13,28 @@ internal sealed class KeyQueues
     /// <summary>Smaller replies are bounded by the number of operations.</summary>
     public const int SmallReplyBytes = 4 * 1024;
 
-    private readonly Traffic? _traffic;
     private readonly NodeWriter _writer;
-    private readonly Lock _writerGate = new();
 
     /// <param name="cluster">The cluster.</param>
     /// <param name="scheduler">The node's scheduler, which its transactions also use.</param>
     /// <param name="memory">The node's request memory.</param>
-    /// <param name="traffic">The node's event loops; null to keep all queues on the caller's thread.</param>
-    public KeyQueues(IClusterClient cluster, KeyScheduler scheduler, MemoryAccountant memory, Traffic? traffic = null)
+    public KeyQueues(IClusterClient cluster, KeyScheduler scheduler, MemoryAccountant memory)
     {
         Cluster = cluster;
         Scheduler = scheduler;
-        _traffic = traffic;
         _writer = new NodeWriter(cluster.Time, Guid.NewGuid);
         Settler = new KeySettler(this);
         UncommittedReplies = memory.Open("uncommitted-replies", 2L * ReplyBudget.BytesLimit);
         LargeValues = new LargeValueBudget(memory);
-        var loops = traffic?.Loops.Length ?? 1;
-        ByLoop = [.. Enumerable.Range(0, loops).Select(_ => new LoopQueues(this, loops))];
+        ByLoop = [.. Enumerable.Range(0, Loops.LoopCount).Select(_ => new LoopQueues(this, Loops.LoopCount))];
     }
 
     public IClusterClient Cluster { get; }
 
     public KeyScheduler Scheduler { get; }
 
-    /// <summary>Must be used on its own loop (<see cref="CallEngineAsync"/>).</summary>
+    public IEventLoops Loops => Scheduler.Loops;
+
     public TransactionEngine? Transactions { get; set; }
 
     public ImmutableArray<LoopQueues> ByLoop { get; }
@@ -59,9 +55,7 @@ internal sealed class KeyQueues
     public LookupCounts Lookups { get; } = new();
 
     /// <summary>The calling loop's time slice.</summary>
-    public TimeSlice Slice => Here.Slice;
-
-    private LoopQueues Here => ByLoop.Length == 1 ? ByLoop[0] : ByLoop[_traffic!.Loops.IndexOf(LoopAwaiters.CallingLoop)];
+    public TimeSlice Slice => ByLoop[Loops.CallingLoop].Slice;
 
     /// <summary>
     /// Queues an operation behind the others on its key, and completes on the calling loop. Connections use a <see cref="KeyQueueLink"/>
@@ -73,28 +67,18 @@ internal sealed class KeyQueues
     /// <summary>Settles a key's uncertain write, which its queue does before any operation. Returns an error if that fails.</summary>
     public ValueTask<RespValue> SettleAsync(byte[] key) => RunAsync(new TagOperation(key, ReadLevel.Value));
 
-    /// <summary>Runs a function on the engine's event loop, and completes on the caller's. The simulation has no loops.</summary>
-    public ValueTask<T> CallEngineAsync<T>(Func<TransactionEngine, ValueTask<T>> function) =>
-        EventLoop.Current is null ? function(Transactions!) : Cluster.Loop.CallAsync(function, Transactions!);
-
     /// <summary>
     /// Returns the ID for a request to a strong key. A key has at most one write in flight, so all keys share one writer. That keeps
     /// registers small, and each write prevents an earlier one with an unknown outcome from taking effect after it.
     /// </summary>
-    public WriteId NextWriteId()
-    {
-        lock (_writerGate) return _writer.Next();
-    }
+    public WriteId NextWriteId() => _writer.Next();
 
     /// <summary>Makes later write IDs exceed the stamp that a key has asked for.</summary>
-    public void Advance(StaleWrite stale)
-    {
-        lock (_writerGate) _writer.Next(stale.Stamp);
-    }
+    public void Advance(StaleWrite stale) => _writer.Next(stale.Stamp);
 
     private ValueTask<RespValue> RunOnLoopAsync(KeyOperation operation)
     {
         var index = Scheduler.LoopOf(operation.Key);
-        return _traffic!.Loops[index].CallAsync(ByLoop[index].RunAsync, operation);
+        return Loops.CallAsync(index, ByLoop[index].RunAsync, operation);
     }
 }

@@ -9,6 +9,7 @@ internal sealed class LoopQueues(KeyQueues queues, int loops)
         "TRYAGAIN Too many commands are waiting on this node. Nothing was changed. Try again, or use another node.");
 
     private readonly int _operationLimit = KeyQueues.OperationLimit / loops;
+    private Func<byte[], OneKeyQueue>? _createQueue;
 
     /// <summary>The number of keys with operations in progress.</summary>
     public int Count { get; private set; }
@@ -33,17 +34,9 @@ internal sealed class LoopQueues(KeyQueues queues, int loops)
             return;
         }
 
-        if (queues.Scheduler.QueueOf(operation.Key) is KeyQueue running)
-        {
-            running.Add(operation);
-            return;
-        }
-
-        var queue = new KeyQueue(queues, this, operation.Key);
-        queues.Scheduler.AddQueue(queue);
-        Count++;
+        _createQueue ??= CreateQueue;
+        var queue = (KeyQueue)queues.Scheduler.GetOrAddQueue(operation.Key, _createQueue);
         queue.Add(operation);
-        queue.Start();
     }
 
     /// <summary>Forgets a queue that has no more operations.</summary>
@@ -51,5 +44,11 @@ internal sealed class LoopQueues(KeyQueues queues, int loops)
     {
         queues.Scheduler.RemoveQueue(queue);
         Count--;
+    }
+
+    private KeyQueue CreateQueue(byte[] key)
+    {
+        Count++;
+        return new KeyQueue(queues, this, key);
     }
 }

@@ -19,7 +19,7 @@ internal readonly record struct ReadNeeds(int Count, ReadLevel Level, bool MayWr
 }
 
 /// <summary>The unanswered operations on one key, in order. Completing one can add others, because callers continue inline.</summary>
-/// <remarks>During a transaction, the engine's loop walks the list. The key's loop then only appends to it.</remarks>
+/// <remarks>During a transaction, another loop may walk the list. The key's loop then only appends to it.</remarks>
 internal sealed class WaitingOperations(LoopQueues queues)
 {
     private KeyOperation? _last;

@@ -14,8 +14,8 @@ internal static class StepGroups
     /// <summary>Returns the indexes of each group's steps, in order. Two consecutive steps of one key are in the same group.</summary>
     /// <param name="steps">The steps.</param>
     /// <param name="ring">Determines the first owner of each key.</param>
-    /// <param name="loopOf">The event loop of a token on this node. Other nodes usually have as many loops.</param>
-    public static List<List<int>> Of(IReadOnlyList<WriteRequest> steps, Ring ring, Func<Token, int> loopOf)
+    /// <param name="loops">This node's event loops. Other nodes usually have as many.</param>
+    public static List<List<int>> Of(IReadOnlyList<WriteRequest> steps, Ring ring, IEventLoops loops)
     {
         List<List<int>> groups = [];
         Dictionary<(ReplicaId Owner, int Loop), OpenGroup> open = [];
@@ -23,7 +23,7 @@ internal static class StepGroups
         {
             var key = steps[index].Key.Span;
             var token = Token.Of(key);
-            var coordinator = (Routing.FirstOwnerOf(ring, token), loopOf(token));
+            var coordinator = (Routing.FirstOwnerOf(ring, token), loops.LoopOf(token));
             var continuesKey = index > 0 && key.SequenceEqual(steps[index - 1].Key.Span);
             if (!open.TryGetValue(coordinator, out var group) || (group.IsFull && !continuesKey))
             {

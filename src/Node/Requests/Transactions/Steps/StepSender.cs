@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Sends the requests of transactions, with write IDs and retries.</summary>
+/// <summary>Sends the requests of transactions, with write IDs and retries. Any event loop may use it.</summary>
 /// <remarks>
 /// The node is one writer, which keeps registers small. If two of its writes of a key overtake each other, the key rejects the older one
 /// as stale, and it gets a new stamp.
@@ -57,17 +57,17 @@ internal sealed class StepSender(TransactionEnvironment environment)
 
     /// <summary>Divides steps into vectors. Returns null if they should be sent one by one.</summary>
     public List<List<int>>? TryGroup(IReadOnlyList<WriteRequest> steps) =>
-        steps.Count > 1 && HasVectors && environment.Cluster.Ring is { } ring ? StepGroups.Of(steps, ring, environment.LoopOf) : null;
+        steps.Count > 1 && HasVectors && environment.Cluster.Ring is { } ring ? StepGroups.Of(steps, ring, environment.Loops) : null;
 
     /// <summary>Sends stamped steps as one vector, without retries, and returns a result for each.</summary>
     public async ValueTask<ImmutableArray<StepResult>> SendVectorAsync(WriteRequest[] steps, long deadline)
     {
-        if (_vectoredSteps + steps.Length > VectoredStepLimit) return ResultsOf(steps, StepOutcome.NotApplied);
+        if (Volatile.Read(ref _vectoredSteps) + steps.Length > VectoredStepLimit) return ResultsOf(steps, StepOutcome.NotApplied);
         var cluster = Array.Exists(steps, MayWait) ? environment.WaitingCluster : environment.Cluster;
         var vector = new StepVector(ImmutableCollectionsMarshal.AsImmutableArray(steps)) { Timeout = cluster.TimeoutUntil(deadline) };
-        _vectoredSteps += steps.Length;
+        Interlocked.Add(ref _vectoredSteps, steps.Length);
         var reply = await cluster.SendAsync(vector).ConfigureAwait(false);
-        _vectoredSteps -= steps.Length;
+        Interlocked.Add(ref _vectoredSteps, -steps.Length);
         return reply switch
         {
             StepResults { Results: var results } when results.Length == steps.Length => results,
