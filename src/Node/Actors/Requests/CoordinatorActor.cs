@@ -113,7 +113,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
         _replicaTimer.Begin(number, replica == _node.Self);
-        if (_startingRead is { } ticket && replica == _node.Self) _largeReads.OnLocalRead(ticket, number);
+        if (_startingRead is { } ticket) _largeReads.OnSent(ticket, number);
         _replicas.Enqueue(replica, _mark | number, request, deadline, ringEpoch);
     }
 

@@ -28,11 +28,11 @@ public sealed class LargeReadWindowTests
     [InlineData(100, 0)]
     [InlineData(100_000, 100_000)]
     [InlineData(3 * Mebibyte, Mebibyte)]
-    public void Local_response_should_shrink_a_share_to_the_size_of_the_row(int rowBytes, int shareBytes)
+    public void Response_of_a_replica_should_shrink_a_share_to_the_size_of_the_row(int rowBytes, int shareBytes)
     {
         Enqueue(1);
         Assert.Single(StartAll());
-        _window.OnLocalRead(ticket: 1, number: 7);
+        _window.OnSent(ticket: 1, number: 7);
 
         _window.OnResponse(number: 8, new ReplicaRecord(1, new byte[1]));
         Assert.Equal(Mebibyte, _window.UsedBytes);
@@ -44,11 +44,11 @@ public sealed class LargeReadWindowTests
     }
 
     [Fact]
-    public void Share_should_stay_if_the_local_replica_rejects_the_read()
+    public void Share_should_stay_if_a_replica_rejects_the_read()
     {
         Enqueue(1);
         Assert.Single(StartAll());
-        _window.OnLocalRead(ticket: 1, number: 7);
+        _window.OnSent(ticket: 1, number: 7);
 
         _window.OnResponse(number: 7, new ReplicaRefusal(RefusalReason.Overloaded, "busy"));
 

@@ -13,8 +13,8 @@ internal readonly record struct LargeRead(ulong Ticket, IProtocolMessage Request
 /// <remarks>
 /// <para>Listeners limit their reads by the size of recent responses, which says nothing about the next ones. Without this window, a burst
 /// of large reads would make every replica load all of the values at once.</para>
-/// <para>A coordinator is nearly always one of the key's replicas, so its own copy tells the size. A small row in the row cache bypasses
-/// the window. Any other counts as the largest value, but only until the local replica has read it.</para>
+/// <para>A coordinator is nearly always one of the key's replicas, and a small row in its row cache bypasses the window. Any other
+/// row counts as the largest value, but only until the first replica has returned it, so a slow replica does not fill the window.</para>
 /// </remarks>
 /// <param name="limitBytes">The limit. One read is admitted regardless of its size.</param>
 /// <param name="waitingLimit">The maximum number of waiting reads.</param>
@@ -25,8 +25,8 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
     /// <summary>The bytes of each running read, by its ticket.</summary>
     private readonly Dictionary<ulong, long> _shares = [];
 
-    /// <summary>The ticket of each request to the local replica that will reveal a row's size, by the request's number.</summary>
-    private readonly Dictionary<ulong, ulong> _localReads = [];
+    /// <summary>The ticket of each request to a replica that will reveal a row's size, by the request's number.</summary>
+    private readonly Dictionary<ulong, ulong> _sent = [];
 
     public long UsedBytes { get; private set; }
 
@@ -59,13 +59,13 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
         return true;
     }
 
-    /// <summary>Records the number of a read's request to the local replica.</summary>
-    public void OnLocalRead(ulong ticket, ulong number) => _localReads[number] = ticket;
+    /// <summary>Records the number of a read's request to a replica.</summary>
+    public void OnSent(ulong ticket, ulong number) => _sent[number] = ticket;
 
-    /// <summary>Shrinks a read's share to the size of its row, if this is the local replica's response.</summary>
+    /// <summary>Shrinks a read's share to the size of its row, if the response has that row.</summary>
     public void OnResponse(ulong number, ReplicaReply reply)
     {
-        if (_localReads.Count == 0 || !_localReads.Remove(number, out var ticket)) return;
+        if (_sent.Count == 0 || !_sent.Remove(number, out var ticket)) return;
         if (RowBytesOf(reply) is not { } bytes || !_shares.TryGetValue(ticket, out var share)) return;
         var needed = bytes < Admission.LargeBytes ? 0 : Math.Min(bytes, share);
         _shares[ticket] = needed;
@@ -80,7 +80,7 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
         Invariant.Assert(UsedBytes >= 0);
 
         // A store that restarts loses its requests.
-        if (_shares.Count == 0) _localReads.Clear();
+        if (_shares.Count == 0) _sent.Clear();
     }
 
     private static int? RowBytesOf(ReplicaReply reply) => reply switch
