@@ -27,8 +27,8 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     private const int CommandLimit = 1024;
     private const int CommandBytesLimit = 4 * 1024 * 1024;
 
-    /// <summary>Leaves room for a whole batch to gather while another is running.</summary>
-    private const int ReadLimit = 512;
+    /// <summary>More would enlarge batches, but also the output after a sudden change from small replies to large ones.</summary>
+    private const int ReadLimit = 256;
 
     private const int InitialReadLimit = 16;
 
