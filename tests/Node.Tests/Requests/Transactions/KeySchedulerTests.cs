@@ -31,6 +31,7 @@ public sealed class KeySchedulerTests
         var transaction = Submit("a");
         _scheduler.MarkUncertain(Key("a"));
         Assert.Equal(KeyTurn.Uncertain, _scheduler.TurnOf(Key("a")));
+        Assert.Same(queue, _scheduler.QueueOf(Key("a")));
         Assert.Same(queue, _scheduler.GetOrAddQueue(Key("a"), key => new IdleQueue(key)));
 
         _scheduler.RemoveTransaction(transaction);
