@@ -16,6 +16,12 @@ internal sealed record CertificateIssuance(DateTimeOffset IssuedAt, TimeSpan Lif
 
     private const string PrivateKeyUsagePeriod = "2.5.29.16";
 
+    /// <summary>
+    /// Times are written as the middle of their millisecond. <see cref="AsnReader"/> can read a fraction one tick too low, which would
+    /// turn the start of a millisecond into the previous one, and revoke a certificate that was issued at the time of a revocation.
+    /// </summary>
+    private static readonly TimeSpan HalfMillisecond = TimeSpan.FromMicroseconds(500);
+
     private static readonly Asn1Tag Start = new(TagClass.ContextSpecific, 0);
     private static readonly Asn1Tag End = new(TagClass.ContextSpecific, 1);
 
@@ -29,7 +35,7 @@ internal sealed record CertificateIssuance(DateTimeOffset IssuedAt, TimeSpan Lif
 
     public X509Extension ToExtension()
     {
-        var start = DateTimeOffset.FromUnixTimeMilliseconds(IssuedAt.ToUnixTimeMilliseconds());
+        var start = WholeMilliseconds(IssuedAt) + HalfMillisecond;
         var writer = new AsnWriter(AsnEncodingRules.DER);
         using (writer.PushSequence())
         {
@@ -40,6 +46,9 @@ internal sealed record CertificateIssuance(DateTimeOffset IssuedAt, TimeSpan Lif
         return new X509Extension(PrivateKeyUsagePeriod, writer.Encode(), critical: false);
     }
 
+    private static DateTimeOffset WholeMilliseconds(DateTimeOffset time) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(time.ToUnixTimeMilliseconds());
+
     /// <summary>Returns null if the extension is missing, incomplete or malformed.</summary>
     private static CertificateIssuance? Read(X509Certificate2 certificate)
     {
@@ -47,8 +56,8 @@ internal sealed record CertificateIssuance(DateTimeOffset IssuedAt, TimeSpan Lif
         try
         {
             var period = new AsnReader(extension.RawData, AsnEncodingRules.DER).ReadSequence();
-            var start = period.ReadGeneralizedTime(Start);
-            return new CertificateIssuance(start, period.ReadGeneralizedTime(End) - start);
+            var start = WholeMilliseconds(period.ReadGeneralizedTime(Start));
+            return new CertificateIssuance(start, WholeMilliseconds(period.ReadGeneralizedTime(End)) - start);
         }
         catch (AsnContentException)
         {
