@@ -167,6 +167,40 @@ public sealed class ListenerLimitTests
         await sending;
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Large_replies_after_small_ones_should_pause_the_commands_in_flight(bool clientReads)
+    {
+        const int Count = 200, ValueBytes = 300_000;
+        await using var cluster = await TestCluster.StartAsync(
+            3, RedisCluster.Hocon + RedisCluster.LongTimeouts + "akkakv { loops = 1, redis.output-bytes = 16MiB }");
+        var group = cluster[0].Running.Redis!.Server.Groups[0];
+        using var client = await cluster[0].ConnectRedisAsync();
+        await client.CallAsync("SET", "a", new byte[ValueBytes]);
+        await client.CallAsync("SET", "b", new byte[ValueBytes]);
+
+        // Small replies raise the number of reads that may be in flight.
+        await client.SendRawAsync(string.Concat(Enumerable.Repeat("GET missing\r\n", 2 * Count)));
+        await client.ReadAsync(2 * Count);
+        await client.SendRawAsync(string.Concat(Enumerable.Repeat("GET a\r\nGET b\r\n", Count / 2)));
+        await HoldsAsync(() => group.Connections.Single().Session.Pipeline.IsPaused, "the pipeline pauses");
+
+        if (clientReads) Assert.All(await client.ReadAsync(Count), reply => Assert.Equal(ValueBytes, reply.Bytes.Length));
+        else client.Dispose();
+        await HoldsAsync(() => group.Input.Used == 0 && group.Output.Used == 0, "all buffers are released");
+        Assert.Equal(0, group.Server.Meters[Rejection.Output]);
+
+        Task HoldsAsync(Func<bool> condition, string what) => Eventually.HoldsAsync(
+            async () =>
+            {
+                var result = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+                group.Loop.Post(_ => result.SetResult(condition()), this);
+                return await result.Task;
+            },
+            what);
+    }
+
     [Fact]
     public async Task Total_output_limit_should_disconnect_the_client_with_the_most()
     {

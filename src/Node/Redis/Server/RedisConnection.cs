@@ -94,6 +94,9 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private bool IsOutputFull =>
         UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _group.OutputBytesPerClient || IsOutputScarce || Session.NeedsLogin);
 
+    /// <summary>True if only the client can make room. Replies that wait for an earlier command need that command to run instead.</summary>
+    private bool IsClientBehind => IsOutputFull && _socket.UnsentBytes >= SmallOutputBytes;
+
     private bool CanTakeCommand => !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull;
 
     public void Start() => _socket.Start();
@@ -142,6 +145,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var written = output.Length - before;
         _group.Statistics.OutputBytes += written;
         if (_turnLeft > 0) _turnLeft = (int)Math.Max(0, _turnLeft - (written / 1024));
+        if (IsClientBehind) Session.Pipeline.Pause();
         _server.OutputLimiter.Enforce();
         return written;
     }
@@ -160,6 +164,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     public void Sweep(long now)
     {
         LogInWithCertificate();
+        // Other connections may have freed memory.
+        ResumePipeline();
         _socket.ReadAhead();
         var timeout = (long)_server.Settings.ClientTimeout.TotalMilliseconds;
         var shortTimeout = Math.Min(timeout, ShortTimeoutMilliseconds);
@@ -206,6 +212,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     void IRedisSocketHandler.OnProgress()
     {
         if (_turnLeft >= 0) _turnLeft = CommandsPerTurn;
+        ResumePipeline();
         ScheduleResume();
     }
 
@@ -213,6 +220,15 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         StopReading();
         _group.Remove(this);
+        // The waiting commands hold memory until they have run.
+        ResumePipeline();
+    }
+
+    /// <summary>The commands start later in this iteration, because the socket or one of them may be on the stack.</summary>
+    private void ResumePipeline()
+    {
+        if (Session.Pipeline.IsPaused && !IsClientBehind)
+            _group.Loop.Post(static pipeline => ((CommandPipeline)pipeline).Resume(), Session.Pipeline);
     }
 
     /// <summary>A certificate is the login of a client that has sent no password, also after <c>RESET</c> or a mode change.</summary>

@@ -54,6 +54,9 @@ internal sealed class CommandPipeline(RedisSession session)
     /// </summary>
     public bool HasFailed { get; set; }
 
+    /// <summary>True while the connection has no room for replies.</summary>
+    public bool IsPaused { get; private set; }
+
     private RedisServices Services => session.Services;
 
     public ValueTask<RespValue> RunAsync(DataCall call)
@@ -82,6 +85,15 @@ internal sealed class CommandPipeline(RedisSession session)
     public void Dispatch()
     {
         _isGathering = false;
+        Advance();
+    }
+
+    /// <summary>Starts no further waiting calls until <see cref="Resume"/>.</summary>
+    public void Pause() => IsPaused = true;
+
+    public void Resume()
+    {
+        IsPaused = false;
         Advance();
     }
 
@@ -129,7 +141,7 @@ internal sealed class CommandPipeline(RedisSession session)
     {
         if (_isAdvancing) return;
         _isAdvancing = true;
-        while (_waiting.TryPeek(out var next))
+        while (!IsPaused && _waiting.TryPeek(out var next))
         {
             if (_running == 0 && CollectBatch() is { } batch) _ = RunBatchAsync(batch);
             else if (_running > 0 && next.IsRemote) break;
