@@ -17,7 +17,6 @@ internal sealed class SimTransactions : IClusterClient
         Engine = new TransactionEngine(new TransactionEnvironment(this, this, EnableAsync)
         {
             Collections = new(PageBytes: 128, CacheBytes: 16 * CollectionLimits.DefaultPageBytes),
-            Loops = loops,
             Scheduler = new KeyScheduler(loops),
             NewId = Simulation.Chance.Guid,
             Report = fault => Simulation.Events.After(0, () => throw new SimulationFault($"{node} failed: {fault.Message}", fault)),

@@ -5,6 +5,7 @@ internal sealed record CommitServices
 {
     private const long HeldBytesLimit = 64 * 1024 * 1024;
 
+    /// <summary>Creates the services of the first loop.</summary>
     public CommitServices(TransactionEnvironment environment)
     {
         Environment = environment;
@@ -38,7 +39,7 @@ internal sealed record CommitServices
     /// <summary>The memory of the values that running attempts have read or will write.</summary>
     public MemoryAccount Values { get; }
 
-    public CommitServices ForLoop(int loop) => this with
+    public CommitServices ForLoop(int loop) => loop == Loop ? this : this with
     {
         Loop = loop,
         Decisions = new DecisionPool(Environment, Steps),

@@ -15,10 +15,10 @@ internal sealed record TransactionEnvironment(
 
     public MemoryAccountant Memory { get; init; } = MemoryAccountant.Unlimited();
 
-    public IEventLoops Loops { get; init; } = OneLoop.Instance;
-
     /// <summary>Shared with the queues of single keys.</summary>
     public KeyScheduler Scheduler { get; init; } = new(OneLoop.Instance);
+
+    public IEventLoops Loops => Scheduler.Loops;
 
     public CollectionLimits Collections { get; init; } = new();
 

@@ -20,7 +20,6 @@ internal sealed class TransactionsHandle : IRestoreTransactions
         {
             Meters = node.Context.Meters,
             Memory = node.Memory,
-            Loops = node.Traffic,
             Scheduler = new KeyScheduler(node.Traffic),
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             Report = e => Report(e),

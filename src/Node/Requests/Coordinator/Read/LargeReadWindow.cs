@@ -79,7 +79,7 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
         UsedBytes -= share;
         Invariant.Assert(UsedBytes >= 0);
 
-        // A store that restarts loses its requests.
+        // Forget the requests that were never answered, for example because a store restarted or a lane closed.
         if (_shares.Count == 0) _sent.Clear();
     }
 
