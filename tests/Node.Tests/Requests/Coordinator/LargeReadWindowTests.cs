@@ -56,6 +56,39 @@ public sealed class LargeReadWindowTests
     }
 
     [Fact]
+    public void Unanswered_requests_should_not_accumulate_while_another_read_runs()
+    {
+        Enqueue(0);
+        Assert.Single(StartAll());
+        _window.OnSent(ticket: 0, number: 0);
+
+        for (var ticket = 1UL; ticket <= 1_000; ticket++)
+        {
+            Enqueue(ticket);
+            Assert.Single(StartAll());
+            _window.OnSent(ticket, number: ticket);
+            _window.OnAnswered(ticket);
+        }
+
+        Assert.InRange(_window.SentCount, 1, 16);
+        _window.OnResponse(number: 0, new ReplicaRecord(1, new byte[1]));
+        Assert.Equal(0, _window.UsedBytes);
+    }
+
+    [Fact]
+    public async Task Node_should_answer_a_burst_of_reads_that_exceeds_its_window()
+    {
+        const int Keys = 2, Reads = 48;
+        await using var cluster = await TestCluster.StartAsync(3, RedisCluster.LongTimeouts + "akkakv { memory = 512MiB, loops = 4 }");
+        var values = Enumerable.Range(0, Keys).Select(key => new string((char)('a' + key), 500_000)).ToArray();
+        for (var key = 0; key < Keys; key++) await cluster.Http.PutAsync($"/kv/{key}", values[key]);
+
+        var responses = await Task.WhenAll(Enumerable.Range(0, Reads).Select(read => cluster.Http.GetAsync($"/kv/{read % Keys}")));
+
+        Assert.All(responses, (response, read) => Assert.Equal(values[read % Keys], response.Json.GetProperty("value").GetString()));
+    }
+
+    [Fact]
     public void One_read_should_start_whatever_its_size()
     {
         Assert.True(_window.TryEnqueue(new LargeRead(1, new Get("a"), Deadline, 10 * Mebibyte)));

@@ -20,6 +20,9 @@ internal readonly record struct LargeRead(ulong Ticket, IProtocolMessage Request
 /// <param name="waitingLimit">The maximum number of waiting reads.</param>
 internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
 {
+    /// <summary>More than a read normally sends, so that requests are forgotten in batches.</summary>
+    private const int RequestsPerRead = 16;
+
     private readonly Queue<LargeRead> _waiting = new();
 
     /// <summary>The bytes of each running read, by its ticket.</summary>
@@ -29,6 +32,9 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
     private readonly Dictionary<ulong, ulong> _sent = [];
 
     public long UsedBytes { get; private set; }
+
+    /// <summary>The number of requests to replicas whose responses are still expected.</summary>
+    public int SentCount => _sent.Count;
 
     public bool HasWaiting => _waiting.Count > 0;
 
@@ -79,8 +85,16 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
         UsedBytes -= share;
         Invariant.Assert(UsedBytes >= 0);
 
-        // Forget the requests that were never answered, for example because a store restarted or a lane closed.
-        if (_shares.Count == 0) _sent.Clear();
+        if (_sent.Count > RequestsPerRead * _shares.Count) ForgetRequestsOfFinishedReads();
+    }
+
+    /// <summary>A replica may never answer, for example if its store restarts or its node hangs.</summary>
+    private void ForgetRequestsOfFinishedReads()
+    {
+        foreach (var (number, ticket) in _sent)
+        {
+            if (!_shares.ContainsKey(ticket)) _sent.Remove(number);
+        }
     }
 
     private static int? RowBytesOf(ReplicaReply reply) => reply switch
