@@ -80,6 +80,7 @@ internal static class VectorWire
         writer.Flag(Wire.RegisterEntry.IsMissingFieldNumber, entry.IsMissing);
         writer.Number(Wire.RegisterEntry.PurgeNumberFieldNumber, entry.PurgeNumber);
         writer.Number(Wire.RegisterEntry.FloorRevisionFieldNumber, entry.FloorRevision);
+        writer.Number(Wire.RegisterEntry.OmittedBytesFieldNumber, entry.OmittedBytes);
     }
 
     private static RegisterEntry ReadEntry(WireReader reader)
@@ -106,6 +107,9 @@ internal static class VectorWire
                     break;
                 case (Wire.RegisterEntry.FloorRevisionFieldNumber, WireType.Varint):
                     entry = entry with { FloorRevision = reader.Varint() };
+                    break;
+                case (Wire.RegisterEntry.OmittedBytesFieldNumber, WireType.Varint):
+                    entry = entry with { OmittedBytes = (uint)reader.Varint() };
                     break;
                 default:
                     reader.Skip();

@@ -247,6 +247,7 @@ internal static class GeneratedRegisters
         IsMissing = entry.IsMissing,
         PurgeNumber = entry.PurgeNumber,
         FloorRevision = entry.FloorRevision,
+        OmittedBytes = entry.OmittedBytes,
     };
 
     private static RegisterEntry FromWire(Wire.RegisterEntry wire) => new()
@@ -256,6 +257,7 @@ internal static class GeneratedRegisters
         IsMissing = wire.IsMissing,
         PurgeNumber = wire.PurgeNumber,
         FloorRevision = wire.FloorRevision,
+        OmittedBytes = wire.OmittedBytes,
     };
 
     private static Wire.Ballot ToWire(Ballot ballot) => new() { Round = ballot.Round, Proposer = ballot.Proposer };

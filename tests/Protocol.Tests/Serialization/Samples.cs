@@ -217,6 +217,7 @@ internal static class Samples
             new RegisterEntry { IsMissing = true, PurgeNumber = 3, FloorRevision = 12 },
             default,
         ]),
+        ["register-vector-omitted-v1"] = new RegisterVector([new RegisterEntry { OmittedBytes = 2_000_000 }]),
         ["register-query-v1"] = new RegisterQuery(Bytes("name")),
         ["register-accept-v1"] = new RegisterAccept(Bytes("name"), Bytes("record")),
         ["register-vote-v1"] = new RegisterVote(true, new Ballot(7, 0x1122)) { Record = Bytes("record") },

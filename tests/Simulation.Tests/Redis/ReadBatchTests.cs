@@ -66,6 +66,33 @@ public sealed class ReadBatchTests : RedisScenario
         Assert.Equal(("ReadKeys(4)", 4), (Steps, Server.Requests.OfType<Get>().Count()));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Large_values_should_not_be_read_until_all_of_them_have_memory(bool isFreed)
+    {
+        var value = new string('x', RegisterVectorQuery.MaximumRecordBytes);
+        Client.Run($"SET a {value}; SET b {value}");
+        Sleep(50);
+        var account = Server.Services.Transactions!.Environment.Memory.Accounts.Single(one => one.Name == "transaction-values");
+        var taken = account.Limit - value.Length - 1_000;
+        account.Take(taken);
+        _steps.Clear();
+        Cluster.Simulation.Events.After(200_000, () =>
+        {
+            _steps.Add("later");
+            if (isFreed) account.Return(taken);
+        });
+
+        var reply = Client.Run("MGET a b");
+
+        Assert.StartsWith(isFreed ? $"Array [Bulk {value}, Bulk x" : "Error TRYAGAIN The node is overloaded", reply, StringComparison.Ordinal);
+        Assert.Equal(["ReadKeys(2)", "ReadKeys(2)", "later"], _steps.Take(3));
+        Assert.Equal(isFreed, _steps.Contains(nameof(ReadKey)));
+        Sleep(50);
+        Assert.Equal(isFreed ? 0 : taken, account.Used);
+    }
+
     [Fact]
     public void Reads_should_succeed_if_every_vector_fails()
     {

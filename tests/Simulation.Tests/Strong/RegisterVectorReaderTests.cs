@@ -54,6 +54,21 @@ public sealed class RegisterVectorReaderTests
 
         Assert.Equal("1 unknown 1", Describe(vector));
         Assert.Equal([_rows["x"].Length, 0, _rows["y"].Length], vector!.Entries.Select(entry => entry.Record.Length));
+        Assert.Equal([0, _rows["x"].Length, 0], vector.Entries.Select(entry => (int)entry.OmittedBytes));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Query_should_stop_loading_rows_after_two_large_ones(bool wantsRecords)
+    {
+        _rows["x"] = RecordOf(round: 1, valueBytes: 1_000_000);
+
+        var vector = Read(Query("x", "x", "y", "y") with { WantsRecords = wantsRecords });
+
+        Assert.Equal(["x", "x"], _lookups);
+        Assert.EndsWith("unknown unknown", Describe(vector), StringComparison.Ordinal);
+        Assert.Equal(wantsRecords ? 3 * _rows["x"].Length : 0, vector!.Entries.Sum(entry => entry.OmittedBytes));
     }
 
     [Fact]

@@ -42,6 +42,9 @@ internal readonly record struct RegisterEntry
     /// <summary>For a missing key, the revision of the partition's <see cref="RegisterFloor"/>.</summary>
     public ulong FloorRevision { get; init; }
 
+    /// <summary>The size of a requested record that did not fit in the response. An estimate if its row was not read.</summary>
+    public uint OmittedBytes { get; init; }
+
     public bool IsKnown() => IsMissing || Accepted != default;
 
     /// <summary>True if the replica cannot have held anything else for the key between this entry and a later one.</summary>

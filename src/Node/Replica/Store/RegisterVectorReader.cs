@@ -19,6 +19,11 @@ internal readonly record struct RowLookup(MemoryLookup Lookup, ReadOnlyMemory<by
 /// <param name="purges">The node's purge numbers.</param>
 internal sealed class RegisterVectorReader(Func<RowId, RowLookup> lookUp, PurgeTable purges)
 {
+    /// <summary>
+    /// Each lookup loads a whole row, even for its ballot, so a query ends after rows of this size. One large value does not end it.
+    /// </summary>
+    private const int LookupBytes = RegisterVectorQuery.MaximumRecordBytes * 3 / 2;
+
     /// <summary>Returns null if a row is only on disk.</summary>
     /// <exception cref="InvalidDataException">A row is not a valid record.</exception>
     public RegisterVector? TryRead(RegisterVectorQuery query)
@@ -27,11 +32,19 @@ internal sealed class RegisterVectorReader(Func<RowId, RowLookup> lookUp, PurgeT
         Span<bool> isStable = stackalloc bool[entries.Length];
         var remainingBytes = RegisterVectorQuery.MaximumRecordBytes;
         var needsDisk = false;
+        var loadedBytes = 0;
         for (var index = 0; index < entries.Length; index++)
         {
+            if (loadedBytes > LookupBytes)
+            {
+                if (query.WantsRecords) entries.AsSpan(index).Fill(new RegisterEntry { OmittedBytes = (uint)(loadedBytes / index) });
+                break;
+            }
+
             // Continue after a miss: each one starts a disk read, so the reads overlap.
             var entry = ReadEntry(query.Keys[index], out var row);
             needsDisk |= row.Lookup == MemoryLookup.OnDisk;
+            loadedBytes += row.Record.Length;
             isStable[index] = row.IsStable;
             entries[index] = query.WantsRecords ? WithRecord(entry, row.Record, ref remainingBytes) : entry;
         }
@@ -44,7 +57,7 @@ internal sealed class RegisterVectorReader(Func<RowId, RowLookup> lookUp, PurgeT
     private static RegisterEntry WithRecord(RegisterEntry entry, ReadOnlyMemory<byte> record, ref int remainingBytes)
     {
         if (entry.Accepted == default) return entry;
-        if (record.Length > remainingBytes) return default;
+        if (record.Length > remainingBytes) return new RegisterEntry { OmittedBytes = (uint)record.Length };
         remainingBytes -= record.Length;
         return entry with { Record = record.ToArray() };
     }
@@ -53,7 +66,8 @@ internal sealed class RegisterVectorReader(Func<RowId, RowLookup> lookUp, PurgeT
     {
         for (var index = 0; index < entries.Length; index++)
         {
-            if (!isStable[index] && !entries[index].IsUnchangedIn(ReadEntry(query.Keys[index], out _))) entries[index] = default;
+            if (isStable[index] || !entries[index].IsKnown()) continue;
+            if (!entries[index].IsUnchangedIn(ReadEntry(query.Keys[index], out _))) entries[index] = default;
         }
     }
 

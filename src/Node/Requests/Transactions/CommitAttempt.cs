@@ -19,6 +19,10 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<SubmittedTransaction> batch, bool isLocking)
 {
+    /// <summary>The replicas load a whole row to validate it, so the rows that are being validated may have about this size.</summary>
+    private const int ValidationBytes = 2 * 1024 * 1024;
+
+    private readonly ValueMemory _memory = new(services.Values, services.Environment.Cluster);
     private readonly Dictionary<ReadOnlyMemory<byte>, KeyRead> _loaded = new(KeyComparer.Instance);
     private readonly Dictionary<ReadOnlyMemory<byte>, StoredValue?> _pages = new(KeyComparer.Instance);
 
@@ -38,7 +42,6 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private int _snapshotKeys;
     private long _readBytes;
     private long _pageBytes;
-    private long _writeBytes;
 
     public static TransactionAborted Contended { get; } = new(
         "its keys were in use until its timeout, by other requests or by a transaction that lacks replicas (see `akkakv status`)");
@@ -62,6 +65,9 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     /// <summary>Why the attempt has aborted; null if its transactions have their responses.</summary>
     public RequestFailure? Failure { get; private set; }
 
+    /// <summary>True if the attempt has waited for memory in vain. Too little time is left for another.</summary>
+    public bool HasWaitedForMemory { get; private set; }
+
     /// <summary>The key that caused the failure <see cref="Contended"/>; empty if there is none.</summary>
     public ReadOnlyMemory<byte> ConflictingKey { get; private set; }
 
@@ -69,8 +75,6 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     public BatchRun? Run { get; private set; }
 
     private TransactionEnvironment Environment => services.Environment;
-
-    private long HeldBytes => _readBytes + _pageBytes + _writeBytes;
 
     private long WallTime => Environment.Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -101,7 +105,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
     private async ValueTask ReleaseAsync()
     {
-        services.Values.Return(HeldBytes);
+        services.Values.Return(_memory.HeldBytes);
         if (_decision is not null) await services.Decisions.ReturnAsync(_decision).ConfigureAwait(false);
     }
 
@@ -125,7 +129,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
             return Failure is null;
         }
 
-        Hold(ref _writeBytes, run.WriteBytes);
+        Hold(run.WriteBytes);
         if (Failure is null && !isLocking) await RentDecisionAsync().ConfigureAwait(false);
         if (Failure is null) await StageAsync(run, snapshot).ConfigureAwait(false);
         if (Failure is not null) return false;
@@ -164,7 +168,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     {
         if (await SendAsync(new ReadKey(key)).ConfigureAwait(false) is not { } read || Failure is not null) return;
         services.Pages.Update(key, _pages[key] = read.Value);
-        Hold(ref _pageBytes, key.Length + (read.Value?.Bytes.Length ?? 0));
+        _pageBytes += Hold(key.Length + (read.Value?.Bytes.Length ?? 0));
         if (_pageBytes > Transaction.MaximumLoadedPageBytes) Fail(new RequestTooLarge(_pageBytes, Transaction.MaximumLoadedPageBytes));
     }
 
@@ -182,9 +186,20 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
 
             if (isSnapshot) _snapshotKeys = _loaded.Count;
             keys = Unsettled(keys, together);
+            if (together.OmittedBytes > 0 && Failure is null) await ReserveAsync(together.OmittedBytes).ConfigureAwait(false);
         }
 
         await StepSender.ForEachAsync(keys, LoadAsync).ConfigureAwait(false);
+    }
+
+    private async ValueTask ReserveAsync(long bytes)
+    {
+        // The attempts that hold the memory may be waiting for intents.
+        await ResolvePreviousAsync().ConfigureAwait(false);
+        Invariant.Assert(_staged.Count == 0);
+        if (await _memory.TryReserveAsync(Math.Min(bytes, Transaction.MaximumReadBytes), _deadline).ConfigureAwait(false)) return;
+        HasWaitedForMemory = true;
+        Fail(ValueMemory.Scarce);
     }
 
     /// <summary>Loads the keys that the previous commit has used, and returns the others.</summary>
@@ -230,7 +245,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private void Keep(ReadOnlyMemory<byte> key, KeyRead read)
     {
         _loaded[key] = read;
-        Hold(ref _readBytes, key.Length + (read.Value?.Bytes.Length ?? 0));
+        _readBytes += Hold(key.Length + (read.Value?.Bytes.Length ?? 0));
         if (_readBytes > Transaction.MaximumReadBytes) Fail(new RequestTooLarge(_readBytes, Transaction.MaximumReadBytes));
     }
 
@@ -265,7 +280,11 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     {
         await ResolvePreviousAsync().ConfigureAwait(false);
         List<ReadOnlyMemory<byte>> keys = [.. run.Reads.Where(key => !_staged.Contains(key))];
-        if (await TryReadTogetherAsync(keys, isSnapshot: false).ConfigureAwait(false) is { } together)
+        var averageBytes = keys.Sum(key => _loaded[key].Value?.Bytes.Length ?? 0) / Math.Max(1, keys.Count);
+
+        // A vector would load rows that it has no room for.
+        var fitsVector = averageBytes <= RegisterVectorQuery.MaximumRecordBytes / 8;
+        if (fitsVector && await TryReadTogetherAsync(keys, isSnapshot: false).ConfigureAwait(false) is { } together)
         {
             for (var index = 0; index < keys.Count; index++)
             {
@@ -275,7 +294,9 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
             keys = Unsettled(keys, together);
         }
 
-        await StepSender.ForEachAsync(keys, ValidateAsync).ConfigureAwait(false);
+        var largestBytes = keys.Count == 0 ? 0 : keys.Max(key => _loaded[key].Value?.Bytes.Length ?? 0);
+        var limit = Math.Clamp(ValidationBytes / (largestBytes + 1), 2, StepSender.KeysInFlight);
+        await StepSender.ForEachAsync(keys, ValidateAsync, limit).ConfigureAwait(false);
     }
 
     private async ValueTask ValidateAsync(ReadOnlyMemory<byte> key)
@@ -307,7 +328,7 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
             for (var i = 0; i < batch.Count; i++) batch[i].SetResult(run.Failures[i]);
             if (_decision is null) return;
             var state = new CommittedState(run, _loaded, _stagedRevisions);
-            Commit = new UnresolvedCommit(services, _decision, _staged, state) { HeldBytes = HeldBytes };
+            Commit = new UnresolvedCommit(services, _decision, _staged, state) { HeldBytes = _memory.HeldBytes };
         }
     }
 
@@ -362,11 +383,10 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
         if (Environment.Now >= _deadline) Fail(new TransactionAborted("it did not finish before its timeout"));
     }
 
-    private void Hold(ref long held, long bytes)
+    private long Hold(long bytes)
     {
-        if (!services.Values.Admits(bytes, HeldBytes)) Fail(new Overloaded(TimeSpan.FromMilliseconds(100)));
-        services.Values.Take(bytes);
-        held += bytes;
+        if (!_memory.TryHold(bytes)) Fail(ValueMemory.Scarce);
+        return bytes;
     }
 
     /// <summary>Records the first failure. A timeout before the decision is an abort, and must not look like an unknown outcome.</summary>

@@ -155,7 +155,7 @@ internal sealed class TransactionExecutor(CommitServices services)
                 var half = batch.Count / 2;
                 await StepSender.ForEachAsync([batch[..half], batch[half..]], CommitAndResolveAsync).ConfigureAwait(false);
             }
-            else if (cause.IsTransient)
+            else if (cause.IsTransient && !attempt.HasWaitedForMemory)
             {
                 await services.Environment.Cluster.BackOffAsync(failures++).ConfigureAwait(false);
             }

@@ -119,7 +119,7 @@ internal sealed class CommandPipeline(RedisSession session)
         {
             var reply = await call.RunAloneAsync().ConfigureAwait(false);
             hasFailed = reply.IsClusterFailure;
-            if (call.IsPlainRead) _expectsLargeValue = reply.Bytes.Length >= LargeReplyBytes;
+            if (call.IsPlainRead && !hasFailed) _expectsLargeValue = reply.Bytes.Length >= LargeReplyBytes;
             if (_batchLimit < LargestBatch) _batchLimit++;
             return reply;
         }
@@ -250,6 +250,8 @@ internal sealed class CommandPipeline(RedisSession session)
         {
             _expectsLargeValue = reads.IsFirstKeyUnsettled;
             if (answered == 0) _batchesUntilRead = BatchesAfterFailedRead;
+            // A transaction for several of these calls would load more values than it may hold.
+            if (answered == 0 && reads.HasOmittedValues) _batchLimit = 1;
             return;
         }
 

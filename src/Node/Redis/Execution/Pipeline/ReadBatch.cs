@@ -19,6 +19,9 @@ internal sealed class ReadBatch(RedisSession session, int expectedCalls) : Local
     /// <summary>True if the snapshot lacks the first key, which is either being written or too large for a vector.</summary>
     public bool IsFirstKeyUnsettled { get; private set; }
 
+    /// <summary>True if the values did not all fit in the snapshot.</summary>
+    public bool HasOmittedValues { get; private set; }
+
     /// <summary>Adds a call, unless it does more than read valid strong keys, or its keys do not fit.</summary>
     public bool TryAdd(DataCall call)
     {
@@ -40,6 +43,7 @@ internal sealed class ReadBatch(RedisSession session, int expectedCalls) : Local
     {
         if (await ReadAsync().ConfigureAwait(false) is not KeysRead read) return false;
         IsFirstKeyUnsettled = read.Registers[0] is null;
+        HasOmittedValues = read.OmittedBytes > 0;
         await RunAsync(new SnapshotView(Services.Keys, _keys, read)).ConfigureAwait(false);
         ReleaseReplies();
         return AnsweredCount > 0;

@@ -41,4 +41,8 @@ internal sealed record ReadKeys : IClientRequest
 /// which must be read on its own.
 /// </param>
 /// <param name="Now">The Unix time in milliseconds at which expiration was checked.</param>
-internal sealed record KeysRead(Register?[] Registers, long Now) : ClientReply;
+internal sealed record KeysRead(Register?[] Registers, long Now) : ClientReply
+{
+    /// <summary>The approximate size of the keys that are unsettled because they are too large for a vector.</summary>
+    public long OmittedBytes { get; init; }
+}

@@ -138,7 +138,7 @@ internal sealed class VectorReadOperation(Coordinator coordinator, ulong ticket,
             if (registers[index] is { } chosen) registers[index] = Registers.ShownWithoutRound(chosen, now);
         }
 
-        RespondAndEnd(new KeysRead(registers, now));
+        RespondAndEnd(new KeysRead(registers, now) { OmittedBytes = VectorTally.OmittedBytes(_plan.Parts) });
     }
 
     private KeysRead Unsettled() => new(new Register?[request.Keys.Count], Now: 0);

@@ -19,6 +19,18 @@ internal static class VectorTally
         return registers;
     }
 
+    /// <summary>The total size of the records that did not fit in the responses.</summary>
+    public static long OmittedBytes(IReadOnlyList<VectorPart> parts)
+    {
+        var bytes = 0L;
+        for (var index = 0; index < parts.Count; index++)
+        {
+            foreach (ref readonly var entry in parts[index].FirstLook!.Entries.AsSpan()) bytes += entry.OmittedBytes;
+        }
+
+        return bytes;
+    }
+
     private static void Decode(VectorPart part, Register?[] registers, Ballot[] ballots)
     {
         var entries = part.FirstLook!.Entries.AsSpan();

@@ -14,7 +14,7 @@ internal sealed class StepSender(TransactionEnvironment environment)
     /// <summary>An attempt gives up on an unavailable key quickly, because its intents block other keys meanwhile.</summary>
     public const int FewTries = 3;
 
-    private const int KeysInFlight = 128;
+    public const int KeysInFlight = 128;
 
     /// <summary>A vector takes one place in the router's window. Further steps are sent alone, so that they wait for room there.</summary>
     private const int VectoredStepLimit = 4_096;
