@@ -5,8 +5,11 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Holds the request path to its allocation budget, summed over three node processes with default settings.</summary>
-/// <remarks>Runs alone, because nodes that are short of CPU hedge and resend writes, which allocates more.</remarks>
+/// <summary>Holds the request path to its allocation budget, summed over three node processes.</summary>
+/// <remarks>
+/// The budget is for requests that are sent once. A resent write keeps its key off the fast path, so the client and the nodes have timeouts
+/// that a busy machine does not reach. All other settings are the defaults.
+/// </remarks>
 [Trait("Category", "Slow")]
 [Collection(nameof(AllocationTests))]
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
@@ -17,26 +20,29 @@ public sealed class AllocationTests(ITestOutputHelper output)
     private const int Keys = 5_000;
     private const int RequestsPerRound = 40_000;
     private const int RoundLimit = 12;
-    private const int RoundsPerKeySet = 4;
     private const int InFlight = 1_024;
+
+    private const string LongTimeouts = """
+        akkakv.request { timeout = 60s, hedge-after = 60s, failover-after = 60s }
+        akkakv { limits.queue-time = 60s, lanes.silence-limit = 60s, liveness.suspect-after = 60s }
+        """;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
-    private byte[][] _keys = [];
+    private readonly byte[][] _keys =
+        [.. Enumerable.Range(0, Keys).Select(key => Encoding.ASCII.GetBytes(key.ToString("d16", CultureInfo.InvariantCulture)))];
 
     [Fact]
     public async Task Requests_should_stay_within_their_allocation_budget()
     {
-        await using var cluster = await ProcessCluster.StartAsync();
-        await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = Limit });
+        await using var cluster = await ProcessCluster.StartAsync(LongTimeouts);
+        var options = new AkkaKvClientOptions { Timeout = Limit, AnswerLimit = Limit, SilenceLimit = Limit };
+        await using var client = AkkaKvClient.Connect(cluster.Contacts, options);
         var value = new byte[100];
 
         await HoldAsync(cluster, "write", WriteBudgetBytes, key => SendAsync<Written>(client, new Put(key, value)));
         await HoldAsync(cluster, "read", ReadBudgetBytes, key => SendAsync<Found>(client, new Get(key)));
     }
-
-    private static byte[][] KeysFrom(int first) =>
-        [.. Enumerable.Range(first, Keys).Select(key => Encoding.ASCII.GetBytes(key.ToString("d16", CultureInfo.InvariantCulture)))];
 
     /// <summary>Nodes on a slow machine may reject some requests, whose bytes then count toward the others.</summary>
     private static async Task SendAsync<TReply>(AkkaKvClient client, ClientRequest request)
@@ -76,8 +82,6 @@ public sealed class AllocationTests(ITestOutputHelper output)
         var (counters, overhead) = (new long[3], long.MaxValue);
         while (rounds.Count < RoundLimit && !rounds.Exists(bytes => bytes <= budget))
         {
-            // A pause causes hedged writes, and their keys then stay off the fast path until the next purge.
-            if (request == "write" && rounds.Count % RoundsPerKeySet == 0) _keys = KeysFrom(rounds.Count * Keys);
             for (var reading = 0; reading < 3; reading++) overhead = Math.Min(overhead, await AllocatedSinceLastReadingAsync());
             await Task.WhenAll(Enumerable.Range(0, InFlight).Select(async first =>
             {
