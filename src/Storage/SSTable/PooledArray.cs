@@ -5,6 +5,9 @@ namespace AkkaKv.Storage;
 /// <summary>A growable scratch array from the shared pool. Mutable, so it must not be copied. The default value is empty.</summary>
 internal struct PooledArray
 {
+    /// <summary>Larger arrays bypass the pool, which would keep dozens of each size outside of any memory budget.</summary>
+    private const int PooledLimitBytes = 128 * 1024;
+
     private byte[]? _array;
 
     /// <summary>Returns the start of the array. Its content is preserved unless the array must grow.</summary>
@@ -13,7 +16,9 @@ internal struct PooledArray
         if (_array is null || _array.Length < bytes)
         {
             Return();
-            _array = ArrayPool<byte>.Shared.Rent(bytes);
+            _array = bytes <= PooledLimitBytes
+                ? ArrayPool<byte>.Shared.Rent(bytes)
+                : GC.AllocateUninitializedArray<byte>(bytes);
         }
 
         return new ArraySegment<byte>(_array, 0, bytes);
@@ -24,6 +29,7 @@ internal struct PooledArray
         if (_array is not { } array)
             return;
         _array = null;
-        ArrayPool<byte>.Shared.Return(array);
+        if (array.Length <= PooledLimitBytes)
+            ArrayPool<byte>.Shared.Return(array);
     }
 }

@@ -48,13 +48,26 @@ public sealed class RegisterVectorReaderTests
     [Fact]
     public void Records_beyond_the_limit_should_be_unknown()
     {
-        _rows["x"] = RecordOf(round: 1, valueBytes: RegisterVectorQuery.MaximumRecordBytes * 2 / 3);
+        _rows["x"] = RecordOf(round: 1, valueBytes: RegisterVectorQuery.MinimumRecordBytes * 2 / 3);
 
         var vector = Read(Query("x", "x", "y") with { WantsRecords = true });
 
         Assert.Equal("1 unknown 1", Describe(vector));
         Assert.Equal([_rows["x"].Length, 0, _rows["y"].Length], vector!.Entries.Select(entry => entry.Record.Length));
         Assert.Equal([0, _rows["x"].Length, 0], vector.Entries.Select(entry => (int)entry.OmittedBytes));
+    }
+
+    [Theory]
+    [InlineData(100, 10_000, 100)]
+    [InlineData(20, 100_000, 3)]
+    [InlineData(2, 500_000, 0)]
+    public void Response_should_have_room_for_ordinary_values_but_not_for_large_ones(int keys, int valueBytes, int expectedRecords)
+    {
+        _rows["x"] = RecordOf(round: 1, valueBytes);
+
+        var vector = Read(Query([.. Enumerable.Repeat("x", keys)]) with { WantsRecords = true });
+
+        Assert.Equal(expectedRecords, vector!.Entries.Count(entry => !entry.Record.IsEmpty));
     }
 
     [Theory]
@@ -68,7 +81,7 @@ public sealed class RegisterVectorReaderTests
 
         Assert.Equal(["x", "x"], _lookups);
         Assert.EndsWith("unknown unknown", Describe(vector), StringComparison.Ordinal);
-        Assert.Equal(wantsRecords ? 3 * _rows["x"].Length : 0, vector!.Entries.Sum(entry => entry.OmittedBytes));
+        Assert.Equal(wantsRecords ? 4 * _rows["x"].Length : 0, vector!.Entries.Sum(entry => entry.OmittedBytes));
     }
 
     [Fact]

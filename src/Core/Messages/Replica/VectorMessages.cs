@@ -11,14 +11,21 @@ internal sealed record RegisterVectorQuery(ImmutableArray<ReadOnlyMemory<byte>> 
 {
     public const int MaximumKeys = 1024;
 
-    /// <summary>The limit on the records in a response. A record that does not fit is reported as unknown.</summary>
-    public const int MaximumRecordBytes = 1024 * 1024;
+    /// <summary>The bounds of <see cref="RecordBytesFor"/>.</summary>
+    public const int MinimumRecordBytes = 128 * 1024, MaximumRecordBytes = 1024 * 1024;
+
+    private const int RecordBytesPerKey = 16 * 1024;
 
     /// <summary>True to return each key's record with its ballot.</summary>
     public bool WantsRecords { get; init; }
 
     /// <summary>True if the response must show all keys as the replica held them at one instant.</summary>
     public bool IsAtomic { get; init; }
+
+    /// <summary>The limit on the records in the response to a query. A record that does not fit is reported as unknown.</summary>
+    /// <remarks>Nobody reserves memory for a response, so it has no room for large values. Their own reads wait for memory.</remarks>
+    public static int RecordBytesFor(int keyCount) =>
+        (int)Math.Clamp((long)keyCount * RecordBytesPerKey, MinimumRecordBytes, MaximumRecordBytes);
 
     /// <summary>Any storage actor can read all of its node's stores. The first key selects one, which spreads the work.</summary>
     internal override Token? RowToken => Keys.IsEmpty ? default(Token) : Token.Of(Keys[0].Span);

@@ -64,6 +64,7 @@ internal sealed class LoopLaneActor : LaneActor
         {
             PeerName = peer.Name,
             Delay = delay,
+            QueueMemory = peers.QueueMemory,
             // Like any other response, a rejection must be relayed while this lane is not open.
             Reject = response => Self.Tell(response, Self),
         };
@@ -140,6 +141,7 @@ internal sealed class LoopLaneActor : LaneActor
     {
         _connections.CloseIncoming();
         _connections.CloseOutgoing();
+        _lane.CloseOutbound();
     }
 
     private void OnRoute(LoopLaneRoute route)
@@ -284,7 +286,7 @@ internal sealed class LoopLaneActor : LaneActor
         _state = State.Closed;
         _connections.EndConnect();
         _connections.CloseOutgoing();
-        _lane.Outbox.Close();
+        _lane.CloseOutbound();
         Timers.Cancel(nameof(LaneTick));
     }
 }

@@ -72,7 +72,11 @@ internal sealed class PeerLaneActor : LaneActor
         _connections = new PeerConnections(Self, node.Settings.Security.Remote);
         _fallback = new LaneFallback(Self, _peer, _address, _log);
         _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, _address, _log);
-        _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring) { PeerName = peer.Name };
+        _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring)
+        {
+            PeerName = peer.Name,
+            QueueMemory = peers.QueueMemory,
+        };
         _heldResponses = new HeldResponses(node.Settings.Lanes.QueueBytes);
         _handshake = new PeerHandshake(node, disk, peers, life, _peer, _address, _lane.Outbox, _log) { Loops = receivers.Path.LoopCount };
         _loopLanes = StartLoopLanes(receivers);
@@ -149,6 +153,7 @@ internal sealed class PeerLaneActor : LaneActor
         Context.System.EventStream.Unsubscribe(Self);
         _connections.CloseIncoming();
         _connections.CloseOutgoing();
+        _lane.CloseOutbound();
         _fallback.Reset();
         _peers.Sessions.Inbound.TryRemove(_peer.ReplicaId, out _);
         _peers.Sessions.Outbound.TryRemove(_peer.ReplicaId, out _);
@@ -425,7 +430,7 @@ internal sealed class PeerLaneActor : LaneActor
         _connections.CloseOutgoing();
         _loopLanes.CloseOutbound();
         _fallback.Reset();
-        _lane.Outbox.Close();
+        _lane.CloseOutbound();
         // The protocol requests no further pump until the one that was skipped has run.
         if (wasSwitching) OnPump();
         SetAsleep(false);

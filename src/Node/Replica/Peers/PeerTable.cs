@@ -49,6 +49,9 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// <summary>The messages that each further event loop has queued for each member. Written by that loop's lane.</summary>
     public ConcurrentDictionary<(ReplicaId Peer, int Loop), LaneOutbox> LoopOutboxes { get; } = new();
 
+    /// <summary>The memory of the messages that are queued in all outboxes.</summary>
+    public required MemoryAccount QueueMemory { get; init; }
+
     /// <summary>The outboxes of all event loops, by member.</summary>
     public ILookup<ReplicaId, LaneOutbox> AllOutboxes => Outboxes
         .Concat(LoopOutboxes.Select(lane => KeyValuePair.Create(lane.Key.Peer, lane.Value)))

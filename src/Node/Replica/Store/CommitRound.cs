@@ -22,6 +22,10 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
 
     private const int KeptRows = 4_096;
 
+    /// <summary>A batch's buffer is reused if it held at most this much, or only rows of an ordinary size.</summary>
+    private const int KeptBytes = 256 * 1024;
+    private const int OrdinaryRowBytes = 16 * 1024;
+
     private readonly Dictionary<RowId, RoundRow> _rows = [];
 
     /// <summary>The values of <see cref="_rows"/>, followed by idle objects from earlier rounds.</summary>
@@ -187,8 +191,8 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         _leaves?.Clear();
         _keys?.Clear();
 
-        // Do not retain a buffer that one huge record has inflated.
-        if (Batch.ByteSize > LimitBytes) Batch = new WriteBatch();
+        // Do not retain a buffer that large records have inflated.
+        if (Batch.ByteSize > Math.Clamp((long)Batch.Count * OrdinaryRowBytes, KeptBytes, LimitBytes)) Batch = new WriteBatch();
         else Batch.Clear();
         if (_buffer.Capacity > LimitBytes) _buffer = new ArrayBufferWriter<byte>();
         else _buffer.ResetWrittenCount();

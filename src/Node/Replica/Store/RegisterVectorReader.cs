@@ -30,7 +30,7 @@ internal sealed class RegisterVectorReader(Func<RowId, RowLookup> lookUp, PurgeT
     {
         var entries = new RegisterEntry[query.Keys.Length];
         Span<bool> isStable = stackalloc bool[entries.Length];
-        var remainingBytes = RegisterVectorQuery.MaximumRecordBytes;
+        var remainingBytes = RegisterVectorQuery.RecordBytesFor(entries.Length);
         var needsDisk = false;
         var loadedBytes = 0;
         for (var index = 0; index < entries.Length; index++)

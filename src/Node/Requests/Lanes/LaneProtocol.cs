@@ -58,6 +58,7 @@ internal sealed class LaneProtocol
     private readonly LaneInbox _inbox = new();
     private readonly Queue<HeldRequest> _held = new();
     private bool _isSendingSoon;
+    private int _chargedBytes;
 
     /// <summary>Creates a lane without a session.</summary>
     /// <param name="port">Receives the peer's messages.</param>
@@ -79,13 +80,16 @@ internal sealed class LaneProtocol
     /// <summary>The peer's name, for rejections and the log.</summary>
     public required string PeerName { get; set; }
 
-    /// <summary>The outgoing messages. The code that performs the handshake opens and closes it.</summary>
+    /// <summary>The outgoing messages. The handshake opens it, and <see cref="CloseOutbound"/> closes it.</summary>
     public LaneOutbox Outbox { get; }
 
     /// <summary>Sends this type's own rejections of the peer's requests. By default, they go to the outbox.</summary>
     public Action<WorkResponse> Reject { private get; init; }
 
     public FrameDelay Delay { get; init; } = new();
+
+    /// <summary>Charged for the messages that wait for the peer's window, so that a backlog holds up new large requests.</summary>
+    public MemoryAccount? QueueMemory { private get; init; }
 
     private long RingEpoch => _ring()?.Epoch ?? 0;
 
@@ -151,7 +155,16 @@ internal sealed class LaneProtocol
     public LaneFrame? NextFrame(HybridTimestamp clock, long physicalMilliseconds = 0)
     {
         _isSendingSoon = false;
-        return Outbox.BorrowNextFrame(Now, RingEpoch, clock, physicalMilliseconds);
+        var frame = Outbox.BorrowNextFrame(Now, RingEpoch, clock, physicalMilliseconds);
+        if (frame is null) ChargeQueue();
+        return frame;
+    }
+
+    /// <summary>Ends the outbound session, and drops the queued messages.</summary>
+    public void CloseOutbound()
+    {
+        Outbox.Close();
+        ChargeQueue();
     }
 
     /// <summary>Dispatches the held requests after this node has adopted a newer ring.</summary>
@@ -249,6 +262,12 @@ internal sealed class LaneProtocol
                 $"a {message.GetType().Name} of {body.MaximumBytes} bytes exceeds the {Outbox.MessageLimitBytes}-byte limit " +
                 $"of the lane to {PeerName}")
             : new ReplicaRefusal(RefusalReason.Overloaded, $"the lane to {PeerName} is full");
+    }
+
+    private void ChargeQueue()
+    {
+        QueueMemory?.Take(Outbox.QueuedBytes - _chargedBytes);
+        _chargedBytes = Outbox.QueuedBytes;
     }
 
     private void SendSoon()

@@ -279,11 +279,20 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
     private async ValueTask ValidateReadsAsync(BatchRun run)
     {
         await ResolvePreviousAsync().ConfigureAwait(false);
-        List<ReadOnlyMemory<byte>> keys = [.. run.Reads.Where(key => !_staged.Contains(key))];
-        var averageBytes = keys.Sum(key => _loaded[key].Value?.Bytes.Length ?? 0) / Math.Max(1, keys.Count);
+        List<ReadOnlyMemory<byte>> keys = [];
+        var largestBytes = 0;
+        var totalBytes = 0L;
+        foreach (var key in run.Reads)
+        {
+            if (_staged.Contains(key)) continue;
+            keys.Add(key);
+            var bytes = _loaded[key].Value?.Bytes.Length ?? 0;
+            largestBytes = Math.Max(largestBytes, bytes);
+            totalBytes += bytes;
+        }
 
-        // A vector would load rows that it has no room for.
-        var fitsVector = averageBytes <= RegisterVectorQuery.MaximumRecordBytes / 8;
+        // A vector is not worth its cost if it would omit most of the records.
+        var fitsVector = totalBytes <= 2 * RegisterVectorQuery.RecordBytesFor(keys.Count);
         if (fitsVector && await TryReadTogetherAsync(keys, isSnapshot: false).ConfigureAwait(false) is { } together)
         {
             for (var index = 0; index < keys.Count; index++)
@@ -294,7 +303,6 @@ internal sealed class CommitAttempt(CommitServices services, IReadOnlyList<Submi
             keys = Unsettled(keys, together);
         }
 
-        var largestBytes = keys.Count == 0 ? 0 : keys.Max(key => _loaded[key].Value?.Bytes.Length ?? 0);
         var limit = Math.Clamp(ValidationBytes / (largestBytes + 1), 2, StepSender.KeysInFlight);
         await StepSender.ForEachAsync(keys, ValidateAsync, limit).ConfigureAwait(false);
     }

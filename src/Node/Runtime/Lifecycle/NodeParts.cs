@@ -13,9 +13,12 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     {
         Context = context;
         Disk = disk;
-        Peers = new PeerTable(context, disk, new PeerProgressFile(files, context.Settings.DataDirectory, context.Time));
-        Redis = new RedisLink(context, Peers);
         Memory = new MemoryAccountant(disk.Memory.RequestBytes);
+        Peers = new PeerTable(context, disk, new PeerProgressFile(files, context.Settings.DataDirectory, context.Time))
+        {
+            QueueMemory = Memory.Open("peer-queues", long.MaxValue),
+        };
+        Redis = new RedisLink(context, Peers);
         Traffic = new Traffic(context, disk, Memory);
         Lifecycle = new NodeLifecycle(context, disk, Peers);
         Reports = new MemberReports(context, Peers);

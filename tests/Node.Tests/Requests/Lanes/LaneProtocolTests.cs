@@ -7,6 +7,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class LaneProtocolTests : ILanePort
 {
     private readonly LaneProtocol _lane;
+    private readonly MemoryAccount _memory = MemoryAccount.Standalone();
     private Ring? _ring;
     private readonly List<ReplicaWork> _toStore = [];
     private readonly List<long> _ringsWanted = [];
@@ -14,7 +15,8 @@ public sealed class LaneProtocolTests : ILanePort
 
     public LaneProtocolTests()
     {
-        _lane = new LaneProtocol(this, new LaneSettings { QueueBytes = 100_000 }, new FakeTimeProvider(), () => _ring) { PeerName = "n2" };
+        var settings = new LaneSettings { QueueBytes = 100_000 };
+        _lane = new LaneProtocol(this, settings, new FakeTimeProvider(), () => _ring) { PeerName = "n2", QueueMemory = _memory };
         _lane.Outbox.Open(1);
         _lane.OpenInbound(1);
     }
@@ -38,6 +40,38 @@ public sealed class LaneProtocolTests : ILanePort
         Assert.IsType<Overloaded>(Sent(3));
         Assert.Null(Sent(4));
         Assert.Null(Sent(6));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Messages_that_wait_for_the_window_should_be_charged_until_they_are_sent_or_dropped(bool isAcknowledged)
+    {
+        for (var number = 1UL; _lane.Outbox.QueuedBytes == 0; number++)
+        {
+            Assert.Equal(0, _memory.Used);
+            _lane.SendResponse(new WorkResponse(number, new ReplicaRecord(1, new byte[60_000])));
+            SendFrames();
+        }
+
+        Assert.Equal(_lane.Outbox.QueuedBytes, _memory.Used);
+
+        if (isAcknowledged)
+        {
+            _lane.Received(new LaneAck(1, ulong.MaxValue));
+            SendFrames();
+        }
+        else
+        {
+            _lane.CloseOutbound();
+        }
+
+        Assert.Equal(0, _memory.Used);
+
+        void SendFrames()
+        {
+            while (_lane.NextFrame(default) is { } frame) Assert.Equal(1UL, frame.Session);
+        }
     }
 
     [Fact]

@@ -20,8 +20,8 @@ internal sealed class CommandPipeline(RedisSession session)
     /// <summary>After a <see cref="ReadBatch"/> has answered nothing, this many batches do not try one.</summary>
     private const int BatchesAfterFailedRead = 4;
 
-    /// <summary>A batch ends after one or two replies of this size.</summary>
-    private const int LargeReplyBytes = RegisterVectorQuery.MaximumRecordBytes / 2;
+    /// <summary>A batch of a few reads has no room for a reply of this size.</summary>
+    private const int LargeReplyBytes = RegisterVectorQuery.MinimumRecordBytes;
 
     private readonly Queue<WaitingCall> _waiting = new();
     private int _running;

@@ -25,6 +25,7 @@ internal static class VectorTally
         var bytes = 0L;
         for (var index = 0; index < parts.Count; index++)
         {
+            if (!parts[index].SuppliesRecords) continue;
             foreach (ref readonly var entry in parts[index].FirstLook!.Entries.AsSpan()) bytes += entry.OmittedBytes;
         }
 
