@@ -3,12 +3,13 @@ using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using AkkaKv.Node;
+using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>A fourth node process joins despite faults in its streams, and every owner ends up with every key.</summary>
 [Trait("Category", "Slow")]
-public sealed partial class StreamingTests : IDisposable
+public sealed partial class StreamingTests(ITestOutputHelper output) : IDisposable
 {
     private const int Keys = 120;
     private const int ValueBytes = 20_000;
@@ -113,6 +114,9 @@ public sealed partial class StreamingTests : IDisposable
 
     private static string ValueOf(int key) => key.ToString(CultureInfo.InvariantCulture).PadLeft(ValueBytes, '.');
 
+    private static string Describe(ExplainResponse explained) =>
+        string.Join("; ", explained.Replicas.Select(replica => $"{replica.Role} {replica.Name} {replica.State} {replica.Hash}{replica.Reason}"));
+
     private Task FillAsync(ProcessCluster cluster) => Parallel.ForAsync(0, Keys, async (key, cancellation) =>
     {
         using var response = await _http.PutAsync(
@@ -136,7 +140,11 @@ public sealed partial class StreamingTests : IDisposable
         await cluster.UntilReadyAsync(0, 1, 2, 3);
         // Compare the owners before any read can repair them.
         for (var key = 0; key < Keys; key++)
-            Assert.True((await GetAsync<ExplainResponse>(cluster, 1, $"/cluster/explain?key=key-{key}")).OwnersAgree, $"key-{key}");
+        {
+            var explained = await ExplainAsync(cluster, $"key-{key}");
+            Assert.True(explained.OwnersAgree, $"key-{key}: {Describe(explained)}");
+        }
+
         await ReadAllAsync(cluster, Receiver, "all");
 
         async Task<bool> AreDoneAsync()
@@ -151,6 +159,20 @@ public sealed partial class StreamingTests : IDisposable
                 return false;
             }
         }
+    }
+
+    /// <summary>Asks until all owners respond. A node gives each only two seconds, which a busy machine can exceed.</summary>
+    private async Task<ExplainResponse> ExplainAsync(ProcessCluster cluster, string key)
+    {
+        ExplainResponse explained = new();
+        await Eventually.HoldsAsync(Limit, async () =>
+        {
+            explained = await GetAsync<ExplainResponse>(cluster, 1, $"/cluster/explain?key={key}");
+            var haveResponded = explained.Replicas.All(replica => replica.Role != "owner" || replica.State is "held" or "nothing");
+            if (!haveResponded) output.WriteLine($"{key}: {Describe(explained)}");
+            return haveResponded;
+        }, $"all owners of {key} respond");
+        return explained;
     }
 
     private Task ReadAllAsync(ProcessCluster cluster, int node, string quorum) => Parallel.ForAsync(0, Keys, async (key, cancellation) =>
