@@ -32,7 +32,7 @@ internal sealed class PersistenceRequests(
     /// <summary>Reads a key: <see cref="Found"/> or <see cref="NotFound"/>. Throws <see cref="AkkaKvException"/> if that fails.</summary>
     public async Task<ClientReply> GetAsync(byte[] key, PersistenceOperation operation)
     {
-        var reply = await RetryAsync((_, timeout) => store.SendAsync(Read(key, timeout), operation.Cancelled), operation)
+        var reply = await RetryAsync(timeout => store.SendAsync(Read(key, timeout), operation.Cancelled), operation)
             .ConfigureAwait(false);
         return reply is RequestFailure failure ? throw new AkkaKvException(failure) : reply;
     }
@@ -63,7 +63,7 @@ internal sealed class PersistenceRequests(
     public async Task<ScanPage> ScanAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> cursor, PersistenceOperation operation)
     {
         var scan = new Scan { Prefix = prefix, Cursor = cursor, OmitsValues = true };
-        var reply = await RetryAsync((_, timeout) => store.ScanAsync(scan with { Timeout = timeout }, operation.Cancelled), operation)
+        var reply = await RetryAsync(timeout => store.ScanAsync(scan with { Timeout = timeout }, operation.Cancelled), operation)
             .ConfigureAwait(false);
         return reply switch
         {
@@ -77,7 +77,7 @@ internal sealed class PersistenceRequests(
     public async Task<KeyPage> ListAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, PersistenceOperation operation)
     {
         var list = new ListKeys { Prefix = prefix, From = from, OmitsValues = true, R = settings.Read };
-        var reply = await RetryAsync((_, timeout) => store.ListAsync(list with { Timeout = timeout }, operation.Cancelled), operation)
+        var reply = await RetryAsync(timeout => store.ListAsync(list with { Timeout = timeout }, operation.Cancelled), operation)
             .ConfigureAwait(false);
         return reply switch
         {
@@ -91,8 +91,8 @@ internal sealed class PersistenceRequests(
     public IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request) => store.WatchAsync(request, CancellationToken.None);
 
     /// <summary>
-    /// Puts a value that supersedes exactly the versions of a context. Returns false if the context is empty and the key has a value,
-    /// which an earlier attempt of this put may have written. Throws <see cref="AkkaKvException"/> if the put fails.
+    /// Puts a value that supersedes exactly the versions of a context. Returns false if the key has another value, and is strong or the
+    /// context is empty. An earlier attempt of this put may have written that value. Throws <see cref="AkkaKvException"/> on failure.
     /// </summary>
     public async Task<bool> PutAsync(byte[] key, ReadOnlyMemory<byte> value, ReadOnlyMemory<byte> context, PersistenceOperation operation)
     {
@@ -148,21 +148,30 @@ internal sealed class PersistenceRequests(
     private async Task<ClientReply> WriteAsync(WriteRequest write, PersistenceOperation operation)
     {
         var key = Token.Of(write.Key.Span);
-        var (id, isUncertain) = (_writers.Take(key), false);
+        var (id, isRetry, isUncertain) = (_writers.Take(key), false, false);
         var reply = await RetryAsync(SendAsync, operation).ConfigureAwait(false);
         var reported = WriteRetries.Report(reply, isUncertain);
         _writers.Complete(key, id, reported);
         return reply is not PreconditionFailed && reported is RequestFailure failure ? throw new AkkaKvException(failure) : reply;
 
-        async Task<ClientReply> SendAsync(int attempt, TimeSpan timeout)
+        async Task<ClientReply> SendAsync(TimeSpan timeout)
         {
             while (true)
             {
-                var request = write with { Timeout = timeout, WriteId = attempt == 0 ? id : id.AsRetry() };
+                var request = write with { Timeout = timeout, WriteId = isRetry ? id.AsRetry() : id };
                 var result = await store.SendAsync(request, operation.Cancelled).ConfigureAwait(false);
                 isUncertain |= result is RequestTimeout;
-                if (result is not StaleWrite stale || attempt > 0 || IsOver(operation)) return result;
-                id = _writers.Restamp(id, stale);
+                if (result is StaleWrite stale && !isRetry && !IsOver(operation))
+                {
+                    id = _writers.Restamp(id, stale);
+                    continue;
+                }
+
+                // A key that has just become strong may never accept this ID. It rejects a new write whose context is outdated, so the
+                // write still takes effect at most once.
+                isRetry = result is not RequestTimeout { Cause: RequestTimeout.ExpiredWriteId };
+                if (!isRetry) id = _writers.Take(key);
+                return result;
             }
         }
     }
@@ -170,11 +179,11 @@ internal sealed class PersistenceRequests(
     private Get Read(byte[] key, TimeSpan? timeout) => new(key) { R = settings.Read, IsStrict = true, Timeout = timeout };
 
     /// <summary>Retries a request until its response is final or the deadline is near. Returns the last response.</summary>
-    private async Task<ClientReply> RetryAsync(Func<int, TimeSpan, Task<ClientReply>> send, PersistenceOperation operation)
+    private async Task<ClientReply> RetryAsync(Func<TimeSpan, Task<ClientReply>> send, PersistenceOperation operation)
     {
         for (var attempt = 0; ; attempt++)
         {
-            var reply = await send(attempt, Least(settings.RequestTimeout, Left(operation))).ConfigureAwait(false);
+            var reply = await send(Least(settings.RequestTimeout, Left(operation))).ConfigureAwait(false);
             if (reply is not RequestFailure { IsTransient: true } || Left(operation).TotalMilliseconds < 2 * RetryBackoff.LimitMilliseconds)
                 return reply;
             await PauseAsync(attempt, operation).ConfigureAwait(false);

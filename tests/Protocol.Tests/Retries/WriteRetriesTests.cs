@@ -13,6 +13,7 @@ public sealed class WriteRetriesTests
         ["stale"] = new StaleWrite(1),
         ["mismatch"] = new VersionMismatch("e", "v"),
         ["recorded mismatch"] = new VersionMismatch("e", "v") { IsRecorded = true },
+        ["outdated"] = new PreconditionFailed("e", "v"),
         ["held"] = new LeaseHeld("other", TimeSpan.Zero),
     };
 
@@ -39,6 +40,19 @@ public sealed class WriteRetriesTests
         }
     }
 
+    [Theory]
+    [InlineData("written", true)]
+    [InlineData("outdated", false)]
+    public async Task Journal_should_send_a_new_write_if_the_key_cannot_know_the_result_of_the_first(string third, bool isPut)
+    {
+        var expired = new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId };
+        await using var client = new ScriptedClient(Replies["timeout"], expired, Replies[third]);
+
+        Assert.Equal(isPut, await PutRowAsync(client));
+        Assert.Equal(client.Ids[0].AsRetry(), client.Ids[1]);
+        Assert.False(client.Ids[2].IsRetry || client.Ids[2].IsSameWriteAs(client.Ids[0]));
+    }
+
     private static Task<long> PutInBulkAsync(IAkkaKvClient client) => client.PutManyAsync(new Dictionary<string, string> { ["key"] = "v" });
 
     private static Task<bool> PutRowAsync(IAkkaKvClient client)
@@ -47,7 +61,7 @@ public sealed class WriteRetriesTests
         return requests.PutAsync([1], default, default, requests.Begin());
     }
 
-    /// <summary>The second reply arrives after every deadline, so there is no third attempt.</summary>
+    /// <summary>The last reply arrives after every deadline, so there is no further attempt.</summary>
     private sealed class ScriptedClient(params ClientReply[] replies) : IAkkaKvClient
     {
         public List<WriteId> Ids { get; } = [];
@@ -57,7 +71,7 @@ public sealed class WriteRetriesTests
         public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default)
         {
             Ids.Add(((WriteRequest)request).WriteId!.Value);
-            if (Ids.Count == 2) ((FakeTimeProvider)Options.TimeProvider).Advance(TimeSpan.FromHours(1));
+            if (Ids.Count == replies.Length) ((FakeTimeProvider)Options.TimeProvider).Advance(TimeSpan.FromHours(1));
             return Task.FromResult(replies[Ids.Count - 1]);
         }
 

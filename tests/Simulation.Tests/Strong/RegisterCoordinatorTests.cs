@@ -183,7 +183,7 @@ public sealed class RegisterCoordinatorTests
         var (once, again) = (_scripted.Send(Put("b", Ben, 4)), _scripted.Send(Put("b", Ben, 4) with { WriteId = new WriteId(Ben, 4, IsRetry: true) }));
         _scripted.Answer(A, B, C);
         Assert.Equal(new StaleWrite(5), Assert.Single(once));
-        Assert.IsType<RequestTimeout>(Assert.Single(again));
+        Assert.Equal(RequestTimeout.ExpiredWriteId, Assert.IsType<RequestTimeout>(Assert.Single(again)).Cause);
     }
 
     [Fact]

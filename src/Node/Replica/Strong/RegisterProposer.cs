@@ -275,7 +275,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
             }
 
             (next, var reply) = ClockLeads.MayRepeatOrdinaryWrite(next, call.Request, wallTime)
-                ? (next, new RequestTimeout(0, 0))
+                ? (next, new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId })
                 : coordinator.Leases.Apply(RowKey, call, next, wallTime, now);
             _batch.Add(call);
             _replies.Add(reply);
