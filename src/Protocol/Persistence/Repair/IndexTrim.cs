@@ -83,11 +83,15 @@ internal sealed class IndexTrim(PersistenceRequests requests, PersistenceSetting
             // The claim of the last row tells the next trim whether its writer has also written the following row.
             var claim = last.State.Accepted!.Accepted;
             var merged = new JournalRow(claim, claim, entry).Encode();
-            await requests.PutAsync(scan.Rows.KeyOf(log.Id, first.Number), merged, first.State.Context, requests.Begin(cancellationToken))
-                .ConfigureAwait(false);
-            await scan.RemoveAsync(run.Skip(1).Select(row => row.Number), cancellationToken).ConfigureAwait(false);
-            RemovedRows += run.Count - 1;
-            RemainingRows -= run.Count - 1;
+            var key = scan.Rows.KeyOf(log.Id, first.Number);
+
+            // A strong key rejects the put if it has been written since the scan. The rows then stay until the next trim.
+            if (await requests.PutAsync(key, merged, first.State.Context, requests.Begin(cancellationToken)).ConfigureAwait(false))
+            {
+                await scan.RemoveAsync(run.Skip(1).Select(row => row.Number), cancellationToken).ConfigureAwait(false);
+                RemovedRows += run.Count - 1;
+                RemainingRows -= run.Count - 1;
+            }
         }
 
         run.Clear();

@@ -236,6 +236,22 @@ public sealed class JournalRepairTests
         Assert.Equal(kept.Count, (await busy.QueryAsync(isAll: false, after: 50, [])).Count(found => found.PersistenceId == "kept"));
     });
 
+    [Fact]
+    public void Trim_should_keep_the_rows_whose_merged_row_is_rejected() => _world.Run(async () =>
+    {
+        await _world.NewProcess(_cluster).DeleteBeforeSnapshotAsync("busy", (await WriteAsync(_cluster, "busy", rows: 10)).Count);
+        var kept = await WriteAsync(_cluster, "kept", rows: 3);
+        await _world.PassAsync((int)IndexTrim.MinimumAge.TotalMilliseconds);
+
+        var rejected = new IndexTrim(_world.NewProcess(new RejectingPuts(_cluster)).Requests, _world.Settings);
+        await rejected.RunAsync(_cluster.Now, default);
+        var repeated = new IndexTrim(_world.NewProcess(_cluster).Requests, _world.Settings);
+        await repeated.RunAsync(_cluster.Now, default);
+
+        Assert.Equal((0, 2 * 9), (rejected.RemovedRows, repeated.RemovedRows));
+        await AssertQueriesAgreeAsync(_cluster, "kept", kept);
+    });
+
     private static List<long> RowsOf(HistoryStore cluster, string id) =>
     [
         .. cluster.Keys.Where(key => key.StartsWith($"{Journal}{id}/", StringComparison.Ordinal))
@@ -277,5 +293,21 @@ public sealed class JournalRepairTests
             store.ReadAsync(gets, cancellationToken);
 
         public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => store.ScanAsync(scan, cancellationToken);
+    }
+
+    /// <summary>Responds as strong keys do if somebody else has written them first.</summary>
+    private sealed class RejectingPuts(IKeyValueStore store) : IKeyValueStore
+    {
+        public Task WhenServing => store.WhenServing;
+
+        public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken) =>
+            request is Put ? Task.FromResult<ClientReply>(new PreconditionFailed("", "")) : store.SendAsync(request, cancellationToken);
+
+        public Task<System.Collections.Immutable.ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
+            store.ReadAsync(gets, cancellationToken);
+
+        public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => store.ScanAsync(scan, cancellationToken);
+
+        public Task<ClientReply> ListAsync(ListKeys list, CancellationToken cancellationToken) => store.ListAsync(list, cancellationToken);
     }
 }
