@@ -65,7 +65,7 @@ internal sealed class ActorOffsets(
                 offset.First = await _tags.AddAsync(offset.Tag, reference, operation).ConfigureAwait(false);
             }
 
-            await requests.PutAsync(_rows.KeyOf(misplaced.Id, number), row.Encode(), state.Context, operation).ConfigureAwait(false);
+            await RowRewrite.PutAsync(requests, _rows.KeyOf(misplaced.Id, number), row, state.Context, operation).ConfigureAwait(false);
         }
     }
 

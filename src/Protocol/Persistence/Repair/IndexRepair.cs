@@ -103,7 +103,7 @@ internal sealed class IndexRepair
             }
 
             var voided = row with { Promised = state.Promised };
-            await _requests.PutAsync(KeyOf(number), voided.Encode(), state.Context, _requests.Begin(cancellationToken))
+            await RowRewrite.PutAsync(_requests, KeyOf(number), voided, state.Context, _requests.Begin(cancellationToken))
                 .ConfigureAwait(false);
         }
     }

@@ -48,7 +48,7 @@ internal sealed class JournalRepair
     /// <param name="now">The current time.</param>
     /// <param name="cancellationToken">Cancels the repair.</param>
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
-    /// <exception cref="JournalInUseException">An application has written to an index where it lacked rows.</exception>
+    /// <exception cref="JournalInUseException">An application has written to a row that needed repair.</exception>
     public async Task RunAsync(DateTimeOffset now, CancellationToken cancellationToken)
     {
         // The indexes come first, so that each of their references is older than what the repair reads of the actor.

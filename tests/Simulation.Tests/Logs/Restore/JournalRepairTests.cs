@@ -237,6 +237,20 @@ public sealed class JournalRepairTests
     });
 
     [Fact]
+    public void Repair_should_fail_if_a_row_that_needs_new_offsets_rejects_them() => _world.Run(async () =>
+    {
+        await WriteAsync(_cluster, "old", rows: 5);
+        var target = _world.NewCluster();
+        await WriteAsync(target, "new", rows: 12);
+        foreach (var key in _cluster.Keys.Where(key => key.StartsWith($"{Journal}old/", StringComparison.Ordinal)))
+            target.Load(key, _cluster.VersionsOf(key));
+        var requests = _world.NewProcess(new RejectingPuts(target, $"{Journal}old/1")).Requests;
+        var repair = new JournalRepair(requests, _world.Settings, Requested, [], _world.Chance.Guid);
+
+        await Assert.ThrowsAsync<JournalInUseException>(() => repair.RunAsync(target.Now, default));
+    });
+
+    [Fact]
     public void Trim_should_keep_the_rows_whose_merged_row_is_rejected() => _world.Run(async () =>
     {
         await _world.NewProcess(_cluster).DeleteBeforeSnapshotAsync("busy", (await WriteAsync(_cluster, "busy", rows: 10)).Count);
@@ -296,12 +310,14 @@ public sealed class JournalRepairTests
     }
 
     /// <summary>Responds as strong keys do if somebody else has written them first.</summary>
-    private sealed class RejectingPuts(IKeyValueStore store) : IKeyValueStore
+    private sealed class RejectingPuts(IKeyValueStore store, string prefix = "") : IKeyValueStore
     {
         public Task WhenServing => store.WhenServing;
 
         public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken) =>
-            request is Put ? Task.FromResult<ClientReply>(new PreconditionFailed("", "")) : store.SendAsync(request, cancellationToken);
+            request is Put && request.Key.Span.StartsWith(Encoding.UTF8.GetBytes(prefix))
+                ? Task.FromResult<ClientReply>(new PreconditionFailed("", ""))
+                : store.SendAsync(request, cancellationToken);
 
         public Task<System.Collections.Immutable.ImmutableArray<ClientReply>> ReadAsync(MultiGet gets, CancellationToken cancellationToken) =>
             store.ReadAsync(gets, cancellationToken);
