@@ -22,6 +22,20 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
     public void Last_reply_should_be_as_in_Redis(string commands, string reply) => Assert.Equal(reply, Client.Run(commands).Split("; ")[^1]);
 
     [Theory]
+    [InlineData(10_000, 0)]
+    [InlineData(20_000, 60_000)]
+    public void Transaction_should_hold_a_share_for_its_large_values_until_it_has_committed(int valueBytes, long expectedShare)
+    {
+        var budget = Server.Services.Keys.LargeValues;
+
+        var reply = Client.SendAsync($"MSET a {new string('x', valueBytes)} b 1");
+        Assert.Equal(expectedShare, budget.UsedBytes);
+
+        Assert.Equal("Status OK", Client.Wait(reply));
+        Assert.Equal(0, budget.UsedBytes);
+    }
+
+    [Theory]
     [InlineData("GET job", 1, "Bulk 1, Integer -1")]
     [InlineData("SET job 2", 2, "Bulk 2, Integer -1")]
     [InlineData("EXPIREAT job 9999999999", 2, "Bulk 1, Integer 9999999999")]

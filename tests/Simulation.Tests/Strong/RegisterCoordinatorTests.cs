@@ -186,6 +186,35 @@ public sealed class RegisterCoordinatorTests
         Assert.Equal(RequestTimeout.ExpiredWriteId, Assert.IsType<RequestTimeout>(Assert.Single(again)).Cause);
     }
 
+    [Theory]
+    [InlineData(100, 500)]
+    [InlineData(100_000, 2_500)]
+    public void Accept_should_be_resent_later_if_its_record_is_large(int valueBytes, int resentAfterMilliseconds)
+    {
+        _scripted.Send(Put("a", Anna, 1));
+        _scripted.Answer(A, B, C);
+
+        var write = _scripted.Send(Put(new string('x', valueBytes), Anna, 2));
+
+        AssertResentAfter(resentAfterMilliseconds, nameof(RegisterAccept));
+        Assert.IsType<Written>(Assert.Single(write));
+    }
+
+    [Theory]
+    [InlineData(100, 500)]
+    [InlineData(100_000, 2_500)]
+    public void Prepare_should_be_resent_later_if_its_responses_are_large(int valueBytes, int resentAfterMilliseconds)
+    {
+        _scripted.Send(Put(new string('x', valueBytes), Anna, 1));
+        _scripted.Answer(A, B, C);
+        _scripted.Renew();
+
+        var write = _scripted.Send(Put("a", Anna, 2));
+
+        AssertResentAfter(resentAfterMilliseconds, nameof(RegisterPrepare));
+        Assert.IsType<Written>(Assert.Single(write));
+    }
+
     [Fact]
     public void Request_should_be_resent_when_the_replicas_change()
     {
@@ -287,4 +316,16 @@ public sealed class RegisterCoordinatorTests
     }
 
     private Put Put(string value, Guid writer, ulong stamp) => new(_key, value) { WriteId = new WriteId(writer, stamp) };
+
+    private void AssertResentAfter(int milliseconds, string request)
+    {
+        _scripted.Answer(A);
+        _scripted.Lose(B, C);
+        _scripted.Wait(milliseconds - 1);
+        Assert.Empty(_scripted.Asks);
+
+        _scripted.Wait(1);
+        Assert.Equal(request, _scripted.Asked);
+        _scripted.Answer(A, B);
+    }
 }

@@ -51,6 +51,12 @@ internal sealed class RegisterBroadcast
     /// <summary>How long to wait after the next send. Doubles with each send.</summary>
     public long IntervalMilliseconds { get; set; }
 
+    /// <summary>When the current resend interval began, in monotonic milliseconds.</summary>
+    public long SentAt { get; set; }
+
+    /// <summary>The size of the record that the request carries, or else of one that a replica has returned; 0 if unknown.</summary>
+    public int RecordBytes => Request is RegisterAccept accept ? accept.Record.Length : Tally.RecordBytes;
+
     /// <summary>When to hedge, resend or give up, in monotonic milliseconds.</summary>
     public long DueAt { get; set; }
 

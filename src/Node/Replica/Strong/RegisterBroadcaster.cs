@@ -12,6 +12,12 @@ internal sealed class RegisterBroadcaster
     /// <summary>How long reads avoid a replica that made one of them hedge.</summary>
     private const long AvoidMilliseconds = 5_000;
 
+    /// <summary>By default, a lane sends a record of this size in chunks, after all earlier ones.</summary>
+    private const int LargeRecordBytes = 16 * 1024;
+
+    /// <summary>A large record is not sent again within this many resend delays.</summary>
+    private const int LargeRecordDelays = 5;
+
     private readonly RegisterEnvironment _environment;
     private readonly IRegisterPort _port;
     private readonly RegisterHints _hints;
@@ -148,7 +154,7 @@ internal sealed class RegisterBroadcaster
             // After a rejection, a higher ballot may succeed without the silent replicas.
             else if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, hasMajority: false);
             else if (broadcast.CanHedge) Hedge(broadcast);
-            else Send(broadcast, [.. broadcast.Tally.Reopen()]);
+            else Resend(broadcast, now);
         }
     }
 
@@ -195,12 +201,21 @@ internal sealed class RegisterBroadcaster
         return true;
     }
 
+    /// <summary>A late large record is probably still in a lane's queue, where copies of it would make the following ones late.</summary>
+    private void Resend(RegisterBroadcast broadcast, long now)
+    {
+        var largeDueAt = broadcast.SentAt + (LargeRecordDelays * _environment.ResendMilliseconds);
+        if (broadcast.RecordBytes >= LargeRecordBytes && now < largeDueAt) Schedule(broadcast, largeDueAt);
+        else Send(broadcast, [.. broadcast.Tally.Reopen()]);
+    }
+
     private void Hedge(RegisterBroadcast broadcast) =>
         Send(broadcast, [.. broadcast.Owners.Except(broadcast.Attempts.Select(attempt => attempt.Owner))]);
 
     private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners)
     {
-        var dueAt = Now + broadcast.IntervalMilliseconds;
+        broadcast.SentAt = Now;
+        var dueAt = broadcast.SentAt + broadcast.IntervalMilliseconds;
         broadcast.IntervalMilliseconds *= 2;
         Send(broadcast, owners, dueAt);
     }

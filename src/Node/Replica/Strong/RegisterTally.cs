@@ -123,6 +123,9 @@ internal sealed class RegisterTally
     /// <summary>The records that the replicas have returned.</summary>
     public ReadOnlySpan<RegisterRecord> Records => CollectionsMarshal.AsSpan(_records);
 
+    /// <summary>The size of the last record that a replica has returned; 0 if there is none.</summary>
+    public int RecordBytes => _decoded.Bytes.Length;
+
     /// <summary>True if every replica that has returned a record has no row for the key.</summary>
     public bool IsNewKey => _newKeyVotes == _records.Count;
 

@@ -6,20 +6,47 @@ namespace AkkaKv.Node.Tests;
 public sealed class LargeValueBudgetTests
 {
     private const int Clients = 4;
-    private const int KeysPerClient = 3;
+    private const int KeysPerClient = 2;
     private const int Keys = Clients * KeysPerClient;
 
-    /// <summary>A budget of 512 MiB has room for 8 MiB of large values.</summary>
-    private const int Admitted = 8;
+    /// <summary>One event loop has room for 4 MiB of large values.</summary>
+    private const int Admitted = 4;
 
     private static readonly Found Large = new([new VersionedValue(new byte[1_000_000], "", false, "")], default, "etag", "", false);
 
-    [Theory]
-    [InlineData("APPEND {0} x", true)]
-    [InlineData("SETRANGE {0} 1000000 x", false)]
-    public async Task Writes_of_large_values_should_wait_for_the_budget_while_other_commands_run(string command, bool exists)
+    [Fact]
+    public async Task Batch_that_has_waited_should_keep_only_the_share_that_its_value_needs()
     {
-        await using var node = await LoneListener.StartAsync(memory: "512MiB");
+        var budget = new LargeValueBudget(MemoryAccountant.Unlimited(), loops: 1);
+        var share = await budget.WaitForShareAsync();
+
+        budget.Shrink(ref share, valueBytes: 20_000);
+        Assert.Equal(40_000, budget.UsedBytes);
+
+        budget.Release(ref share);
+        Assert.Equal(0, budget.UsedBytes);
+    }
+
+    [Fact]
+    public async Task Largest_transaction_should_leave_room_for_another_value()
+    {
+        var budget = new LargeValueBudget(MemoryAccountant.Unlimited(), loops: 1);
+        var first = 0;
+        var second = 0;
+
+        await budget.WaitForTransactionShareAsync(Transaction.MaximumWriteBytes);
+
+        Assert.True(budget.TryCover(ref first, LargeValueBudget.LargestValueBytes));
+        Assert.False(budget.TryCover(ref second, LargeValueBudget.LargestValueBytes));
+    }
+
+    [Theory]
+    [InlineData("APPEND {0} x", true, "512MiB")]
+    [InlineData("APPEND {0} x", true, "8GiB")]
+    [InlineData("SETRANGE {0} 1000000 x", false, "512MiB")]
+    public async Task Writes_of_large_values_should_wait_for_the_budget_while_other_commands_run(string command, bool exists, string memory)
+    {
+        await using var node = await LoneListener.StartAsync(memory: memory);
         node.UseStrongRing();
         var budget = node.Server.Services.Keys.LargeValues;
         var clients = await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => node.ConnectAsync()));

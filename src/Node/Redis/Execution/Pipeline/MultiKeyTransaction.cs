@@ -14,6 +14,9 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     /// <summary>True if the last run used a key that is not strong.</summary>
     private bool _hasOrdinaryKey;
 
+    /// <summary>Monotonic milliseconds. The wait for the <see cref="LargeValueBudget"/> extends it.</summary>
+    private long _deadline;
+
     /// <summary>The number of keys that the calls name, including repetitions.</summary>
     public int KeyCount => _uses.Count;
 
@@ -67,20 +70,54 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
 
     private async ValueTask<RequestFailure?> TransactAsync(TransactionEngine engine)
     {
-        var cluster = Services.Cluster;
-        var deadline = cluster.DefaultDeadline;
+        _deadline = Services.Cluster.DefaultDeadline;
         var transaction = CommandKeys.Declare(RunBodyAsync, _uses) with { IsBrief = !Calls.Exists(call => call.HasScript) };
 
         // A snapshot is not validated, so it must not precede the settling of one of its keys.
         _unsettled = UncertainAmong(transaction.Reads);
         while (await TrySettleAsync().ConfigureAwait(false))
         {
-            var failure = await engine.RunAsync(transaction, cluster.TimeoutUntil(cluster.FinishBy(deadline))).ConfigureAwait(false);
+            var failure = await RunWithShareAsync(engine, transaction).ConfigureAwait(false);
             ReleaseReplies();
             if (failure is not null || _unsettled.Count == 0) return failure;
         }
 
         return null;
+    }
+
+    /// <summary>The share is not held while keys are settled, because their queues may be waiting for one.</summary>
+    private async ValueTask<RequestFailure?> RunWithShareAsync(TransactionEngine engine, Transaction transaction)
+    {
+        var cluster = Services.Cluster;
+        var budget = Services.Keys.LargeValues;
+        var waitingSince = cluster.Now;
+        var shareBytes = await budget.WaitForTransactionShareAsync(Calls.Sum(LargeValueBytesOf)).ConfigureAwait(false);
+        _deadline += cluster.Now - waitingSince;
+        try
+        {
+            return await engine.RunAsync(transaction, cluster.TimeoutUntil(cluster.FinishBy(_deadline))).ConfigureAwait(false);
+        }
+        finally
+        {
+            budget.Release(ref shareBytes);
+        }
+    }
+
+    /// <summary>Estimates the large values that a call writes from its arguments, other than the text of a script.</summary>
+    private static long LargeValueBytesOf(DataCall call)
+    {
+        if (!call.MayWrite) return 0;
+
+        var bytes = 0L;
+        foreach (var (command, arguments) in call.Commands)
+        {
+            for (var index = command is ScriptCommand ? 2 : 1; index < arguments.Count; index++)
+            {
+                if (arguments[index].Length >= TimeSlice.LargeValueBytes) bytes += arguments[index].Length;
+            }
+        }
+
+        return bytes;
     }
 
     /// <summary>Returns false if a key could not be settled. Every call then has that error as its reply.</summary>

@@ -25,7 +25,7 @@ internal sealed class KeyQueues
         _writer = new NodeWriter(cluster.Time, Guid.NewGuid);
         Settler = new KeySettler(this);
         UncommittedReplies = memory.Open("uncommitted-replies", 2L * ReplyBudget.BytesLimit);
-        LargeValues = new LargeValueBudget(memory);
+        LargeValues = new LargeValueBudget(memory, Loops.LoopCount);
         ByLoop = [.. Enumerable.Range(0, Loops.LoopCount).Select(_ => new LoopQueues(this, Loops.LoopCount))];
     }
 

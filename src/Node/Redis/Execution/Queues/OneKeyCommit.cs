@@ -60,6 +60,7 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
 
             // A short command such as SETRANGE can create a large value.
             if (!queues.LargeValues.TryCover(ref _shareBytes, view.Value.Value.Length)) return BatchAttempt.NeedsMemory;
+            queues.LargeValues.Shrink(ref _shareBytes, Math.Max(value.Value.Length, view.Value.Value.Length));
             if (FindObstacle(view.Value, isStrong) is { } obstacle) return BatchAttempt.Failed(obstacle);
 
             // The operation that is now first has made the first change, and all later ones build on it.
@@ -95,7 +96,7 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
     public async ValueTask WaitForMemoryAsync()
     {
         Invariant.Assert(_shareBytes == 0);
-        _shareBytes = await queues.LargeValues.WaitForShareAsync(LoopAwaiters.CallingLoop).ConfigureAwait(false);
+        _shareBytes = await queues.LargeValues.WaitForShareAsync().ConfigureAwait(false);
     }
 
     /// <summary>Chooses the cheapest read that serves the operations.</summary>
