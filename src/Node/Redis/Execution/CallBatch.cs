@@ -45,8 +45,8 @@ internal abstract class CallBatch(KeyQueues queues)
 
             // The first call is not timed, because it may have waited for a time slice, or decoded a hash that the others reuse.
             pacer ??= new LoopPacer(queues.Cluster);
-            if (pacer.ReadElapsed() >= TimeLimit) return;
             await pacer.YieldIfDueAsync().ConfigureAwait(false);
+            if (pacer.Elapsed >= TimeLimit) return;
         }
     }
 

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>One run of a <see cref="DataCall"/>. It checks each use of a key, and defers the commands with other effects.</summary>
+/// <summary>One run of a <see cref="CompoundCall"/>. It checks each use of a key, and defers the commands with other effects.</summary>
 /// <remarks>
 /// Nothing leaves the run until the commit, so it can be dropped and repeated. Not thread-safe, but <see cref="Call"/> may be used away
 /// from the event loop.
@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// <param name="call">The call.</param>
 /// <param name="view">The keys.</param>
 /// <param name="writeError">Why the keys cannot be changed atomically; null if they can.</param>
-internal sealed class KeyTransaction(DataCall call, KeyView view, RespValue? writeError) : IKeyScope
+internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue? writeError) : IKeyScope
 {
     private static readonly RespValue _wrongArity = RespValue.Error("ERR Wrong number of args calling Redis command from script");
     private static readonly RespValue _readOnly = RespValue.Error("ERR Write commands are not allowed from read-only scripts.");

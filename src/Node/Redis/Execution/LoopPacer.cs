@@ -6,23 +6,28 @@ internal sealed class LoopPacer
     private readonly IClusterClient _cluster;
     private readonly long _startedAt;
     private long _yieldedAt;
+    private long _now;
 
     public LoopPacer(IClusterClient cluster)
     {
         _cluster = cluster;
         _startedAt = TimeSlice.ReadClock(cluster.Time);
         _yieldedAt = _startedAt;
+        _now = _startedAt;
     }
 
-    /// <summary>The time since the sequence began.</summary>
-    public TimeSpan ReadElapsed() => ReadTimeSince(_startedAt);
+    /// <summary>The time from the start of the sequence until the last call of <see cref="YieldIfDueAsync"/>.</summary>
+    public TimeSpan Elapsed => _cluster.Time.GetElapsedTime(_startedAt, _now);
 
-    public async ValueTask YieldIfDueAsync()
+    public ValueTask YieldIfDueAsync()
     {
-        if (ReadTimeSince(_yieldedAt) < TimeSlice.Length) return;
+        _now = TimeSlice.ReadClock(_cluster.Time);
+        return _cluster.Time.GetElapsedTime(_yieldedAt, _now) < TimeSlice.Length ? default : YieldAsync();
+    }
+
+    private async ValueTask YieldAsync()
+    {
         await _cluster.DelayAsync(0).ConfigureAwait(false);
         _yieldedAt = _cluster.Time.GetTimestamp();
     }
-
-    private TimeSpan ReadTimeSince(long timestamp) => _cluster.Time.GetElapsedTime(timestamp, TimeSlice.ReadClock(_cluster.Time));
 }

@@ -24,12 +24,21 @@ internal sealed class RegisterVectorReader(Func<RowId, RowLookup> lookUp, PurgeT
     /// </summary>
     private const int LookupBytes = RegisterVectorQuery.MaximumRecordBytes * 3 / 2;
 
+    /// <summary>This many small rows fit in the CPU's first-level cache.</summary>
+    private const int PrefetchedRows = 32;
+
+    /// <summary>Is told about each group of keys before their lookups.</summary>
+    public Action<ReadOnlySpan<Token>>? Prefetch { get; init; }
+
     /// <summary>Returns null if a row is only on disk.</summary>
     /// <exception cref="InvalidDataException">A row is not a valid record.</exception>
     public RegisterVector? TryRead(RegisterVectorQuery query)
     {
         var entries = new RegisterEntry[query.Keys.Length];
         Span<bool> isStable = stackalloc bool[entries.Length];
+        Span<Token> tokens = stackalloc Token[entries.Length];
+        for (var index = 0; index < tokens.Length; index++) tokens[index] = Token.Of(query.Keys[index].Span);
+
         var remainingBytes = RegisterVectorQuery.RecordBytesFor(entries.Length);
         var needsDisk = false;
         var loadedBytes = 0;
@@ -41,8 +50,10 @@ internal sealed class RegisterVectorReader(Func<RowId, RowLookup> lookUp, PurgeT
                 break;
             }
 
+            if (index % PrefetchedRows == 0) Prefetch?.Invoke(tokens[index..Math.Min(index + PrefetchedRows, tokens.Length)]);
+
             // Continue after a miss: each one starts a disk read, so the reads overlap.
-            var entry = ReadEntry(query.Keys[index], out var row);
+            var entry = ReadEntry(new RowId(tokens[index], query.Keys[index]), out var row);
             needsDisk |= row.Lookup == MemoryLookup.OnDisk;
             loadedBytes += row.Record.Length;
             isStable[index] = row.IsStable;
@@ -67,13 +78,12 @@ internal sealed class RegisterVectorReader(Func<RowId, RowLookup> lookUp, PurgeT
         for (var index = 0; index < entries.Length; index++)
         {
             if (isStable[index] || !entries[index].IsKnown()) continue;
-            if (!entries[index].IsUnchangedIn(ReadEntry(query.Keys[index], out _))) entries[index] = default;
+            if (!entries[index].IsUnchangedIn(ReadEntry(RowId.Of(query.Keys[index]), out _))) entries[index] = default;
         }
     }
 
-    private RegisterEntry ReadEntry(ReadOnlyMemory<byte> key, out RowLookup row)
+    private RegisterEntry ReadEntry(RowId id, out RowLookup row)
     {
-        var id = RowId.Of(key);
         var purgesBefore = purges.Current;
         row = lookUp(id);
         if (row.Lookup == MemoryLookup.Found) return new RegisterEntry { Accepted = RegisterCodec.BallotsOf(row.Record).Accepted };

@@ -83,6 +83,13 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
         return isCached;
     }
 
+    /// <summary>Overlaps the CPU cache misses of the next lookups.</summary>
+    public void Prefetch(ReadOnlySpan<Token> tokens)
+    {
+        foreach (var token in tokens) cache.PrefetchBucket(token);
+        foreach (var token in tokens) cache.PrefetchEntry(token);
+    }
+
     /// <summary>Finds a row without waiting for the disk. The record is valid only until the next call to the replica.</summary>
     public RowLookup LookUp(RowId row)
     {

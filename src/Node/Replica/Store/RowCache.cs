@@ -22,6 +22,9 @@ internal sealed class RowCache
     /// <summary>Larger rows gain little, because copying them costs more than finding them.</summary>
     private const int EntryLimitBytes = 12 * 1024;
 
+    /// <summary>Covers the entry of a strong key with a value of 100 bytes, whose ballots follow the value.</summary>
+    private const int PrefetchedBytes = 384;
+
     private const int BucketSlots = 8;
     private const int BucketBytes = BucketSlots * sizeof(ulong);
     private const int HeaderBytes = 24;
@@ -81,7 +84,7 @@ internal sealed class RowCache
         {
             if (!MayHold(slot, token)) continue;
             var entry = EntryAt(memory, slot);
-            for (var line = 0; line < Math.Min(entry.Length, 256); line += 64) Prefetch(ref entry[line]);
+            for (var line = 0; line < Math.Min(entry.Length, PrefetchedBytes); line += 64) Prefetch(ref entry[line]);
         }
     }
 

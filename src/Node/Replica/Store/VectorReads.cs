@@ -24,7 +24,7 @@ internal sealed class VectorReads
         _stores = stores;
         _ownStore = ownStore;
         _ownRows = ownRows;
-        _fromMemory = new RegisterVectorReader(LookUpInMemory, purges);
+        _fromMemory = new RegisterVectorReader(LookUpInMemory, purges) { Prefetch = ownRows.Prefetch };
         _fromDisk = new RegisterVectorReader(LookUpOnDisk, purges);
     }
 

@@ -34,7 +34,12 @@ internal static class RegisterIntents
     public static StoredValue? ValueOf(Register held, long now)
     {
         if (held.IsDeleted) return null;
-        if (held.Before is not { } before) return new StoredValue(held.Value, held.ContentType, held.ExpiresAtUnixMilliseconds);
+        if (held.Before is { } before) return LatestOf(before, now);
+        return new StoredValue(held.Value, held.ContentType, held.ExpiresAtUnixMilliseconds);
+    }
+
+    private static StoredValue LatestOf(Record before, long now)
+    {
         var time = DateTimeOffset.FromUnixTimeMilliseconds(now);
         var latest = before.Versions.MaxBy(version => (!version.IsDeletedAt(time), !version.IsTombstone, version.Timestamp.Value))!;
         return new StoredValue(latest.Value, latest.ContentType, latest.ExpiresAtUnixMilliseconds);

@@ -17,7 +17,7 @@ internal static class CommitChoice
     /// <summary>Runs and commits a call, and then runs its deferred commands.</summary>
     /// <param name="call">The call.</param>
     /// <param name="key">The key that it is expected to use, or that it watches. If null, a first run finds the key.</param>
-    public static async ValueTask<RespValue> RunAsync(DataCall call, TransactionKey? key)
+    public static async ValueTask<RespValue> RunAsync(CompoundCall call, TransactionKey? key)
     {
         var session = call.Session;
         var access = call.MayWrite ? KeyAccess.Update : KeyAccess.Read;
@@ -47,7 +47,7 @@ internal static class CommitChoice
 
     private static bool MayUseSeveralKeys(DataCall call) => call.OnlyKey is null && call.Session.Services.HasTransactions;
 
-    private static async ValueTask<CallResult> RunOnAsync(DataCall call, TransactionKey? key)
+    private static async ValueTask<CallResult> RunOnAsync(CompoundCall call, TransactionKey? key)
     {
         var session = call.Session;
         if (key is null) return await new EmptyView(session.Services.Keys).RunAsync(call).ConfigureAwait(false);

@@ -50,41 +50,40 @@ internal abstract class DataCall(RedisSession session) : ICall
     /// <summary>Runs and commits the call without the other calls of its connection.</summary>
     public abstract ValueTask<RespValue> RunAloneAsync();
 
-    public ValueTask<CallResult> ApplyAsync(KeyView view) => ApplyAsync(view, writeError: null);
-
-    /// <param name="view">The keys.</param>
-    /// <param name="writeError">Why the keys cannot be changed atomically; null if they can.</param>
-    public async ValueTask<CallResult> ApplyAsync(KeyView view, RespValue? writeError)
-    {
-        if (Watched?.HasChanged(view) == true) return CallResult.Aborted(RespValue.NullArray);
-        var run = new KeyTransaction(this, view, writeError);
-        return run.ToResult(await RunBodyAsync(run).ConfigureAwait(false));
-    }
-
-    /// <summary>Runs the call's commands, and returns its reply.</summary>
-    protected abstract ValueTask<RespValue> RunBodyAsync(KeyTransaction run);
+    public abstract ValueTask<CallResult> ApplyAsync(KeyView view);
 }
 
 internal sealed class KeyCall(RedisSession session, KeyCommand command, CommandArguments arguments) : DataCall(session)
 {
-    public override ReadOnlyMemory<byte>? OnlyKey => arguments[command.Keys.First];
+    public override ReadOnlyMemory<byte>? OnlyKey => Name;
 
     public override bool MayWrite => command.MayWrite;
 
     public override bool IsPlainRead => !command.MayWrite;
 
-    public override IEnumerable<KeyUse> Keys => CommandKeys.Of(Session, command, arguments);
+    public override IEnumerable<KeyUse> Keys => [new KeyUse(Session.StoredKey(Name.Span), Access)];
 
     public override IReadOnlyList<QueuedCommand> Commands => [new(command, arguments)];
 
-    public override ValueTask<RespValue> RunAloneAsync() => new ClusterScope(Session).RunAsync(
-        Database, arguments[command.Keys.First], KeyAccessRules.Of(command, arguments), command.Apply, arguments);
+    private ReadOnlyMemory<byte> Name => arguments[command.Keys.First];
 
-    protected override ValueTask<RespValue> RunBodyAsync(KeyTransaction run) => new(run.Run(command, arguments));
+    private KeyAccess Access { get; } = KeyAccessRules.Of(command, arguments);
+
+    public override ValueTask<RespValue> RunAloneAsync() =>
+        new ClusterScope(Session).RunAsync(Database, Name, Access, command.Apply, arguments);
+
+    /// <summary>The command uses one key once and defers nothing, so it needs no <see cref="KeyTransaction"/>.</summary>
+    public override ValueTask<CallResult> ApplyAsync(KeyView view)
+    {
+        var isInView = view.TryFind(Session.Services.Prefixes[Database].Span, Name.Span, out var key);
+        Invariant.Assert(isInView);
+        if (KeyAccessRules.Check(Session, Database, key.Span, Access) is { } denied) return new(CallResult.Aborted(denied));
+        return new(CallResult.Done(view.Apply(key, Access, command.Apply, arguments)));
+    }
 }
 
 /// <summary>Runs as a transaction if its keys allow that, and otherwise key by key.</summary>
-internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command, CommandArguments arguments) : DataCall(session)
+internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command, CommandArguments arguments) : CompoundCall(session)
 {
     public override ReadOnlyMemory<byte>? OnlyKey { get; } = CommandKeys.OnlyKeyOf(command, arguments);
 
@@ -125,7 +124,7 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
     private ValueTask<RespValue> RunKeyByKeyAsync() => command.Run(new ClusterScope(Session), arguments);
 }
 
-internal sealed class ScriptCall(RedisSession session, ScriptCommand script, CommandArguments arguments) : DataCall(session)
+internal sealed class ScriptCall(RedisSession session, ScriptCommand script, CommandArguments arguments) : CompoundCall(session)
 {
     public override ReadOnlyMemory<byte>? OnlyKey => null;
 

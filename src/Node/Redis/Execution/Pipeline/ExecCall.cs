@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 /// <param name="session">The connection.</param>
 /// <param name="commands">The commands.</param>
 /// <param name="watched">The keys that must not have changed; null for none.</param>
-internal sealed class ExecCall(RedisSession session, List<QueuedCommand> commands, WatchedKeys? watched) : DataCall(session)
+internal sealed class ExecCall(RedisSession session, List<QueuedCommand> commands, WatchedKeys? watched) : CompoundCall(session)
 {
     public override ReadOnlyMemory<byte>? OnlyKey { get; } = watched is null ? OnlyKeyOf(commands) : null;
 

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 /// <param name="call">The script or transaction.</param>
 /// <param name="key">The stored key.</param>
 /// <param name="writeError">Why the key cannot be changed atomically; null if it can.</param>
-internal sealed class CallOperation(DataCall call, byte[] key, RespValue? writeError)
+internal sealed class CallOperation(CompoundCall call, byte[] key, RespValue? writeError)
     : KeyOperation(key, call.MayWrite && writeError is null ? KeyAccess.Update : KeyAccess.Read)
 {
     public override ReadLevel ReadLevel => call.Watched switch
