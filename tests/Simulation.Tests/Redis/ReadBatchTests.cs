@@ -138,4 +138,26 @@ public sealed class ReadBatchTests : RedisScenario
         Client.Wait(Server.SendAsync(delayed).AsTask());
         Assert.Equal("Bulk 1", Other.Run("GET a"));
     }
+
+    /// <summary>Plants two bugs in the test above: an event loop has its own writer ID, or its own list of uncertain keys.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Uncertain_write_should_appear_late_if_loops_do_not_share_their_state(bool hasOwnWriter)
+    {
+        Server.Refuse = request => request is Put ? new RequestTimeout(0, 0) : null;
+        Assert.StartsWith("Error UNCERTAIN", Client.Run("SET a 9"), StringComparison.Ordinal);
+        var delayed = Server.Requests.OfType<Put>().First();
+        Server.Refuse = _ => null;
+        if (hasOwnWriter) Server.ChangeRequest = WithOtherWriter;
+        else Server.Services.Keys.Scheduler.MarkSettled(delayed.Key.ToArray());
+
+        Assert.Equal("Bulk 2; Bulk 1", Client.RunTogether("GET b; GET a"));
+
+        Client.Wait(Server.SendAsync(delayed).AsTask());
+        Assert.Equal("Bulk 9", Other.Run("GET a"));
+
+        ClientRequest WithOtherWriter(ClientRequest request) =>
+            request is Delete { WriteId: { } id } fence ? fence with { WriteId = id with { Source = Cluster.Simulation.Chance.Guid() } } : request;
+    }
 }

@@ -50,13 +50,23 @@ public sealed class ChainedBatchTests
         Assert.Equal("1100", ValueOf(Wait(B.Transactions.RouteAsync(new Get("hot")))));
     }
 
-    [Fact]
-    public void Batch_that_writes_nothing_should_not_answer_from_a_carried_value()
+    /// <summary>With the planted bug, a validation confirms the carried value without looking at the key.</summary>
+    [Theory]
+    [InlineData(false, typeof(Transacted))]
+    [InlineData(true, typeof(ConditionFailed))]
+    public void Batch_that_writes_nothing_should_not_answer_from_a_carried_value(bool hasBug, Type expected)
     {
         Task<ClientReply>? second = null;
+        ClientReply? carried = null;
         _cluster.InterceptStep = async (_, request, send) =>
         {
             var reply = await send(request);
+            if (hasBug && request is ReadKey { IsValidation: true } read && read.Key.Span.SequenceEqual("other"u8))
+            {
+                carried ??= reply;
+                return carried;
+            }
+
             if (second is null && request is Put decision && Decision.Decode(decision.Value).Keys.Count > 0)
             {
                 // The first batch has read the key and has committed. The second begins after the key has been deleted.
@@ -69,7 +79,7 @@ public sealed class ChainedBatchTests
 
         Assert.IsType<Transacted>(Wait(Begin(new Get("other"), new Put("hot", "1"))));
 
-        Assert.IsType<Transacted>(Wait(second!));
+        Assert.IsType(expected, Wait(second!));
     }
 
     [Fact]

@@ -38,6 +38,7 @@ public enum TransactionBug
     SettlingLeavesNoReceipt,
     VectorTrustsOneReplica,
     VectorPassesIntent,
+    PipelineKeepsLaterKeys,
     ChainTrustsCarriedValue,
 
     /// <summary>Also the effect of a resolve that is acknowledged before it is durable.</summary>
@@ -53,7 +54,8 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
     public TransactionBug Bug => bug;
 
     /// <summary>The other bugs are planted in requests for single keys, which vectored reads would bypass.</summary>
-    public bool IsInVectorReads => bug is TransactionBug.VectorTrustsOneReplica or TransactionBug.VectorPassesIntent;
+    public bool IsInVectorReads => bug is TransactionBug.VectorTrustsOneReplica or TransactionBug.VectorPassesIntent
+        or TransactionBug.PipelineKeepsLaterKeys;
 
     public bool IsInChains => bug is TransactionBug.ChainTrustsCarriedValue or TransactionBug.ChainReusesDecisionEarly;
 
@@ -113,6 +115,13 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
         if (reply is not KeysRead keys) return reply;
         foreach (var (index, key) in read.Keys.Index())
         {
+            if (bug == TransactionBug.PipelineKeepsLaterKeys && !read.IsStep && keys.Registers[index] is null)
+            {
+                // The key is read on its own, which waits for its intent. The keys after it keep their values from the snapshot.
+                await send(new ReadKey(key) { IsFromNode = true });
+                keys.Registers[index] = (await send(new ReadKeys([key])) as KeysRead)?.Registers[0];
+            }
+
             if (bug == TransactionBug.VectorPassesIntent && Stored(key) is { Intent: not null } staged)
                 keys.Registers[index] ??= staged with { Intent = null };
             if (bug == TransactionBug.VectorTrustsOneReplica && node.Disk.RowOf(RowKey.Of(key.Span)) is { } row

@@ -51,6 +51,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.SettlingLeavesNoReceipt, "collections", 15)]
     [InlineData(TransactionBug.VectorTrustsOneReplica, "snapshots", 3)]
     [InlineData(TransactionBug.VectorPassesIntent, "snapshots", 5)]
+    [InlineData(TransactionBug.PipelineKeepsLaterKeys, "snapshots", 1)]
     [InlineData(TransactionBug.ChainTrustsCarriedValue, "chains", 233)]
     [InlineData(TransactionBug.ChainReusesDecisionEarly, "chains", 20)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
