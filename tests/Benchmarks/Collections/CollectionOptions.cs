@@ -6,11 +6,13 @@ namespace AkkaKv.Benchmarks;
 internal sealed record CollectionOptions
 {
     public const string Usage = """
-        collections [--rounds N] [--seconds N] [--warm-up N] [--release PATH] [--steady MINUTES] [--rate N] [--memory MIB] [--json FILE] [--directory DIR]
+        collections [--rounds N] [--seconds N] [--warm-up N] [--only jobs] [--release PATH] [--steady MINUTES] [--rate N]
+                    [--memory MIB] [--json FILE] [--directory DIR]
           --rounds     Number of rounds; each system runs each workload once per round (default 3)
           --seconds    Measurement time (default 5)
           --warm-up    Seconds of each kind of load on AkkaKv before its first round (default 20)
-          --release    Also measure HGET on another build (akkakv.dll or akkakv)
+          --only       Run only BullMQ through one node
+          --release    Also measure BullMQ and HGET on another build (akkakv.dll or akkakv)
           --steady     Instead, run BullMQ for this long, with a node down for the third sixth of the time
           --rate       Jobs per second for --steady (default 500)
           --memory     Instead, check that collections of a million elements stay within this memory budget
@@ -23,6 +25,8 @@ internal sealed record CollectionOptions
     public int Seconds { get; init; } = 5;
 
     public int WarmUpSeconds { get; init; } = 20;
+
+    public bool RunsOnlyJobs { get; init; }
 
     public string? ReleaseProgram { get; init; }
 
@@ -41,6 +45,7 @@ internal sealed record CollectionOptions
         ["--rounds", var text] => options with { Rounds = Number(text) },
         ["--seconds", var text] => options with { Seconds = Number(text) },
         ["--warm-up", var text] => options with { WarmUpSeconds = Number(text) },
+        ["--only", "jobs"] => options with { RunsOnlyJobs = true },
         ["--release", var path] => options with { ReleaseProgram = ExistingFile(path) },
         ["--steady", var text] => options with { SteadyMinutes = Number(text) },
         ["--rate", var text] => options with { Rate = Number(text) },

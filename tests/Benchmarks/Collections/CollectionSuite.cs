@@ -46,14 +46,20 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
     {
         report.AddNote("Each Valkey write is followed by WAITAOF 1 1, except those of BullMQ. Kvrocks keeps one copy.");
         await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, ""), folder, stop);
-        await MeasureThroughAllNodesAsync(nodes);
+        if (!options.RunsOnlyJobs) await MeasureThroughAllNodesAsync(nodes);
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
-        await using var kvrocks = new KvrocksServer();
-        await kvrocks.StartAsync(Path.Combine(folder, Kvrocks), stop);
+        await using var release = options.ReleaseProgram is null ? null
+            : await RespSuite.StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
+        Target[] released = release is null ? [] : [new(Release, release.Nodes[0].RedisPort!.Value)];
         _targets.AddRange(new(AkkaKv, nodes.Nodes[0].RedisPort!.Value), new(Valkey, valkey.Primary.Port));
 
+        _targets.AddRange(released);
         await MeasureAsync("BullMQ jobs", RunJobsAsync, warmsUp: true);
+        if (options.RunsOnlyJobs) return;
+        _targets.RemoveAll(target => target.System == Release);
         // The scripts of BullMQ 6.7 fail on Kvrocks 2.14.
+        await using var kvrocks = new KvrocksServer();
+        await kvrocks.StartAsync(Path.Combine(folder, Kvrocks), stop);
         _targets.Add(new(Kvrocks, kvrocks.Port));
         await FillAsync(Push("list"), Backlog);
         await MeasureWritesAsync("LPUSH", Push("list"), warmsUp: true);
@@ -67,9 +73,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
             }
         }
 
-        await using var release = options.ReleaseProgram is null ? null
-            : await RespSuite.StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
-        if (release is not null) _targets.Add(new Target(Release, release.Nodes[0].RedisPort!.Value));
+        _targets.AddRange(released);
         await FillAsync(SetField(ReadFields), ReadFields);
         string[] read = ["HGET", .. SetField(ReadFields)[1..3]];
         await MeasureAsync(
@@ -151,9 +155,18 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
         }
     }
 
+    /// <summary>The jobs alone would take 20 minutes to fill the caches, so a shorter run would understate the memory.</summary>
+    private async Task FillCachesAsync(int port)
+    {
+        const int Keys = 30_000, ValueBytes = 4_000;
+        await ValkeyBenchmark.RepeatAsync(port, Keys, ValkeyBenchmark.Set, stop, depth: 1, ValueBytes);
+        await ValkeyBenchmark.RepeatAsync(port, Keys, ValkeyBenchmark.Get, stop);
+    }
+
     private async Task RunSteadyAsync()
     {
         await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, SteadyState.Settings), folder, stop);
+        await FillCachesAsync(PortsOf(nodes)[0]);
         var steady = new SteadyState(report, Table, AkkaKv, nodes, stop);
         var (killedAfter, restartedAfter) = (options.SteadyMinutes / 3, options.SteadyMinutes / 2);
         for (var minute = 1; minute <= options.SteadyMinutes; minute++)

@@ -26,8 +26,8 @@ internal static class ValkeyBenchmark
     public static Task LoadAsync(int port, CancellationToken stop) => RepeatAsync(port, Keys, Set, stop);
 
     /// <summary>Sends a command once for every number below a count.</summary>
-    public static Task RepeatAsync(int port, int count, string[] command, CancellationToken stop, int depth = 16) =>
-        RunAsync(port, ["-c", "16", "-P", Text(depth), "-n", Text(count), "-r", Text(count), "--sequential"], command, stop);
+    public static Task RepeatAsync(int port, int count, string[] command, CancellationToken stop, int depth = 16, int valueBytes = ValueBytes) =>
+        RunAsync(port, ["-c", "16", "-P", Text(depth), "-n", Text(count), "-r", Text(count), "--sequential"], command, stop, valueBytes);
 
     /// <summary>Sends a command, or a sequence that counts as one operation, with random keys. Returns operations per second.</summary>
     public static Task<double> RunAsync(

@@ -6,6 +6,8 @@ internal sealed class SteadyState(Report report, string table, string system, Ak
     /// <summary>By default, the first purge of a strong key comes after 70 minutes, and a large machine's caches take hours to fill.</summary>
     public const string Settings = "reclaim.expiry-delay = 1s, memory = 512MiB";
 
+    private const long BudgetBytes = 512L << 20;
+
     private double _cpuSeconds;
 
     public async Task RecordAsync(int minute, double p50, double p99, string? failures)
@@ -29,6 +31,7 @@ internal sealed class SteadyState(Report report, string table, string system, Ak
         ];
         await Console.Error.WriteLineAsync($"Minute {minute}: {string.Join(", ", figures.Select(one => $"{one.Work} {Report.Text(one.Value)} {one.Unit}"))}");
         foreach (var figure in figures) report.Add(table, system, figure with { Work = $"minute {minute}: {figure.Work}" });
+        if (process.PeakMemoryBytes >= BudgetBytes) report.AddFailure(table, system, $"minute {minute}: peak", "the node exceeded its budget");
         if (failures is not null) report.AddFailure(table, system, $"minute {minute}", failures);
     }
 }
