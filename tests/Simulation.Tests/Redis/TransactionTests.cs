@@ -34,6 +34,18 @@ public sealed class TransactionTests : RedisScenario
         Assert.StartsWith(Aborted + "CROSSSLOT", Client.Run("WATCH k other; MULTI; SET k v; EXEC").Split("; ")[^1], StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("MULTI; SET k v; EXEC", Aborted + "NOREPLICAS")]
+    [InlineData("UNWATCH; MULTI; SET k v; EXEC", "Array [Status OK]")]
+    public void WATCH_of_an_unavailable_key_should_leave_its_error_to_EXEC(string commands, string reply)
+    {
+        Server.Refuse = _ => new NotEnoughReplicas(2, 1);
+        Assert.Equal("Status OK", Client.Run("WATCH k"));
+        Server.Refuse = _ => null;
+
+        Assert.StartsWith(reply, Client.Run(commands).Split("; ")[^1], StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("MULTI; SET k v; SET other v; EXEC")]
     [InlineData("MULTI; SET k v; GET other; EXEC")]
     [InlineData("MULTI; MSET k v other v; EXEC")]

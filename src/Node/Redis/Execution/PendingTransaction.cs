@@ -36,9 +36,7 @@ internal sealed class PendingTransaction
 
     public WatchedKeys? Watched { get; set; }
 
-    /// <summary>
-    /// The first error of <c>WATCH</c>. A pipelining client has sent <c>EXEC</c> before it learns of it, so <c>EXEC</c> must fail too.
-    /// </summary>
+    /// <summary>Why a key could not be watched. <c>EXEC</c> must then fail, because the client may not know of it.</summary>
     public RespValue? WatchError { get; set; }
 
     /// <summary>The error of the first command that could not be queued.</summary>

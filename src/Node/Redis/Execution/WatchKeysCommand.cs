@@ -15,7 +15,9 @@ internal static class WatchKeysCommand
         List<TransactionKey> keys = [];
         var error = CollectNewKeys(session, arguments, keys) ?? await WatchAllAsync(session, keys).ConfigureAwait(false);
         transaction.WatchError ??= error;
-        return error ?? RespValue.Ok;
+
+        // After an error, a client would return the connection to its pool without UNWATCH, and an unrelated EXEC would fail.
+        return error is { IsClusterFailure: false } invalid ? invalid : RespValue.Ok;
     }
 
     /// <summary>Adds the keys that are not watched yet to a list. Returns the error of the first one that cannot be.</summary>
