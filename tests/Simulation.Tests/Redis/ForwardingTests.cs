@@ -79,7 +79,9 @@ public sealed class ForwardingTests : RedisScenario
         Cluster.Simulation.InterceptStep = (_, _, _) => Task.FromResult<ClientReply>(new NotReady("it is cut off"));
 
         Assert.StartsWith("Error UNCERTAIN", _client.Run("RPUSH k late"), StringComparison.Ordinal);
-        Assert.Equal(RedisFailures.Unsettled.ToString(), _client.Run("LLEN k"));
+        var rejected = _client.SendAsync("LLEN k");
+        Assert.False(rejected.IsCompleted, "An immediate error would let a retrying client spin.");
+        Assert.Equal(RedisFailures.Unsettled.ToString(), _client.Wait(rejected));
         Assert.Equal("Bulk 1", _client.Run("GET a"));
 
         Cluster.Simulation.InterceptStep = (_, request, send) => send(request);

@@ -23,6 +23,9 @@ internal sealed class CommandPipeline(RedisSession session)
     /// <summary>A batch of a few reads has no room for a reply of this size.</summary>
     private const int LargeReplyBytes = RegisterVectorQuery.MinimumRecordBytes;
 
+    /// <summary>Queue workers repeat a failed command at once, so an immediate error would make them spin.</summary>
+    private const int UnsettledDelayMilliseconds = 250;
+
     private readonly Queue<WaitingCall> _waiting = new();
     private int _running;
 
@@ -65,7 +68,7 @@ internal sealed class CommandPipeline(RedisSession session)
         if (Services.Forwarder?.IsUnsettled(call) == true)
         {
             HasFailed = Services.OrdersPipelines;
-            return new(RedisFailures.Unsettled);
+            return RejectUnsettledAsync();
         }
 
         var isRemote = Services.Forwarder?.RouteOf(call) is not null;
@@ -99,6 +102,12 @@ internal sealed class CommandPipeline(RedisSession session)
 
     private static bool HaveSameKey(DataCall call, DataCall? other) =>
         call.OnlyKey is { } key && other?.OnlyKey is { } otherKey && key.Span.SequenceEqual(otherKey.Span);
+
+    private async ValueTask<RespValue> RejectUnsettledAsync()
+    {
+        await Services.Cluster.DelayAsync(UnsettledDelayMilliseconds).ConfigureAwait(false);
+        return RedisFailures.Unsettled;
+    }
 
     private bool MayReorder(DataCall? call) => !Services.OrdersPipelines && call?.IsQueuedAtOnce == true;
 
