@@ -71,13 +71,15 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     private async ValueTask<RequestFailure?> TransactAsync(TransactionEngine engine)
     {
         _deadline = Services.Cluster.DefaultDeadline;
-        var transaction = CommandKeys.Declare(RunBodyAsync, _uses) with { IsBrief = !Calls.Exists(call => call.HasScript) };
+        var largeBytes = Calls.Sum(LargeValueBytesOf);
+        var isBrief = largeBytes == 0 && !Calls.Exists(call => call.HasScript);
+        var transaction = CommandKeys.Declare(RunBodyAsync, _uses) with { IsBrief = isBrief };
 
         // A snapshot is not validated, so it must not precede the settling of one of its keys.
         _unsettled = UncertainAmong(transaction.Reads);
         while (await TrySettleAsync().ConfigureAwait(false))
         {
-            var failure = await RunWithShareAsync(engine, transaction).ConfigureAwait(false);
+            var failure = await RunWithShareAsync(engine, transaction, largeBytes).ConfigureAwait(false);
             ReleaseReplies();
             if (failure is not null || _unsettled.Count == 0) return failure;
         }
@@ -86,12 +88,12 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     }
 
     /// <summary>The share is not held while keys are settled, because their queues may be waiting for one.</summary>
-    private async ValueTask<RequestFailure?> RunWithShareAsync(TransactionEngine engine, Transaction transaction)
+    private async ValueTask<RequestFailure?> RunWithShareAsync(TransactionEngine engine, Transaction transaction, long largeBytes)
     {
         var cluster = Services.Cluster;
         var budget = Services.Keys.LargeValues;
         var waitingSince = cluster.Now;
-        var shareBytes = await budget.WaitForTransactionShareAsync(Calls.Sum(LargeValueBytesOf)).ConfigureAwait(false);
+        var shareBytes = await budget.WaitForTransactionShareAsync(largeBytes).ConfigureAwait(false);
         _deadline += cluster.Now - waitingSince;
         try
         {
