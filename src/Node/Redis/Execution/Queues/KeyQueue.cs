@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -74,8 +73,7 @@ internal sealed class KeyQueue : OneKeyQueue
         }
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<BatchAttempt> AttemptAsync()
+    private ValueTask<BatchAttempt> AttemptAsync()
     {
         var first = _waiting.First!;
         var ring = Cluster.Ring;
@@ -83,22 +81,25 @@ internal sealed class KeyQueue : OneKeyQueue
         if (first.NeedsStrongKey && !isStrong)
         {
             var reason = ring is null ? "it has no ring yet" : "the consistency of the keys with this prefix is changing";
-            return BatchAttempt.Failed(new NotReady(reason));
+            return new(BatchAttempt.Failed(new NotReady(reason)));
         }
 
         var turn = isStrong ? _queues.Scheduler.TurnOf(Key) : KeyTurn.Free;
-        if (turn == KeyTurn.Uncertain)
-        {
-            if (await _oneKey.FenceAsync(_deadline).ConfigureAwait(false) is { } unsettled) return BatchAttempt.Failed(unsettled);
-            turn = _queues.Scheduler.TurnOf(Key);
-        }
+        return turn == KeyTurn.Uncertain ? SettleAndCommitAsync() : CommitAsync(turn, isStrong);
+    }
 
+    private async ValueTask<BatchAttempt> SettleAndCommitAsync()
+    {
+        if (await _oneKey.FenceAsync(_deadline).ConfigureAwait(false) is { } unsettled) return BatchAttempt.Failed(unsettled);
+        return await CommitAsync(_queues.Scheduler.TurnOf(Key), isStrong: true).ConfigureAwait(false);
+    }
+
+    private ValueTask<BatchAttempt> CommitAsync(KeyTurn turn, bool isStrong)
+    {
         // Only this queue can make its key uncertain.
         Invariant.Assert(turn != KeyTurn.Uncertain);
-        var wouldConflict = turn == KeyTurn.InTransaction && first.Access != KeyAccess.Read;
-        return _needsTransaction || wouldConflict
-            ? await TransactAsync(isStrong).ConfigureAwait(false)
-            : await _oneKey.RunAsync(isStrong, _deadline).ConfigureAwait(false);
+        var wouldConflict = turn == KeyTurn.InTransaction && _waiting.First!.Access != KeyAccess.Read;
+        return _needsTransaction || wouldConflict ? TransactAsync(isStrong) : _oneKey.RunAsync(isStrong, _deadline);
     }
 
     /// <summary>Commits a batch in the engine, which can also load and write a collection's pages.</summary>

@@ -67,7 +67,10 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
             var dependsOnRead = isStrong && waiting.First!.Access != KeyAccess.Overwrite;
             Invariant.Assert(response is not null || !dependsOnRead);
             var condition = dependsOnRead ? version.Condition : default;
-            var outcome = await WriteAsync(view.Value, condition, isStrong, deadline).ConfigureAwait(false);
+            var finishBy = Cluster.FinishBy(deadline);
+            var write = CreateWrite(view.Value, condition, isStrong, deadline);
+            var outcome = await Cluster.SendAsync(write).ConfigureAwait(false);
+            if (outcome is RequestTimeout && isStrong) outcome = await ResolveAsync(write, finishBy).ConfigureAwait(false);
             batch.ReleaseReplies();
             return Finish(batch.Count, outcome, isReserved);
         }
@@ -120,17 +123,16 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
         return isStrong && queues.Settler.IsFull ? KeySettler.Full : null;
     }
 
-    /// <summary>Returns <see cref="RequestTimeout"/> if the outcome is unknown.</summary>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<ClientReply> WriteAsync(KeySnapshot value, WriteCondition condition, bool isStrong, long deadline)
+    private WriteRequest CreateWrite(KeySnapshot value, WriteCondition condition, bool isStrong, long deadline)
     {
-        var finishBy = Cluster.FinishBy(deadline);
         var now = Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var write = value.ToWrite(key, condition, isStrong ? queues.NextWriteId() : null, now, TimeoutUntil(deadline));
-        var outcome = await Cluster.SendAsync(write).ConfigureAwait(false);
-        if (outcome is not RequestTimeout || !isStrong) return outcome;
+        return value.ToWrite(key, condition, isStrong ? queues.NextWriteId() : null, now, TimeoutUntil(deadline));
+    }
 
-        outcome = await Cluster.ResolveAsync(write, finishBy).ConfigureAwait(false);
+    /// <summary>Finds the outcome of a write that has timed out. Returns <see cref="RequestTimeout"/> if it stays unknown.</summary>
+    private async ValueTask<ClientReply> ResolveAsync(WriteRequest write, long finishBy)
+    {
+        var outcome = await Cluster.ResolveAsync(write, finishBy).ConfigureAwait(false);
         if (outcome is RequestTimeout) queues.Settler.Add(key);
         return outcome;
     }
