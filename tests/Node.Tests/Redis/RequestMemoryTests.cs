@@ -5,12 +5,12 @@ public sealed class RequestMemoryTests
 {
     private const int MiB = 1 << 20;
 
-    private static readonly byte[] Value = new byte[1_000_000];
+    private static readonly byte[] Value = new byte[MiB];
 
     [Fact]
     public async Task Large_commands_should_wait_while_another_consumer_holds_the_memory()
     {
-        await using var node = await LoneListener.StartAsync("command-bytes = 1MiB", memory: "512MiB");
+        await using var node = await LoneListener.StartAsync("command-bytes = 2MiB", memory: "512MiB");
         var other = node.Parts.Memory.Open("other", long.MaxValue);
         using var clients = await FillReserveAsync(node);
         other.Take(64 * MiB);
@@ -29,7 +29,7 @@ public sealed class RequestMemoryTests
     [Fact]
     public async Task Explicit_input_limit_should_not_depend_on_other_consumers()
     {
-        await using var node = await LoneListener.StartAsync("command-bytes = 1MiB, input-bytes = 64MiB", memory: "512MiB");
+        await using var node = await LoneListener.StartAsync("command-bytes = 2MiB, input-bytes = 64MiB", memory: "512MiB");
         using var clients = await FillReserveAsync(node);
         node.Parts.Memory.Open("other", long.MaxValue).Take(64 * MiB);
         using var client = await node.ConnectAsync();
@@ -39,10 +39,10 @@ public sealed class RequestMemoryTests
         Assert.Equal(Value.Length, (await client.ReadAsync()).Bytes.Length);
     }
 
-    /// <summary>Starts five writes, which hold their input until the result is disposed.</summary>
+    /// <summary>Starts four writes, which hold their input until the result is disposed.</summary>
     private static async Task<IDisposable> FillReserveAsync(LoneListener node)
     {
-        var clients = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => node.ConnectAsync()));
+        var clients = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => node.ConnectAsync()));
         for (var index = 0; index < clients.Length; index++) await clients[index].SendAsync("SET", $"key{index}", Value);
         return new PendingWrites(clients, await node.Router.NextAsync(clients.Length));
     }
