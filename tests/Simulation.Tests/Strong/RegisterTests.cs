@@ -12,6 +12,17 @@ public sealed class RegisterTests
     private static readonly Register Empty = new();
 
     [Fact]
+    public void Stale_writer_should_not_be_told_to_exceed_a_stamp_that_is_a_year_ahead()
+    {
+        var now = DateTimeOffset.UnixEpoch.AddYears(56).ToUnixTimeMilliseconds();
+        var floor = HybridTimestamp.Of(now + TimeSpan.MillisecondsPerHour).Value;
+        var wrongClock = new WriteId(Guid.Empty, HybridTimestamp.Of(now + (365 * TimeSpan.MillisecondsPerDay)).Value);
+        var register = new Register { ForgottenUpTo = floor }.Remembering(wrongClock, new RegisterResponse(IsMade: true, 1), now);
+
+        Assert.Equal(floor, register.StampToExceed(now));
+    }
+
+    [Fact]
     public void Every_change_should_raise_the_revision()
     {
         var (first, written) = Empty.Apply(Put("a", Anna, 1), isRepeated: false, Now);

@@ -165,8 +165,13 @@ internal sealed record Register
     /// The stamp that a stale write should exceed: the median of the remembered ones. On a busy key, <see cref="ForgottenUpTo"/> would be
     /// outdated before the next attempt arrives, and the highest stamp may come from one wrong clock.
     /// </summary>
-    public ulong StampToExceed() =>
-        Math.Max(ForgottenUpTo, Remembered.Select(write => write.Stamp).Order().ElementAtOrDefault(Remembered.Count / 2));
+    /// <param name="now">Unix time in milliseconds.</param>
+    public ulong StampToExceed(long now)
+    {
+        // No writer with a correct clock may exceed a stamp that is far ahead, so it would stay below ForgottenUpTo too.
+        var usable = Remembered.Select(write => write.Stamp).Where(stamp => !RegisterWriters.IsTooFarAhead(stamp, now)).Order().ToList();
+        return Math.Max(ForgottenUpTo, usable.ElementAtOrDefault(usable.Count / 2));
+    }
 
     /// <summary>Applies expiration: returns a deleted register if the value has expired, and otherwise the same instance.</summary>
     /// <param name="now">Unix time in milliseconds.</param>

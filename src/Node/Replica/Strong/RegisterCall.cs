@@ -82,7 +82,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
             { IsHeld: true } => Held(held, terms),
             { } refused => Refused(write.Condition.Kind, refused.Revision) with { IsRecorded = write.WriteId is { IsRetry: true } },
             // This is the only attempt, so the write has not taken effect, and never will under this stamp.
-            null when !IsRepeated => new StaleWrite(next.StampToExceed()),
+            null when !IsRepeated => new StaleWrite(next.StampToExceed(now)),
             null => new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId },
         });
     }

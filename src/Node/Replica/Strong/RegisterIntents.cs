@@ -51,7 +51,7 @@ internal static class RegisterIntents
         if (held.Intent?.StagedBy == id) return (held, read);
 
         // A delayed copy must not stage an intent again after it has been committed.
-        if (held.IsDuplicate(id, out _)) return (held, new StaleWrite(held.StampToExceed()));
+        if (held.IsDuplicate(id, out _)) return (held, new StaleWrite(held.StampToExceed(now)));
         var isTaken = held.Intent is { } other && other.Attempt != stage.Intent.Attempt;
         if (isTaken || (stage.ExpectedTag ?? read.Tag) != read.Tag) return (held, KeyRead.Conflict);
         var staged = held with { Intent = stage.Intent with { StagedBy = id } };
