@@ -48,10 +48,10 @@ internal sealed class CollectionComparer(BackupChain chain, RestoreApi api)
     {
         while (true)
         {
-            var wanted = new Dictionary<(Guid Id, long Number), (CollectionDigest Digest, long Position)>();
+            var wanted = new Dictionary<(Guid Id, long Number), (CollectionDigest Digest, PendingPage Page)>();
             foreach (var digest in digests)
             {
-                foreach (var page in digest.TakePending()) wanted[(digest.Id, page.Number)] = (digest, page.Position);
+                foreach (var page in digest.TakePending()) wanted[(digest.Id, page.Child.Link.Number)] = (digest, page);
             }
 
             if (wanted.Count == 0) return;
@@ -59,7 +59,7 @@ internal sealed class CollectionComparer(BackupChain chain, RestoreApi api)
             {
                 if (!row.Key.Span.StartsWith(CollectionKeys.PagePrefix) || CollectionKeys.Parse(row.Key.Span) is not { } name) continue;
                 if (wanted.TryGetValue(name, out var owner) && RecordCodec.Decode(row.Record).Versions is [{ IsTombstone: false } page])
-                    owner.Digest.Add(new TreePage(page.Value), owner.Position);
+                    owner.Digest.Add(owner.Page, new TreePage(page.Value));
             }
         }
     }

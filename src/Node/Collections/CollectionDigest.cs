@@ -4,9 +4,9 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>A page that a <see cref="CollectionDigest"/> still needs.</summary>
-/// <param name="Number">The page's number.</param>
+/// <param name="Child">The page's entry in its parent.</param>
 /// <param name="Position">The position of the first entry in the page's subtree.</param>
-internal readonly record struct PendingPage(long Number, long Position);
+internal readonly record struct PendingPage(TreeChild Child, long Position);
 
 /// <summary>Computes a digest of a collection's elements that does not depend on how they are stored. Pure.</summary>
 /// <remarks>
@@ -68,7 +68,9 @@ internal sealed class CollectionDigest
         return pending;
     }
 
-    public void Add(TreePage page, long position)
+    public void Add(PendingPage pending, TreePage stored) => Add(pending.Child.WithChanges(stored), pending.Position);
+
+    private void Add(TreePage page, long position)
     {
         if (page.IsLeaf)
         {
@@ -79,7 +81,7 @@ internal sealed class CollectionDigest
         for (var i = 0; i < page.Count; i++)
         {
             var link = page.Link(i);
-            _pending.Add(new PendingPage(link.Number, position));
+            _pending.Add(new PendingPage(new TreeChild(page, i), position));
             position += link.Entries;
         }
     }
@@ -88,14 +90,17 @@ internal sealed class CollectionDigest
     {
         // The metadata of a hash only numbers its fields.
         var state = type == CollectionType.Stream ? head.Metadata.ToArray() : [];
-        var digest = new CollectionDigest(type, head.Id, head.Root.Measure().Entries, state);
+        var stale = type == CollectionType.SortedSet ? new StaleMembers(head.Metadata).Count : 0;
+        var digest = new CollectionDigest(type, head.Id, head.Root.Measure().Entries - stale, state);
         digest.Add(head.Root, position: 0);
         return digest;
     }
 
     private static ulong HashOf(CollectionType type, long position, TreeEntry entry)
     {
+        // Only the index of a sorted set has values. It repeats the members, and may have stale ones.
         var value = entry.Value.Span;
+        if (type == CollectionType.SortedSet && !value.IsEmpty) return 0;
         if (type != CollectionType.Hash) return HashOf(entry.Key.Span, value, seed: type == CollectionType.List ? position : 0);
 
         // A field's value follows its sequence number, which is a varint.

@@ -47,6 +47,7 @@ internal static class CollectionElements
         if (!HasPositions(type))
         {
             var (members, next) = new MemberIndex(collection).Scan(cursor, long.MaxValue, bytes);
+            if (type == CollectionType.SortedSet) members = new SortedSetTree(collection).WithoutStale(members);
             return (members.ConvertAll(member => type == CollectionType.Hash ? NumberedFieldOf(member) : ElementOf(type, member)), next);
         }
 
@@ -66,24 +67,24 @@ internal static class CollectionElements
     {
         Invariant.Assert(HasPositions(collection.Type));
         var all = collection.Leaves.List();
-        var sent = new List<PageLink>();
+        var sent = new List<TreeChild>();
         var sentBytes = 0L;
         var missingBytes = 0L;
-        foreach (var link in all.Where(link => !known.Contains(link.Checksum)).DistinctBy(link => link.Checksum))
+        foreach (var leaf in all.Where(leaf => !known.Contains(leaf.Link.Checksum)).DistinctBy(leaf => leaf.Link.Checksum))
         {
             if (sentBytes >= bytes)
             {
-                missingBytes += link.Bytes;
+                missingBytes += leaf.Link.Bytes;
                 continue;
             }
 
-            sent.Add(link);
-            sentBytes += link.Bytes;
+            sent.Add(leaf);
+            sentBytes += leaf.Link.Bytes;
         }
 
-        var leaves = sent.Zip(collection.Leaves.Read(sent), (link, page) =>
-            new CollectionLeaf(link.Checksum, ElementsOf(collection.Type, Enumerable.Range(0, page.Count).Select(index => page[index]))));
-        var order = missingBytes == 0 ? all.ConvertAll(link => link.Checksum) : null;
+        var leaves = sent.Zip(collection.Leaves.Read(sent), (leaf, page) =>
+            new CollectionLeaf(leaf.Link.Checksum, ElementsOf(collection.Type, page.Entries(0, page.Count))));
+        var order = missingBytes == 0 ? all.ConvertAll(leaf => leaf.Link.Checksum) : null;
         return new CollectionDelta([.. leaves], missingBytes, order, TrailerOf(collection));
     }
 
@@ -128,7 +129,7 @@ internal static class CollectionElements
         var values = part.Elements.Select(element => element[0]).ToList();
         values.ForEach(value => list.CheckElementSize(value.Length));
         if (list.Count == part.Offset)
-            list.Tree.Insert(part.Offset, [.. values.Select(value => new TreeEntry(default, value))]);
+            list.Tree.Insert(part.Offset, values.Select(value => new TreeEntry(default, value)));
         else if (!list.Tree.Range(part.Offset, values.Count).Select(entry => entry.Value).SequenceEqual(values, KeyComparer.Instance))
             throw new CollectionException(MissingPart);
     }

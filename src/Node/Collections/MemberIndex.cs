@@ -16,21 +16,18 @@ internal readonly struct MemberIndex(StoredCollection collection)
 
     public long Count => collection.Count;
 
-    /// <summary>The position of the first entry.</summary>
-    public long Start => Tree.Count - Count;
-
     private PagedTree Tree => collection.Tree;
 
-    public static byte[] KeyOf(ReadOnlyMemory<byte> member) => KeyOf(XxHash3.HashToUInt64(member.Span) % HashLimit, member.Span);
+    public static byte[] KeyOf(ReadOnlyMemory<byte> member) => KeyOf(DigestOf(member), member.Span);
 
     /// <summary>Replaces the key of a stored entry with its member.</summary>
     public static TreeEntry Decode(TreeEntry entry) => entry with { Key = entry.Key[PrefixBytes..] };
 
-    /// <summary>Fills an empty collection, whose tree is then built once.</summary>
-    public static void Fill(StoredCollection empty, IEnumerable<TreeEntry> entries)
+    /// <summary>Builds the index of a new collection from distinct members, and writes each page once.</summary>
+    public void Fill<T>(IEnumerable<T> items, Func<T, ReadOnlyMemory<byte>> memberOf, Func<T, ReadOnlyMemory<byte>> dataOf)
     {
-        Invariant.Assert(empty.Tree.Count == 0);
-        empty.Tree.Insert(0, [.. entries.OrderBy(entry => entry.Key, KeyComparer.Instance)]);
+        var ordered = items.OrderBy(item => DigestOf(memberOf(item))).ThenBy(memberOf, KeyComparer.Instance);
+        Tree.Insert(Tree.Count, ordered.Select(item => new TreeEntry(KeyOf(memberOf(item)), dataOf(item))));
     }
 
     public void Prefetch(IEnumerable<ReadOnlyMemory<byte>> members) => Tree.Prefetch(members.Select(KeyOf));
@@ -44,25 +41,31 @@ internal readonly struct MemberIndex(StoredCollection collection)
     {
         if (Contains(member)) return false;
         collection.CheckElementSize(member.Length);
-        Set(member, default);
+        Change(ChangeKind.Add, member, default);
         return true;
     }
 
-    public void Set(ReadOnlyMemory<byte> member, ReadOnlyMemory<byte> data) => Tree.Set(KeyOf(member), data);
+    /// <inheritdoc cref="PagedTree.Change"/>
+    public void Change(ChangeKind kind, ReadOnlyMemory<byte> member, ReadOnlyMemory<byte> data) => Tree.Change(kind, KeyOf(member), data);
 
     public bool Remove(ReadOnlyMemory<byte> member) => Tree.Remove(KeyOf(member));
 
-    /// <summary>All members with their data.</summary>
-    public List<TreeEntry> ReadAll() => Tree.Range(Start, Count).ConvertAll(Decode);
+    /// <summary>All members of a set or hash, with their data.</summary>
+    public List<TreeEntry> ReadAll()
+    {
+        Invariant.Assert(collection.Type != CollectionType.SortedSet);
+        return [.. Tree.Read(0, Count).Select(Decode)];
+    }
 
+    /// <summary>Some members of a set or hash, with their data.</summary>
     /// <param name="indexes">Numbers below <see cref="Count"/>.</param>
     public List<TreeEntry> At(IEnumerable<long> indexes)
     {
-        var start = Start;
-        return Tree.At(indexes.Select(index => start + index)).ConvertAll(Decode);
+        Invariant.Assert(collection.Type != CollectionType.SortedSet);
+        return Tree.At(indexes).ConvertAll(Decode);
     }
 
-    /// <summary>Reads members from a cursor on, and returns the next cursor, or 0 at the end.</summary>
+    /// <summary>Reads members from a cursor on, and returns the next cursor, or 0 at the end. It includes stale members.</summary>
     /// <param name="cursor">0 for the start.</param>
     /// <param name="count">About how many members to read.</param>
     /// <param name="bytes">About how many bytes to read, if that is less.</param>
@@ -70,7 +73,7 @@ internal readonly struct MemberIndex(StoredCollection collection)
     {
         if (cursor >= HashLimit) return ([], 0);
         var start = Tree.RankOf(KeyOf(cursor, default));
-        var end = Math.Min(start + Math.Min(count, Count), Tree.EndWithin(start, bytes));
+        var end = Math.Min(start + Math.Min(count, Tree.Count), Tree.EndWithin(start, bytes));
         if (end <= start) return ([], 0);
 
         // Members with the same hash must be in the same step.
@@ -78,6 +81,8 @@ internal readonly struct MemberIndex(StoredCollection collection)
         end = next == HashLimit ? Tree.Count : Tree.RankOf(KeyOf(next, default));
         return (Tree.Range(start, end - start).ConvertAll(Decode), end == Tree.Count ? 0 : next);
     }
+
+    private static ulong DigestOf(ReadOnlyMemory<byte> member) => XxHash3.HashToUInt64(member.Span) % HashLimit;
 
     private static byte[] KeyOf(ulong hash, ReadOnlySpan<byte> member)
     {

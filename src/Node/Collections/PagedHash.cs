@@ -38,15 +38,19 @@ internal sealed class PagedHash(StoredCollection collection) : IHash
     public bool Set(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> value)
     {
         var previous = Members.Get(name);
-        Members.Set(name, Encode(new(name, value), previous is { } data ? new WireReader(data).Varint() >> 1 : NextSequence()));
+        var sequence = previous is { } data ? new WireReader(data).Varint() >> 1 : NextSequence();
+        Members.Change(previous is null ? ChangeKind.Add : ChangeKind.Replace, name, Encode(new(name, value), sequence));
         return previous is null;
     }
 
     public bool Remove(ReadOnlyMemory<byte> name) => Members.Remove(name);
 
     /// <summary>Fills an empty hash.</summary>
-    public void Fill(IEnumerable<HashField> fields) =>
-        MemberIndex.Fill(collection, fields.Select(field => new TreeEntry(MemberIndex.KeyOf(field.Name), Encode(field, NextSequence()))));
+    public void Fill(IEnumerable<HashField> fields)
+    {
+        var numbered = fields.Select(field => (Field: field, Sequence: NextSequence()));
+        Members.Fill(numbered, item => item.Field.Name, item => Encode(item.Field, item.Sequence));
+    }
 
     /// <summary>The hash as one JSON object; null if that would exceed the limit.</summary>
     public byte[]? ToJson(int limitBytes)

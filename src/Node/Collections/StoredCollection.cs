@@ -5,6 +5,9 @@ namespace AkkaKv.Node;
 /// <summary>A collection during one operation. Its changes stay in memory until <see cref="Save"/>. Pure.</summary>
 internal sealed class StoredCollection
 {
+    /// <summary>The size that the root's buffers may reach with <see cref="TreePolicy.DefersFlush"/>, in pages.</summary>
+    public const int DeferredPages = 8;
+
     /// <summary>Holds the largest element. Only keys that share a huge prefix can make a branch exceed it.</summary>
     private const int MaximumPageBytes = RequestLimits.DefaultValueBytes + (128 * 1024);
 
@@ -14,9 +17,22 @@ internal sealed class StoredCollection
 
     public StoredCollection(CollectionType type, CollectionHead head, IPageSource source)
     {
-        (Type, Metadata, _head, _source, _pages) = (type, head.Metadata, head, source, new PageSet(source, head.Id, head.LastPage));
-        Tree = new PagedTree(head.Root, _pages);
+        Type = type;
+        Metadata = head.Metadata;
+        _head = head;
+        _source = source;
+        _pages = new PageSet(source, head.Id, head.LastPage);
+
+        // Lists and streams change at their ends, where consecutive changes share pages without buffers.
+        var policy = source.Policy;
+        var isBuffered = head.IsBuffered || (policy.MayBuffer && type is not (CollectionType.List or CollectionType.Stream));
+        Tree = new PagedTree(head.Root, _pages, isBuffered)
+        {
+            RootBufferBytes = policy.DefersFlush ? DeferredPages * policy.PageBytes : TreeFlusher.BufferBytesOf(policy.PageBytes),
+        };
     }
+
+    public int PageBytes => _pages.PageBytes;
 
     public CollectionType Type { get; }
 
@@ -33,7 +49,7 @@ internal sealed class StoredCollection
     /// <summary>The number of elements. It reads no page.</summary>
     public long Count => Type switch
     {
-        CollectionType.SortedSet => Tree.Count / 2,
+        CollectionType.SortedSet => (Tree.Count - new StaleMembers(Metadata).Count) / 2,
         CollectionType.Stream => StreamState.Decode(Metadata.Span).Length,
         _ => Tree.Count,
     };
@@ -50,9 +66,16 @@ internal sealed class StoredCollection
     /// <param name="writeHidden">Receives the pages and anchors that must be committed with the value. Null deletes one.</param>
     public StoredValue? Save(ReadOnlyMemory<byte> key, Action<ReadOnlyMemory<byte>, StoredValue?> writeHidden)
     {
+        if (Type == CollectionType.SortedSet && !Metadata.IsEmpty)
+        {
+            // The sweep deletes the pages of a deleted key, but it does not find a collection without pages.
+            if (Count == 0) return null;
+            while (Tree.Root.IsLeaf && !Metadata.IsEmpty) new SortedSetTree(this).CleanIndex(PageBytes);
+        }
+
+        var isPaged = !Tree.Root.IsLeaf;
         if (_pages.Changed.Count > 0 && _pages.Changed.Values.Any(page => page?.Bytes.Length > MaximumPageBytes))
             throw new CollectionException("Very large members begin with the same bytes. Nothing was changed. Use shorter members.");
-        var isPaged = !Tree.Root.IsLeaf;
         var id = _head.IsPaged || !isPaged ? _head.Id : CollectionHead.DeriveId(_source.NewId(), restore: 0);
         if (id != Guid.Empty)
         {
@@ -66,7 +89,7 @@ internal sealed class StoredCollection
 
         // As in Redis, only a stream can be empty.
         if (Tree.Root.Count == 0 && Type != CollectionType.Stream) return null;
-        var head = new CollectionHead(isPaged ? id : Guid.Empty, _pages.LastNumber, Metadata, Tree.Root);
+        var head = new CollectionHead(isPaged ? id : Guid.Empty, _pages.LastNumber, Metadata, Tree.Root) { IsBuffered = Tree.IsBuffered };
         return new StoredValue(head.Encode(), Type.ContentType(CollectionForm.Head));
     }
 }

@@ -20,6 +20,12 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature DeletionHolds { get; } =
         Add("deletion-holds", NodeFeature.Version030, "Keeping the events that persistent actors delete during a backup");
 
+    public static GatedFeature BufferedCollections { get; } =
+        Add("buffered-collections", NodeFeature.Version030, "The format with which large Redis sets, sorted sets and hashes write less");
+
+    public static GatedFeature KeyLists { get; } =
+        Add("transaction-key-lists", NodeFeature.Version030, "A transaction that changes keys and pages whose names exceed 3 MiB");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>A command as the client sent it, with its name at index 0. The bytes never change, so they need no copy.</summary>
 internal readonly struct CommandArguments(ReadOnlyMemory<byte>[] items)
 {
-    public int Count => items.Length;
+    public int Count => items?.Length ?? 0;
 
     public ReadOnlyMemory<byte> this[int index] => items[index];
 

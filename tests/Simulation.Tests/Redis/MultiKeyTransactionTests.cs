@@ -135,14 +135,6 @@ public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: 
     }
 
     [Fact]
-    public void Too_many_keys_should_fail_a_transaction_but_not_a_command()
-    {
-        var set = $"MSET {string.Join(' ', Enumerable.Range(0, Transaction.MaximumKeys + 1).Select(number => $"k{number} v"))}";
-        Assert.Matches("Error ERR .*; Null$", Client.Run($"MULTI; {set}; EXEC; GET k0"));
-        Assert.Equal("Status OK; Bulk v", Client.Run($"{set}; GET k0"));
-    }
-
-    [Fact]
     public void Uncertain_write_should_be_settled_before_a_transaction_on_its_key()
     {
         Server.Services.Keys.Settler.Add("redis/0/a"u8.ToArray());

@@ -6,7 +6,13 @@ namespace AkkaKv.Simulation.Tests;
 public abstract class RedisScenario
 {
     protected RedisScenario(bool hasTransactions = false)
+        : this(hasTransactions, new SizeRules())
     {
+    }
+
+    private protected RedisScenario(bool hasTransactions, SizeRules sizes)
+    {
+        Cluster.Simulation.TransactionSizes = sizes;
         Servers = [.. Cluster.Simulation.OwnersOf("redis/0/k").Select(node => new SimRedisServer(node, hasTransactions))];
         (Client, Other) = (Server.Connect(), Servers[2].Connect());
     }

@@ -94,7 +94,8 @@ internal sealed class SimBackup(TransactionRun run)
         }
 
         if (RecordOutline.Of(row.Record.Span).HasTransactionState) throw new SimulationFault("A backup contains transaction state.");
-        return new(RegisterCodec.Decode(row.Record).Register.Value);
+        var copied = RegisterCodec.Decode(row.Record).Register;
+        return new(copied.Value, copied.ContentType);
     }
 
     private Task PauseAsync() => run.DelayAsync(Simulation.Chance.Between(0, Simulation.Chance.OneOf([20, 150])));

@@ -18,6 +18,9 @@ internal sealed class SimTransactions : IClusterClient
         {
             Collections = new(PageBytes: 128, CacheBytes: 16 * CollectionLimits.DefaultPageBytes),
             Scheduler = new KeyScheduler(loops),
+            Sizes = Simulation.TransactionSizes,
+            JoinThreadAsync = JoinThreadAsync,
+            Stopping = Simulation.Ended,
             NewId = Simulation.Chance.Guid,
             Report = fault => Simulation.Events.After(0, () => throw new SimulationFault($"{node} failed: {fault.Message}", fault)),
         });
@@ -75,6 +78,13 @@ internal sealed class SimTransactions : IClusterClient
         return response.Task;
 
         void Respond(ClientReply reply) => _node.Later(10, () => response.SetResult(DeferredReply.Expand(reply)));
+    }
+
+    /// <summary>The simulation stands still while a body runs, so the thread adds no interleavings.</summary>
+    private ValueTask JoinThreadAsync(Task task)
+    {
+        Task.WaitAny(task);
+        return DelayAsync(Simulation.Chance.Between(0, 2));
     }
 
     private async Task<RequestFailure?> EnableAsync()

@@ -43,6 +43,7 @@ public enum TransactionBug
 
     /// <summary>Also the effect of a resolve that is acknowledged before it is durable.</summary>
     ChainReusesDecisionEarly,
+    RecoverySkipsKeyList,
 }
 
 /// <summary>Plants a bug by changing the requests and responses of the shipped code.</summary>
@@ -104,6 +105,8 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
             (TransactionBug.UncertainDecisionIsRolledBack, Put, RequestTimeout) => new PreconditionFailed("", "") { IsRecorded = true },
             (TransactionBug.UnresolvedDecisionKeyIsReused, ResolveIntent, RequestFailure) => new KeyRead(0),
             (TransactionBug.IntentIsNeverRecovered, Get, _) when isDecision => new BadRequest("ignored"),
+            (TransactionBug.RecoverySkipsKeyList, ReadKey, KeyRead { Value: not null } list) when KeyLists.Contains(step.Key) =>
+                list with { Value = new StoredValue(default) },
             (TransactionBug.SweepOverlooksRename, Get, _) when CollectionKeys.Contains(step.Key.Span) => _listed.GetValueOrDefault((node, Token.Of(step.Key.Span))) ?? reply,
             _ => reply,
         };

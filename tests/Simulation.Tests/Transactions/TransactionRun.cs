@@ -31,6 +31,7 @@ internal sealed class TransactionRun
         Simulation = Simulation.With(faults, seed, nodes: shape.Between(3, 4), isTraced: isTraced, spares: spares, isModelled: false);
         Simulation.Moves.MaximumPartitions = 16;
         Simulation.Ring = new Ring(Simulation.Ring.Document with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
+        if (workload.HasTinyLimits) UseTinyLimits(shape);
         foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
         if (isTraced) Simulation.Trace.Add($"{workload.Name}, {faults}");
         (Workload, Keys) = (workload, [.. Enumerable.Range(0, workload.Keys).Select(number => $"key{seed % 7}/{number}")]);
@@ -52,6 +53,7 @@ internal sealed class TransactionRun
                 _ => await send(request),
             };
             if (reply is KeysRead keys) Cover(keys.Registers.Contains(null) ? "vector: unsettled" : "vector: settled");
+            if (request is ReadKey list && KeyLists.Contains(list.Key) && reply is KeyRead { Value: not null }) Cover("key list recovered");
             if (reply is KeyPage page) Bugs.OnListed(node, page);
             if (request is StageIntent stage && reply is KeyRead read) CoverStage(stage, read.Status.ToString());
             if (request is StepVector sent && reply is StepResults results) CoverVector(sent, results);
@@ -92,7 +94,15 @@ internal sealed class TransactionRun
     public static IReadOnlyDictionary<string, int> Run(int seed, Action<string>? trace = null, TransactionBug bug = default, string? workload = null)
     {
         var all = TransactionWorkload.All;
-        var run = new TransactionRun(seed, workload is null ? all[seed % all.Count] : all.Append(TransactionWorkload.Collections).Single(one => one.Name == workload), bug, trace is not null);
+        var chosen = workload switch
+        {
+            null => all[seed % all.Count],
+            "large" => TransactionWorkload.Large(seed),
+            _ => all.Append(TransactionWorkload.Collections).Single(one => one.Name == workload),
+        };
+        using var ended = new CancellationTokenSource();
+        var run = new TransactionRun(seed, chosen, bug, trace is not null);
+        run.Simulation.Ended = ended.Token;
         try
         {
             run.Run();
@@ -101,6 +111,7 @@ internal sealed class TransactionRun
         finally
         {
             foreach (var line in run.Simulation.Trace.Lines) trace!(line);
+            ended.Cancel();
         }
     }
 
@@ -142,6 +153,19 @@ internal sealed class TransactionRun
         return reply;
     }
 
+    private void UseTinyLimits(Chance shape)
+    {
+        Simulation.Ring = new Ring(Simulation.Ring.Document.Needing(NodeFeature.Version030));
+        Simulation.TransactionSizes = new SizeRules
+        {
+            Ordinary = TransactionSize.Ordinary with { UsedKeys = shape.Between(1, 4), ChangedKeys = shape.Between(1, Workload.HasCollections ? 8 : 2) },
+            OrdinaryWork = shape.OneOf([4_096, 65_536]),
+            SliceKeys = shape.Between(1, Workload.HasCollections ? 6 : 2),
+            KeyListBytes = Workload.HasCollections ? 400 : 10,
+            ResidentBytes = shape.OneOf([0, 500]),
+        };
+    }
+
     private void CoverVector(StepVector vector, StepResults results)
     {
         foreach (var (index, step) in vector.Steps.Index())
@@ -156,6 +180,8 @@ internal sealed class TransactionRun
     private void CoverStage(StageIntent stage, string status)
     {
         Cover($"{(stage.Intent.Changes == 0 ? "lock" : "stage")}: {status}");
+        if (KeyLists.Contains(stage.Key)) Cover(Workload.HasCollections ? $"key list: {Collections.Type}" : "key list");
+        if (stage.Intent.Value is { } value && IndexCleanup.IsNeededBy(value)) Cover("stale members");
         if (stage.Intent.Value is null && stage.Key.Span.StartsWith(CollectionKeys.AnchorPrefix))
             Cover(CollectionKeys.Parse(stage.Key.Span)!.Value.Number > 0 ? "subtree swept" : "anchor deleted");
     }

@@ -19,6 +19,12 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         "pipelined: answered", "backed up pages", "subtree swept", "anchor deleted", "purged", "partition pulled",
         "forwarded: ForwardedReplies", "forwarded: delayed", "forwarded: duplicated", "forwarded: response lost");
 
+    [Fact]
+    public void Large_transactions_should_be_strictly_serializable_when_they_are_staged_in_slices() => Seeds.Run(
+        output, "AKKAKV_LARGE_SEED", 50, (seed, trace) => TransactionRun.Run(seed, trace, workload: "large"),
+        "key list", "key list recovered", "key list: List", "key list: Set", "key list: SortedSet", "key list: Hash", "key list: Stream",
+        "stale members", "lock: Blocked", "backed up pages", "partition pulled");
+
     [Theory]
     [InlineData(TransactionBug.ReadPassesIntent, "skew", 19)]
     [InlineData(TransactionBug.ValidationPrecedesStage, "skew", 3)]
@@ -54,6 +60,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.PipelineKeepsLaterKeys, "snapshots", 1)]
     [InlineData(TransactionBug.ChainTrustsCarriedValue, "chains", 233)]
     [InlineData(TransactionBug.ChainReusesDecisionEarly, "chains", 20)]
+    [InlineData(TransactionBug.RecoverySkipsKeyList, "large", 1)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

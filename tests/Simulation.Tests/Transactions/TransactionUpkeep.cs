@@ -36,7 +36,7 @@ internal sealed class TransactionUpkeep(TransactionRun run)
             {
                 var (bytes, outline) = (Encoding.UTF8.GetBytes(key), RecordOutline.Of(row.Value));
                 if (outline.HasTransactionState) node.Replica.TransactionRows.Note(bytes, hasState: true);
-                var isUnused = TransactionKeys.DecisionOf(bytes) is not null || (CollectionKeys.Contains(bytes) && !linked.Contains(key));
+                var isUnused = TransactionKeys.DecisionOf(bytes) is not null || KeyLists.Contains(bytes) || (CollectionKeys.Contains(bytes) && !linked.Contains(key));
                 if (outline.HasTransactionState || (outline.Values > 0 && isUnused)) garbage.Add(key);
             }
         }

@@ -64,6 +64,12 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 
     public static TransactionWorkload Collections { get; } = new("collections", CallKind.Pipeline) { CallsPerClient = 4, BacksUp = true, HasCollections = true };
 
+    /// <summary>Alternates between collections and the other workloads, with limits that make most transactions large.</summary>
+    public static TransactionWorkload Large(int seed) => (seed % 2 == 0 ? Collections : All[seed / 2 % All.Count]) with { HasTinyLimits = true };
+
+    /// <summary>True to stage transactions in slices, and to use all types of collection and the formats of the current version.</summary>
+    public bool HasTinyLimits { get; init; }
+
     public int Keys { get; init; } = 3;
 
     public int CallsPerClient { get; init; } = 5;
@@ -74,7 +80,7 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
     /// <summary>True if most requests go to one node, so that its batches queue behind each other and are chained.</summary>
     public bool PrefersOneNode { get; init; }
 
-    /// <summary>True if the keys hold lists or sorted sets instead of numbers.</summary>
+    /// <summary>True if the keys hold collections instead of numbers.</summary>
     public bool HasCollections { get; init; }
 
     public bool BacksUp { get; init; }

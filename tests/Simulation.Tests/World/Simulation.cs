@@ -141,6 +141,12 @@ internal sealed class Simulation
     /// <summary>The event loops on which each process runs transactions and key queues. Set it before the first of those.</summary>
     public int LoopCount { get; set; } = 1;
 
+    /// <summary>The limits of transactions. Set them before a node runs its first.</summary>
+    public SizeRules TransactionSizes { get; set; } = new();
+
+    /// <summary>Ends the threads of the large transactions whose processes have crashed.</summary>
+    public CancellationToken Ended { get; set; }
+
     public StepInterceptor InterceptStep { get; set; } = (_, request, send) => send(request);
 
     /// <summary>The ring without its conflict rules, for <see cref="PlantedBug.PolicyForgotten"/>.</summary>

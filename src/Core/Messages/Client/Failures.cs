@@ -152,6 +152,9 @@ public sealed record BadContext(string Reason) : RequestFailure
 /// <param name="Reason">A description of the problem.</param>
 public sealed record BadRequest(string Reason) : RequestFailure
 {
+    /// <summary>The name of the limit that the request exceeds, as in metrics; null for any other problem. It stays on the node.</summary>
+    internal string? Limit { get; init; }
+
     /// <inheritdoc/>
     public override string Message => Reason;
 }

@@ -2,11 +2,21 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace AkkaKv.Node;
 
-/// <summary>The stored pages that are in memory. It never waits, so an operation that needs another page fails and is repeated.</summary>
+/// <summary>How this node writes trees. Nodes need not agree on it.</summary>
+/// <param name="PageBytes">The size above which a page is split.</param>
+internal readonly record struct TreePolicy(int PageBytes)
+{
+    /// <summary>True if sets, sorted sets and hashes may get the format with buffers, which earlier releases cannot read.</summary>
+    public bool MayBuffer { get; init; }
+
+    /// <summary>True if the caller flushes the root after several operations, so that its buffers may exceed a page until then.</summary>
+    public bool DefersFlush { get; init; }
+}
+
+/// <summary>The stored pages. Unless the source can wait, an operation that needs a page that is not in memory is repeated.</summary>
 internal interface IPageSource
 {
-    /// <summary>The size above which a page is split.</summary>
-    int PageBytes { get; }
+    TreePolicy Policy { get; }
 
     /// <summary>False while a member runs a release that cannot read collections.</summary>
     bool CanWrite { get; }
@@ -16,8 +26,17 @@ internal interface IPageSource
     /// <summary>Returns a page if it is in memory and has the checksum.</summary>
     TreePage? Find(byte[] key, ulong checksum);
 
-    /// <summary>Asks for a page to be loaded before the operation is repeated.</summary>
+    /// <summary>Asks for a page to be loaded.</summary>
     void Request(byte[] key);
+
+    /// <summary>Loads the requested pages. Returns false if the operation must fail instead, and be repeated.</summary>
+    bool TryWaitForRequests();
+
+    /// <summary>Counts work, in bytes copied. Past a limit, the operation must fail, and is repeated away from the event loop.</summary>
+    bool TryCharge(long work);
+
+    /// <summary>Moves a changed page out of memory, if the source can.</summary>
+    ReadOnlyMemory<byte> Spill(ReadOnlyMemory<byte> page);
 }
 
 /// <summary>An operation on a collection is invalid or exceeds a limit. The collection must not be saved afterward.</summary>
@@ -27,4 +46,7 @@ internal sealed class CollectionException(string message) : Exception(message)
     /// <summary>A client sees this only if the page is still missing after it was requested.</summary>
     public const string MissingPage =
         "A page of the collection is missing or damaged. Nothing was changed. Restore the key from a backup, or delete it.";
+
+    /// <summary>The name of the limit that the operation exceeds, as in metrics; null for any other error.</summary>
+    public string? Limit { get; init; }
 }

@@ -1,196 +1,204 @@
+using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>A B+ tree with subtree counts, which finds an entry by its key or its position in logarithmic time. Pure.</summary>
-/// <remarks>Every method can throw <see cref="CollectionException"/>, after which the tree must be discarded.</remarks>
-internal sealed class PagedTree(TreePage root, PageSet pages)
+/// <remarks>
+/// <para>A <em>buffered</em> tree adds a change by key to its root, from where it moves down with others (<see cref="TreeFlusher"/>).</para>
+/// <para>Every member can throw <see cref="CollectionException"/>, after which the tree must be discarded.</para>
+/// </remarks>
+internal sealed class PagedTree(TreePage root, PageSet pages, bool isBuffered)
 {
-    /// <summary>The size of the entries that one operation may read in ranges.</summary>
-    public const int MaximumReadBytes = 16 * 1024 * 1024;
+    /// <summary>A long insertion proceeds in steps of this size, so that it never builds a much larger page.</summary>
+    private const int InsertBytes = 64 * 1024;
 
-    /// <summary>Queues are read from an end, so a missing leaf there is requested together with its neighbors.</summary>
-    private const int ReadAheadPages = 32;
+    private readonly TreeBalancer _balancer = new(pages, isBuffered);
+    private TreePage _root = root;
 
-    private readonly TreeBalancer _balancer = new(pages);
-    private long _readBytes;
+    /// <summary>The changes that <see cref="_root"/> does not include yet; null for none.</summary>
+    private ChangeSet? _changes;
 
-    public TreePage Root { get; private set; } = root;
+    public bool IsBuffered => isBuffered;
 
-    public long Count => Root.Measure().Entries;
+    /// <summary>The size of the root's buffers above which a change flushes them.</summary>
+    public required long RootBufferBytes { get; init; }
 
-    public TreeEntry this[long position] => Range(position, 1)[0];
-
-    public ReadOnlyMemory<byte>? Get(ReadOnlySpan<byte> key)
+    public TreePage Root
     {
-        var page = Root;
-        while (!page.IsLeaf) page = pages.Load(page.Link(page.Find(key)));
-        var index = page.Find(key);
-        return Holds(page, index, key) ? page[index].Value : default(ReadOnlyMemory<byte>?);
+        get
+        {
+            ApplyChanges();
+            return _root;
+        }
+    }
+
+    public long Count => _root.Measure().Entries + (_changes?.Delta ?? 0);
+
+    public TreeEntry this[long position] => Read(position, 1).First();
+
+    public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> key)
+    {
+        if (_changes?.Find(key) is { } own) return ChangeBuffer.ValueOf(own);
+        var page = _root;
+        while (!page.IsLeaf)
+        {
+            var child = new TreeChild(page, page.Find(key.Span));
+            if (child.Buffer?.EntryOf(key.Span) is { } buffered) return ChangeBuffer.ValueOf(buffered);
+            page = pages.Load(child.Link);
+        }
+
+        return page.EntryOf(key.Span)?.Value;
     }
 
     /// <summary>The number of entries with a lower key.</summary>
     public long RankOf(ReadOnlySpan<byte> key)
     {
-        for (var (page, rank) = (Root, 0L); ;)
+        var page = Root;
+        var rank = 0L;
+        while (!page.IsLeaf)
         {
-            var index = page.Find(key);
-            if (page.IsLeaf) return rank + index;
-            (rank, page) = (rank + page.SumLinks(index).Entries, pages.Load(page.Link(index)));
+            var child = new TreeChild(page, page.Find(key));
+            rank += page.SumLinks(child.Index).Entries + child.DeltaBelow(key);
+            page = pages.Load(child.Link);
         }
+
+        return rank + page.Find(key);
     }
 
-    /// <summary>Requests the pages of several keys together, so that the operation is not repeated for each one.</summary>
+    /// <summary>Loads the pages of several keys together, so that the operation does not wait for each one.</summary>
     public void Prefetch(IEnumerable<byte[]> keys)
     {
-        if (Root.IsLeaf) return;
-        foreach (var key in keys)
-        {
-            for (TreePage? next = Root; next is { IsLeaf: false } page;) next = pages.Request(page.Link(page.Find(key)));
-        }
-
-        pages.ThrowIfRequested();
+        if (!_root.IsLeaf) new TreeReader(pages).Prefetch(_root, keys);
     }
 
     /// <summary>Reads the entries at several positions.</summary>
-    public List<TreeEntry> At(IEnumerable<long> positions)
-    {
-        var entries = new List<TreeEntry>();
-        foreach (var position in positions) Collect(Root, position, 1, entries);
-        pages.ThrowIfRequested();
-        return entries;
-    }
+    public List<TreeEntry> At(IEnumerable<long> positions) => new TreeReader(pages).At(Root, positions);
 
-    /// <summary>Reads up to <paramref name="count"/> entries.</summary>
-    public List<TreeEntry> Range(long start, long count)
-    {
-        var entries = new List<TreeEntry>();
-        if (Math.Min(count, Count - start) is > 0 and var available) Collect(Root, start, available, entries);
-        pages.ThrowIfRequested();
-        return entries;
-    }
+    /// <summary>Reads up to <paramref name="count"/> entries, within the limits of <see cref="RangeSize"/>.</summary>
+    public List<TreeEntry> Range(long start, long count) => [.. Read(start, count)];
 
-    /// <summary>Reads a range in growing steps, for a caller that may stop early.</summary>
-    public IEnumerable<(long Position, TreeEntry Entry)> Walk(long start, long end, bool isReversed = false)
-    {
-        for (var step = 4L; start < end; step *= 2)
-        {
-            var count = Math.Min(step, end - start);
-            var first = isReversed ? end -= count : (start += count) - count;
-            var entries = Range(first, count);
-            for (var i = 0; i < entries.Count; i++)
-            {
-                var index = isReversed ? entries.Count - 1 - i : i;
-                yield return (first + index, entries[index]);
-            }
-        }
-    }
+    /// <summary>Like <see cref="Range"/>, but lazy. The tree must not change meanwhile.</summary>
+    public IEnumerable<TreeEntry> Read(long start, long count) =>
+        Math.Min(count, Count - start) is > 0 and var available ? new TreeReader(pages).Range(Root, start, start + available) : [];
+
+    /// <summary>Streams a range of any size, for a caller that keeps few of its entries. The tree must not change meanwhile.</summary>
+    public IEnumerable<TreeEntry> Walk(long start, long end, bool isReversed = false) =>
+        start < end ? new TreeReader(pages).Walk(Root, start, end, isReversed) : [];
 
     /// <summary>The position up to which the leaves from <paramref name="start"/> on hold about this many bytes.</summary>
     public long EndWithin(long start, long bytes)
     {
-        for (var page = Root; !page.IsLeaf;)
+        var page = Root;
+        while (!page.IsLeaf)
         {
             var index = page.Find(ref start);
-            (bytes, page) = (bytes + page.SumLinks(index).Bytes, pages.Load(page.Link(index)));
+            bytes += page.SumLinks(index).Bytes;
+            page = pages.Load(new TreeChild(page, index));
         }
 
-        for (var (page, end) = (Root, 0L); ;)
+        var end = 0L;
+        page = Root;
+        while (!page.IsLeaf)
         {
-            if (page.IsLeaf) return end + page.Count;
             var index = 0;
-            for (; index < page.Count - 1 && page.Link(index) is var link && bytes >= link.Bytes; index++)
-                (bytes, end) = (bytes - link.Bytes, end + link.Entries);
-            page = pages.Load(page.Link(index));
+            for (; index < page.Count - 1 && bytes >= page.Link(index).Bytes; index++) bytes -= page.Link(index).Bytes;
+            end += page.SumLinks(index).Entries;
+            page = pages.Load(new TreeChild(page, index));
         }
+
+        return end + page.Count;
     }
 
     /// <summary>Adds or replaces an entry of a sorted tree.</summary>
-    public void Set(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) => Root = _balancer.BalanceRoot(Set(Root, new(key, value)));
+    public void Set(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+    {
+        if (isBuffered) Change(Get(key) is null ? ChangeKind.Add : ChangeKind.Replace, key, value);
+        else _root = _balancer.BalanceRoot(Set(_root, new TreeEntry(key, value)));
+    }
 
-    public bool Remove(ReadOnlySpan<byte> key)
+    public bool Remove(ReadOnlyMemory<byte> key)
     {
         if (Get(key) is null) return false;
-        RemoveRange(RankOf(key), 1);
+        Change(ChangeKind.Remove, key, default);
         return true;
     }
 
-    /// <summary>Inserts entries into a list, or sorted entries into an empty tree.</summary>
-    public void Insert(long position, params ReadOnlySpan<TreeEntry> entries) =>
-        Root = _balancer.BalanceRoot(Splice(Root, position, 0, entries));
+    /// <summary>Changes a key whose existence the caller knows. A buffered tree then need not read its leaf.</summary>
+    public void Change(ChangeKind kind, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+    {
+        if (isBuffered && !_root.IsLeaf)
+        {
+            _changes ??= new ChangeSet();
+            _changes.Add(ChangeBuffer.ChangeOf(kind, key, value.Span));
+            if (_changes.IsFull) ApplyChanges();
+        }
+        else if (kind == ChangeKind.Remove)
+        {
+            RemoveRange(RankOf(key.Span), 1);
+        }
+        else
+        {
+            _root = _balancer.BalanceRoot(Set(_root, new TreeEntry(key, value)));
+        }
+    }
 
-    public void Replace(long position, TreeEntry entry) => Root = _balancer.BalanceRoot(Splice(Root, position, 1, [entry]));
+    /// <summary>Inserts entries into a list, or appends sorted entries to a tree that has only been appended to.</summary>
+    public void Insert(long position, params IEnumerable<TreeEntry> entries)
+    {
+        List<TreeEntry> step = [];
+        var bytes = 0;
+        foreach (var entry in entries)
+        {
+            step.Add(entry);
+            bytes += sizeof(int) + entry.Key.Length + entry.Value.Length;
+            if (bytes >= InsertBytes) InsertStep();
+        }
+
+        if (step.Count > 0) InsertStep();
+
+        void InsertStep()
+        {
+            _root = _balancer.BalanceRoot(Splice(Root, position, 0, CollectionsMarshal.AsSpan(step)));
+            position += step.Count;
+            step.Clear();
+            bytes = 0;
+        }
+    }
+
+    public void Replace(long position, TreeEntry entry) => _root = _balancer.BalanceRoot(Splice(Root, position, 1, [entry]));
 
     /// <summary>Reads only the pages at the two ends of the range.</summary>
     public void RemoveRange(long start, long count)
     {
         if (count <= 0) return;
         Invariant.Assert(start >= 0 && start + count <= Count);
-        Root = _balancer.BalanceRoot(Remove(Root, start, count));
+        _root = _balancer.BalanceRoot(Remove(Root, start, count));
     }
 
-    private static bool Holds(TreePage leaf, int index, ReadOnlySpan<byte> key) =>
-        index < leaf.Count && leaf[index].Key.Span.SequenceEqual(key);
-
-    private void Collect(TreePage page, long start, long count, List<TreeEntry> entries)
+    /// <summary>Makes the root's buffers fit in a page, whatever <see cref="RootBufferBytes"/> allows.</summary>
+    public void Flush()
     {
-        if (page.IsLeaf)
-        {
-            CountRead(page.BytesOf((int)start, (int)(start + count)));
-            for (var i = 0; i < count; i++) entries.Add(page[(int)start + i]);
-            return;
-        }
-
-        if (count > 1) CheckRead(InnerBytes(page, start, start + count - 1));
-        for (var index = page.Find(ref start); count > 0; index++, start = 0)
-        {
-            var link = page.Link(index);
-            var taken = Math.Min(count, link.Entries - start);
-            count -= taken;
-            if (pages.Request(link) is { } child)
-            {
-                Collect(child, start, taken, entries);
-                continue;
-            }
-
-            if (taken == link.Entries) CountRead(link.Bytes);
-            if (page.Height == 1 && (index == 0 || index == page.Count - 1)) ReadAhead(page, isFromStart: index == 0);
-        }
+        if (Root.BufferBytes > TreeFlusher.BufferBytesOf(pages.PageBytes)) _root = _balancer.BalanceRoot(Flush(_root));
     }
 
-    /// <summary>The size of the subtrees between those of two positions. It reveals most oversized ranges without a read.</summary>
-    private static long InnerBytes(TreePage branch, long first, long last) =>
-        branch.SumLinks(branch.Find(ref last)).Bytes - branch.SumLinks(branch.Find(ref first) + 1).Bytes;
+    private TreePage Flush(TreePage page) => isBuffered ? new TreeFlusher(pages, _balancer).Flush(page) : page;
 
-    private void CountRead(long bytes)
+    private void ApplyChanges()
     {
-        CheckRead(bytes);
-        _readBytes += bytes;
-    }
-
-    private void CheckRead(long bytes)
-    {
-        if (_readBytes + bytes <= MaximumReadBytes) return;
-        throw new CollectionException(
-            $"The command reads more than {MaximumReadBytes >> 20} MiB of a collection. Nothing was changed. Read it in parts.");
-    }
-
-    private void ReadAhead(TreePage branch, bool isFromStart)
-    {
-        for (var (i, bytes) = (1, 0L); i < Math.Min(branch.Count, ReadAheadPages) && bytes < ReadAheadPages * pages.PageBytes; i++)
-        {
-            var link = branch.Link(isFromStart ? i : branch.Count - 1 - i);
-            pages.Request(link);
-            bytes += link.Bytes;
-        }
+        if (_changes is not { } changes) return;
+        _changes = null;
+        var changed = changes.ApplyTo(_root);
+        var mustFlush = changed.BufferBytes > RootBufferBytes || changed.Measure().Entries == 0;
+        _root = mustFlush ? _balancer.BalanceRoot(Flush(changed)) : changed;
     }
 
     private TreePage Set(TreePage page, TreeEntry entry)
     {
         var index = page.Find(entry.Key.Span);
-        return page.IsLeaf
-            ? page.Splice(index, Holds(page, index, entry.Key.Span) ? 1 : 0, entry)
-            : _balancer.Replace(page, index, Set(pages.Load(page.Link(index)), entry));
+        if (!page.IsLeaf) return _balancer.Replace(page, index, Set(pages.Load(new TreeChild(page, index)), entry));
+        var exists = index < page.Count && page[index].Key.Span.SequenceEqual(entry.Key.Span);
+        return page.Splice(index, exists ? 1 : 0, entry);
     }
 
     private TreePage Splice(TreePage page, long position, int removed, ReadOnlySpan<TreeEntry> entries)
@@ -198,22 +206,35 @@ internal sealed class PagedTree(TreePage root, PageSet pages)
         var index = page.Find(ref position);
         return page.IsLeaf
             ? page.Splice(index, removed, entries)
-            : _balancer.Replace(page, index, Splice(pages.Load(page.Link(index)), position, removed, entries));
+            : _balancer.Replace(page, index, Splice(pages.Load(new TreeChild(page, index)), position, removed, entries));
     }
 
     private TreePage Remove(TreePage page, long start, long count)
     {
         var first = page.Find(ref start);
         if (page.IsLeaf) return page.Splice(first, (int)count);
-        for (var index = first; count > 0; start = 0)
+        var index = first;
+        while (count > 0)
         {
-            var (link, following) = (page.Link(index), page.Count - index - 1);
-            var taken = Math.Min(count, link.Entries - start);
-            if (taken == link.Entries) pages.DeleteSubtree(link, page.Height - 1);
-            page = taken == link.Entries ? page.Splice(index, 1) : _balancer.Replace(page, index, Remove(pages.Load(link), start, taken));
-            (count, index) = (count - taken, page.Count - following);
+            var child = new TreeChild(page, index);
+            var following = page.Count - index - 1;
+            var taken = Math.Min(count, child.Link.Entries - start);
+            if (taken == child.Link.Entries)
+            {
+                pages.DeleteSubtree(child.Link, page.Height - 1);
+                page = page.Splice(index, 1);
+            }
+            else
+            {
+                page = _balancer.Replace(page, index, Remove(pages.Load(child), start, taken));
+            }
+
+            count -= taken;
+            start = 0;
+            index = page.Count - following;
         }
 
-        return _balancer.MergeIfSmall(_balancer.MergeIfSmall(page, first + 1), first);
+        // The page has received the changes that its parent held for it.
+        return Flush(_balancer.MergeIfSmall(_balancer.MergeIfSmall(page, first + 1), first));
     }
 }

@@ -1,33 +1,28 @@
 namespace AkkaKv.Node;
 
-/// <summary>Reads a tree leaf by leaf. Pure.</summary>
-/// <remarks>Both methods request all missing pages together, and then throw <see cref="CollectionException"/>.</remarks>
+/// <summary>Reads a tree without buffers leaf by leaf. Pure.</summary>
 internal sealed class TreeLeaves(TreePage root, PageSet pages)
 {
-    /// <summary>Links to all leaves, in order. Only branches are read.</summary>
-    public List<PageLink> List()
+    /// <summary>All leaves, in order. Only branches are read.</summary>
+    public List<TreeChild> List()
     {
-        if (root.IsLeaf) return [new PageLink(0, root.Count, root.Bytes.Length, root.Checksum)];
-        var leaves = new List<PageLink>();
-        Collect(root, leaves);
-        pages.ThrowIfRequested();
-        return leaves;
-    }
-
-    /// <param name="links">Links from <see cref="List"/>.</param>
-    public List<TreePage> Read(List<PageLink> links)
-    {
-        var leaves = links.ConvertAll<TreePage?>(link => root.IsLeaf ? root : pages.Request(link));
-        pages.ThrowIfRequested();
-        return leaves.ConvertAll(leaf => leaf!.Value);
-    }
-
-    private void Collect(TreePage branch, List<PageLink> leaves)
-    {
-        for (var i = 0; i < branch.Count; i++)
+        if (root.IsLeaf)
         {
-            if (branch.Height == 1) leaves.Add(branch.Link(i));
-            else if (pages.Request(branch.Link(i)) is { } child) Collect(child, leaves);
+            var link = new PageLink(0, root.Count, root.Bytes.Length, root.Checksum);
+            return [new TreeChild(TreePage.Of(height: 1, new TreeEntry(default, link.Encode())), 0)];
         }
+
+        var level = ChildrenOf(root);
+        for (var height = root.Height; height > 1; height--) level = Load(level).SelectMany(ChildrenOf);
+        return [.. level];
     }
+
+    /// <param name="leaves">Leaves from <see cref="List"/>.</param>
+    public List<TreePage> Read(List<TreeChild> leaves) => root.IsLeaf ? leaves.ConvertAll(_ => root) : [.. Load(leaves)];
+
+    private static IEnumerable<TreeChild> ChildrenOf(TreePage branch) =>
+        Enumerable.Range(0, branch.Count).Select(index => new TreeChild(branch, index));
+
+    private IEnumerable<TreePage> Load(IEnumerable<TreeChild> children) =>
+        pages.LoadEach(children, child => child).Select(loaded => loaded.Stored);
 }

@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 internal readonly record struct TreeEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
 
 /// <summary>A page of a tree, which is searched and copied in its encoded form. Immutable.</summary>
-/// <remarks>In a branch, each value is a <see cref="PageLink"/>, and each key but the first is a lower bound of its subtree.</remarks>
+/// <remarks>In a branch, each value is a <see cref="TreeChild"/>, and each key but the first is a lower bound of its subtree.</remarks>
 internal readonly struct TreePage(ReadOnlyMemory<byte> bytes)
 {
     private const int HeaderBytes = 1 + sizeof(int);
@@ -24,6 +24,17 @@ internal readonly struct TreePage(ReadOnlyMemory<byte> bytes)
     public int Count => BinaryPrimitives.ReadInt32LittleEndian(bytes.Span[1..]);
 
     public ulong Checksum => XxHash3.HashToUInt64(bytes.Span);
+
+    /// <summary>The size of the changes that a branch holds for its children.</summary>
+    public int BufferBytes
+    {
+        get
+        {
+            var total = 0;
+            for (var index = 0; !IsLeaf && index < Count; index++) total += new TreeChild(this, index).BufferBytes;
+            return total;
+        }
+    }
 
     private int DataStart => HeaderBytes + (Count * sizeof(int));
 
@@ -83,6 +94,13 @@ internal readonly struct TreePage(ReadOnlyMemory<byte> bytes)
         }
 
         return high - skipped;
+    }
+
+    /// <summary>The entry of a leaf with a key; null if there is none.</summary>
+    public TreeEntry? EntryOf(ReadOnlySpan<byte> key)
+    {
+        var index = Find(key);
+        return index < Count && this[index].Key.Span.SequenceEqual(key) ? this[index] : null;
     }
 
     /// <summary>The entry at a position, or the link that leads to it. The position becomes relative to that link.</summary>

@@ -27,7 +27,8 @@ internal sealed class TimeShares
     private const double UsageWindowMilliseconds = 1_000;
 
     /// <summary>In order of priority.</summary>
-    private readonly Account[] _accounts = [new(WorkClass.Recovery), new(WorkClass.Move), new(WorkClass.Backup), new(WorkClass.Repair)];
+    private readonly Account[] _accounts =
+        [new(WorkClass.Recovery), new(WorkClass.Move), new(WorkClass.Backup), new(WorkClass.Repair), new(WorkClass.Sweep)];
 
     private double _now;
 

@@ -12,4 +12,7 @@ internal enum WorkClass
 
     /// <summary>Reads rows for anti-entropy, or to verify a Merkle tree.</summary>
     Repair = 3,
+
+    /// <summary>Deletes the unused pages of collections, and cleans the indexes of sorted sets.</summary>
+    Sweep = 4,
 }

@@ -21,6 +21,9 @@ internal static class TransactionKeys
     /// <summary>The highest ID of a restore that can no longer add collections, in four little-endian bytes. It is never deleted.</summary>
     public static ReadOnlyMemory<byte> RestoreFence { get; } = (byte[])[.. Prefix, .. "restore-fence"u8];
 
+    /// <summary>Exists while a large transaction is running on any node, and for a few seconds afterward.</summary>
+    public static ReadOnlyMemory<byte> LargeActivity { get; } = (byte[])[.. Prefix, .. "large"u8];
+
     public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
 
     /// <summary>Moves the start of a listing past the hidden keys, of which large collections have millions.</summary>

@@ -36,6 +36,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> ForwardedCommands => field ??= _meter.CreateCounter<long>(
         "akkakv.transactions.forwarded", "{command}", "Redis commands, scripts and transactions on contended keys that another node ran");
 
+    public Counter<long> LargeTransactions => field ??= _meter.CreateCounter<long>(
+        "akkakv.transactions.large", "{transaction}", "Transactions that ran on a thread of their own and in slices");
+
     public Counter<long> TransactionConflicts => field ??= _meter.CreateCounter<long>(
         "akkakv.transactions.conflicts", "{attempt}", "Commit attempts that were repeated because of a conflict");
 

@@ -48,7 +48,7 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
     /// <param name="timeout">Milliseconds; 0 for no limit.</param>
     public async ValueTask<RespValue> RunAsync(long timeout)
     {
-        var keys = CommandKeys.Of(session, command, arguments).Take(Rule.Moves ? 1 : Transaction.MaximumKeys).Select(use => use.Key);
+        var keys = CommandKeys.Of(session, command, arguments).Take(Rule.Moves ? 1 : Transaction.OrdinaryKeys).Select(use => use.Key);
         var waiter = new KeyWaiter([.. keys], Rule.Consumes, timeout);
         if (!await Services.CallFirstLoopAsync(() => Services.Waiters.TryAddAsync(waiter)).ConfigureAwait(false)) return KeyWaiters.Full;
         try

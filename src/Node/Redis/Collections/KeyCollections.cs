@@ -42,8 +42,19 @@ internal static class KeyCollections
             return;
         }
 
-        var (original, copy) = (source.Open(source.HeadType!.Value), key.Create(source.HeadType.Value));
-        copy.Tree.Insert(0, [.. original.Tree.Range(0, original.Tree.Count)]);
+        var original = source.Open(source.HeadType!.Value);
+        var empty = CollectionHead.Empty with { IsBuffered = original.Tree.IsBuffered };
+        var copy = new StoredCollection(original.Type, empty, key.Pages);
+        if (original.Tree.Root.Measure().Bytes > TransactionSize.Largest.PageBytes)
+        {
+            throw new CollectionException(
+                $"The collection has more than {TransactionSize.Largest.PageBytes >> 20} MiB. Nothing was changed. Copy it in parts.")
+            {
+                Limit = TransactionSize.PageBytesLimitName,
+            };
+        }
+
+        copy.Tree.Insert(0, original.Tree.Walk(0, original.Tree.Count));
         copy.Metadata = original.Metadata;
         key.Replace(copy, source.ExpiresAt);
     }

@@ -11,14 +11,20 @@ internal sealed class KeyPages(IPageSource? source) : IPageSource
 
     public bool CanWrite => source?.CanWrite == true;
 
-    public int PageBytes => source?.PageBytes ?? int.MaxValue;
+    public TreePolicy Policy => source?.Policy ?? new TreePolicy(CollectionLimits.DefaultPageBytes);
 
     public Guid NewId() => source!.NewId();
 
     public TreePage? Find(byte[] key, ulong checksum) =>
-        Writes.GetValueOrDefault(key) is { } written ? new TreePage(written.Bytes) : source?.Find(key, checksum);
+        Writes.GetValueOrDefault(key) is { } written ? new TreePage(SpillFile.Load(written.Bytes)) : source?.Find(key, checksum);
 
     public void Request(byte[] key) => source?.Request(key);
+
+    public bool TryWaitForRequests() => source?.TryWaitForRequests() == true;
+
+    public bool TryCharge(long work) => source?.TryCharge(work) != false;
+
+    public ReadOnlyMemory<byte> Spill(ReadOnlyMemory<byte> page) => source?.Spill(page) ?? page;
 
     public void Write(ReadOnlyMemory<byte> key, StoredValue? value) => Writes[key] = value;
 }

@@ -36,7 +36,7 @@ internal static class ListCommands
     {
         var list = Open(key);
         var start = isLeft ? 0 : Math.Max(0, list.Count - count);
-        var values = ValuesOf(list.Tree.Range(start, count));
+        var values = ValuesOf(list.Tree.Read(start, count));
         list.Tree.RemoveRange(start, values.Length);
         key.Save(list);
         if (!isLeft) Array.Reverse(values);
@@ -51,14 +51,22 @@ internal static class ListCommands
         return new TreeEntry(default, value);
     }
 
-    private static RespValue[] ValuesOf(List<TreeEntry> entries) => Bulks(entries.Select(entry => entry.Value));
+    private static RespValue[] ValuesOf(IEnumerable<TreeEntry> entries) => Bulks(entries.Select(entry => entry.Value));
 
     private static long? Resolve(long index, long length) => index < -length || index >= length ? null : (index + length) % length;
 
     /// <summary>The positions of a value among the first or the last elements, starting at that end.</summary>
-    private static IEnumerable<long> Find(StoredCollection list, ReadOnlyMemory<byte> value, bool isReversed, int within = int.MaxValue) =>
-        (isReversed ? list.Tree.Walk(Math.Max(0, list.Count - within), list.Count, true) : list.Tree.Walk(0, Math.Min(list.Count, within)))
-        .Where(item => item.Entry.Value.Span.SequenceEqual(value.Span)).Select(item => item.Position);
+    private static IEnumerable<long> Find(StoredCollection list, ReadOnlyMemory<byte> value, bool isReversed, int within = int.MaxValue)
+    {
+        var count = Math.Min(list.Count, within);
+        var start = isReversed ? list.Count - count : 0;
+        var position = isReversed ? list.Count - 1 : 0;
+        foreach (var entry in list.Tree.Walk(start, start + count, isReversed))
+        {
+            if (entry.Value.Span.SequenceEqual(value.Span)) yield return position;
+            position += isReversed ? -1 : 1;
+        }
+    }
 
     /// <summary>A count of 0 means all.</summary>
     private static int LimitOf(long count) => count == 0 ? int.MaxValue : int.CreateSaturating(Math.Abs(count));
@@ -80,7 +88,7 @@ internal static class ListCommands
     {
         var (first, last, list) = (arguments.Integer(2), arguments.Integer(3), Open(key));
         var (start, end) = Clamp(first, last, list.Count);
-        return RespValue.Array(ValuesOf(list.Tree.Range(start, end - start)));
+        return RespValue.Array(ValuesOf(list.Tree.Read(start, end - start)));
     }
 
     private static RespValue Position(KeyState key, CommandArguments arguments)
@@ -100,7 +108,10 @@ internal static class ListCommands
         }
 
         var matches = Find(Open(key), arguments[2], rank < 0, LimitOf(within)).Skip(LimitOf(rank) - 1).Select(RespValue.Integer);
-        return count is { } wanted ? RespValue.Array([.. matches.Take(LimitOf(wanted))]) : matches.FirstOrDefault();
+        if (count is not { } wanted) return matches.FirstOrDefault();
+        RespValue[] positions = [.. matches.Take(Math.Min(LimitOf(wanted), RangeSize.MaximumEntries + 1))];
+        RangeSize.Check(positions.Length, bytes: 0);
+        return RespValue.Array(positions);
     }
 
     private static RespValue Set(KeyState key, CommandArguments arguments)
@@ -133,13 +144,19 @@ internal static class ListCommands
     private static RespValue Remove(KeyState key, CommandArguments arguments)
     {
         var (count, list) = (arguments.Symmetric(2), Open(key));
-        var positions = Find(list, arguments[3], isReversed: count < 0).Take(LimitOf(count)).OrderDescending().ToList();
-        for (int first = 0, next = 1; first < positions.Count; first = next++)
+        List<(long Start, long End)> runs = [];
+        foreach (var position in Find(list, arguments[3], isReversed: count < 0).Take(LimitOf(count)))
         {
-            while (next < positions.Count && positions[next] == positions[next - 1] - 1) next++;
-            list.Tree.RemoveRange(positions[next - 1], next - first);
+            if (runs is [.., var (start, end)] && (position == end || position == start - 1))
+                runs[^1] = (Math.Min(start, position), Math.Max(end, position + 1));
+            else
+                runs.Add((position, position + 1));
+            RangeSize.Check(runs.Count, bytes: 0);
         }
 
-        return key.Save(list, RespValue.Integer(positions.Count));
+        // Removing the last run first keeps the positions of the others.
+        if (count >= 0) runs.Reverse();
+        foreach (var (start, end) in runs) list.Tree.RemoveRange(start, end - start);
+        return key.Save(list, RespValue.Integer(runs.Sum(run => run.End - run.Start)));
     }
 }

@@ -12,12 +12,24 @@ internal enum SetOperation
 /// <summary>A set or sorted set as the input of a <see cref="SetOperation"/>. The members of a set have the score 1.</summary>
 internal readonly record struct SetOperand(MemberIndex Members, double Weight = 1)
 {
-    public List<ScoredMember> ReadAll() => Members.ReadAll().ConvertAll(Weigh);
+    /// <summary>The approximate size of the members. A sorted set stores each one twice.</summary>
+    public long Bytes => Members.Collection.Tree.Root.Measure().Bytes / (Sorted is null ? 1 : 2);
 
-    public double? ScoreOf(ReadOnlyMemory<byte> member) => Members.Get(member) is { } data ? Weigh(new(member, data)).Score : null;
+    private SortedSetTree? Sorted => Members.Collection.Type == CollectionType.SortedSet ? new(Members.Collection) : null;
 
-    private ScoredMember Weigh(TreeEntry member) =>
-        new(member.Key, Weight * (member.Value.IsEmpty ? 1 : SortedSetTree.Decode(member).Score));
+    public List<ScoredMember> ReadAll()
+    {
+        var weight = Weight;
+        return Sorted is { } set
+            ? set.Range(0, set.Count).ConvertAll(member => member with { Score = weight * member.Score })
+            : Members.ReadAll().ConvertAll(member => new ScoredMember(member.Key, weight));
+    }
+
+    public double? ScoreOf(ReadOnlyMemory<byte> member)
+    {
+        if (Sorted is { } set) return Weight * set.ScoreOf(member);
+        return Members.Contains(member) ? Weight : null;
+    }
 }
 
 /// <summary>Unions, intersections and differences. The latter two read only one operand in full.</summary>
@@ -47,8 +59,7 @@ internal static class SetAlgebra
 
     private static List<ScoredMember> Unite(List<SetOperand> operands, Func<double, double, double> aggregate)
     {
-        if (operands.Sum(operand => operand.Members.Collection.Tree.Root.Measure().Bytes) > PagedTree.MaximumReadBytes)
-            throw new CollectionException($"The sets of a union exceed {PagedTree.MaximumReadBytes >> 20} MiB. Nothing was changed.");
+        RangeSize.Check(operands.Sum(operand => operand.Members.Count), operands.Sum(operand => operand.Bytes));
         var scores = new Dictionary<ReadOnlyMemory<byte>, double>(KeyComparer.Instance);
         foreach (var (member, score) in operands.SelectMany(operand => operand.ReadAll()))
             scores[member] = Valid(scores.TryGetValue(member, out var earlier) ? aggregate(earlier, Valid(score)) : score);

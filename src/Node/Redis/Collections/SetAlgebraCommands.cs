@@ -38,7 +38,7 @@ internal static class SetAlgebraCommands
     {
         var (members, target) = (CombineSets(keys, arguments.From(2), operation), keys.Update(arguments[1]));
         var set = target.Create(CollectionType.Set);
-        MemberIndex.Fill(set, members.Select(member => new TreeEntry(MemberIndex.KeyOf(member.Member), default)));
+        new MemberIndex(set).Fill(members, member => member.Member, _ => default);
         return target.Replace(set);
     }
 

@@ -43,7 +43,7 @@ internal static class SortedSetCommands
         hasScores ? RespValue.Pairs(WithScores(members)) : RespValue.Array(Bulks(members.Select(member => member.Member)));
 
     /// <summary>Replaces the value of a key with distinct members.</summary>
-    public static RespValue Store(KeyState key, IEnumerable<ScoredMember> members)
+    public static RespValue Store(KeyState key, List<ScoredMember> members)
     {
         var set = new SortedSetTree(key.Create(CollectionType.SortedSet));
         set.Fill(members);
@@ -54,7 +54,10 @@ internal static class SortedSetCommands
     public static RespValue[] Pop(KeyState key, long count, bool isLowest)
     {
         var set = Open(key);
-        var popped = isLowest ? set.RemoveRange(0, Math.Min(count, set.Count)) : set.RemoveRange(Math.Max(0, set.Count - count), set.Count);
+        var start = isLowest ? 0 : Math.Max(0, set.Count - count);
+        var end = isLowest ? Math.Min(count, set.Count) : set.Count;
+        var popped = set.Range(start, end);
+        set.RemoveRange(start, end);
         key.Save(set.Collection);
         if (!isLowest) popped.Reverse();
         return WithScores(popped);
@@ -66,7 +69,8 @@ internal static class SortedSetCommands
         [.. members.SelectMany(member => new[] { RespValue.Bulk(member.Member), ScoreOf(member.Score) })];
 
     private static MemberSelection.ScanStep StepsOf(SortedSetTree set) => MemberSelection.StepsOf(set.Members, members =>
-        Sort(members.Select(SortedSetTree.Decode)).Select(member => new TreeEntry(member.Member, ScoreOf(member.Score).Bytes)));
+        Sort(set.WithoutStale(members).Select(SortedSetTree.Decode))
+            .Select(member => new TreeEntry(member.Member, ScoreOf(member.Score).Bytes)));
 
     private static RespValue Add(KeyState key, CommandArguments arguments, AddOptions options)
     {
@@ -151,7 +155,7 @@ internal static class SortedSetCommands
     {
         var (count, hasScores) = MemberSelection.ParseSample(arguments, "withscores"u8);
         var set = Open(key);
-        var picked = set.Members.At(MemberSelection.Sample(arguments, set.Count, count)).ConvertAll(SortedSetTree.Decode);
+        var picked = set.At(MemberSelection.Sample(arguments, set.Count, count));
         return arguments.Count > 2 ? ReplyOf(picked, hasScores) : picked is [var only] ? RespValue.Bulk(only.Member) : RespValue.Null;
     }
 }

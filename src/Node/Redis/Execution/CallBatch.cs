@@ -38,16 +38,18 @@ internal abstract class CallBatch(KeyQueues queues)
             var result = Review(await view.RunAsync(call).ConfigureAwait(false));
             result = HoldReply(result, needsShare: view.NeedsCommit && !call.IsCoveredByValue);
             view.EndCall(isKept: result.IsDone);
-            if (!Record(result, view) || count == CallLimit || IsFull(view)) return;
+            if (!Record(result, view) || count == CallLimit || IsFull(view)) break;
 
             call = Peek(view);
-            if (call is null) return;
+            if (call is null) break;
 
             // The first call is not timed, because it may have waited for a time slice, or decoded a hash that the others reuse.
             pacer ??= new LoopPacer(queues.Cluster);
             await pacer.YieldIfDueAsync().ConfigureAwait(false);
-            if (pacer.Elapsed >= TimeLimit) return;
+            if (pacer.Elapsed >= TimeLimit) break;
         }
+
+        await view.FinishAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops counting the replies so far, because they have been sent or discarded.</summary>

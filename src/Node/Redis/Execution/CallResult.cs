@@ -26,6 +26,9 @@ internal enum CallOutcome
     /// <summary>The call has used a second key in a view of one.</summary>
     NeedsSeveralKeys,
 
+    /// <summary>A script has called <c>SCAN</c> or <c>KEYS</c>, and that listing has not been read.</summary>
+    NeedsListings,
+
     /// <summary>The call has thrown an exception, which is a bug.</summary>
     Faulted,
 }
@@ -45,6 +48,9 @@ internal readonly record struct CallResult(CallOutcome Outcome, RespValue Reply)
     /// <summary>The key of <see cref="CallOutcome.NeedsOtherKey"/>.</summary>
     public TransactionKey? WantedKey { get; private init; }
 
+    /// <summary>The listings of <see cref="CallOutcome.NeedsListings"/>.</summary>
+    public IReadOnlyList<ListingStep>? WantedListings { get; private init; }
+
     /// <summary>The exception of <see cref="CallOutcome.Faulted"/>.</summary>
     public Exception? Fault { get; private init; }
 
@@ -59,6 +65,9 @@ internal readonly record struct CallResult(CallOutcome Outcome, RespValue Reply)
 
     public static CallResult NeedsOtherKey(TransactionKey key) =>
         new(CallOutcome.NeedsOtherKey, RedisFailures.CrossSlot) { WantedKey = key };
+
+    public static CallResult NeedsListings(IReadOnlyList<ListingStep> steps) =>
+        new(CallOutcome.NeedsListings, RedisFailures.CrossSlot) { WantedListings = steps };
 
     public static CallResult Faulted(Exception fault) => new(CallOutcome.Faulted, default) { Fault = fault };
 

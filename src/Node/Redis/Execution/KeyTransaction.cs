@@ -17,6 +17,7 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
     private static readonly RespValue _readOnly = RespValue.Error("ERR Write commands are not allowed from read-only scripts.");
 
     private List<DeferredCommand>? _deferred;
+    private ListingRun? _listings;
 
     /// <summary>Bounds the messages that scripts publish.</summary>
     private CommandBudget _published;
@@ -50,7 +51,11 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
     private RespValue? Error => _abort?.Reply;
 
     /// <summary>The result of the run, given the reply of its body.</summary>
-    public CallResult ToResult(RespValue reply) => _abort ?? (CallResult.Done(reply) with { Deferred = _deferred });
+    public CallResult ToResult(RespValue reply)
+    {
+        if (_listings is { Missing: [_, ..] missing }) return CallResult.NeedsListings(missing);
+        return _abort ?? (CallResult.Done(reply) with { Deferred = _deferred });
+    }
 
     public RespValue AbortForSeveralKeys() => Abort(CallResult.NeedsSeveralKeys);
 
@@ -69,6 +74,7 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
             KeyCommand or MultiKeyCommand when IsReadOnly && (command.Traits & CommandTraits.Write) != 0 => _readOnly,
             KeyCommand or MultiKeyCommand => RunWithPages(command, arguments),
             SessionCommand { Name: "ping" or "echo" or "time" } keyless => DataCall.ResultOf(keyless.Run(Session, arguments)),
+            SessionCommand { Name: "scan" or "keys" } listing when Session.Services.HasTransactions => List(listing, arguments),
             SessionCommand { Name: "select" } => Select(arguments),
             SessionCommand { Name: "publish" or "spublish" } publish => IsReadOnly ? _readOnly : Publish(publish, arguments),
             _ => ScriptCallErrors.NotAllowed(command),
@@ -156,6 +162,14 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
     {
         if (_hasEffects && !IsAborted && _unsupported is { } error)
             Abort(RespValue.Error($"{Encoding.UTF8.GetString(error.Bytes.Span).TrimEnd('.')}. The script changed nothing."));
+    }
+
+    private RespValue List(SessionCommand command, CommandArguments arguments)
+    {
+        if (view is not TransactionKeyView { HasAllKeys: true } keys) return AbortForSeveralKeys();
+        _listings ??= new ListingRun(call.Listings, keys.Writes);
+        var reply = _listings.Run(new ListingStep(command, Database, arguments), Session.Services.Prefixes[Database]);
+        return _listings.IsFull ? Abort(CallResult.NeedsListings(_listings.Missing)) : reply;
     }
 
     /// <summary>The message is sent after the commit, so the script sees no receivers.</summary>

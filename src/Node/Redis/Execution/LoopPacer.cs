@@ -22,7 +22,7 @@ internal sealed class LoopPacer
     public ValueTask YieldIfDueAsync()
     {
         _now = TimeSlice.ReadClock(_cluster.Time);
-        return _cluster.Time.GetElapsedTime(_yieldedAt, _now) < TimeSlice.Length ? default : YieldAsync();
+        return _cluster.Time.GetElapsedTime(_yieldedAt, _now) < TimeSlice.Length || BodyThread.IsCurrent ? default : YieldAsync();
     }
 
     private async ValueTask YieldAsync()

@@ -38,7 +38,7 @@ internal sealed class ForwardedBatch(RedisSession session) : IPipelineBatch
     /// <summary>Adds a call, unless it must run on this node or does not fit.</summary>
     public bool TryAdd(DataCall call)
     {
-        var keys = call.Keys.Select(use => use.Key).Take(Transaction.MaximumKeys).Where(key => !Keys.Contains(key)).ToList();
+        var keys = call.Keys.Select(use => use.Key).Take(Transaction.OrdinaryKeys).Where(key => !Keys.Contains(key)).ToList();
         var ring = session.Services.Cluster.Ring!;
         if (keys.Exists(key => TransactionView.Validate(key, ring) is not null) || ForwardingCodec.ToWire(call) is not { } wire)
             return false;
@@ -73,7 +73,7 @@ internal sealed class ForwardedBatch(RedisSession session) : IPipelineBatch
 /// <summary>The size of a batch or a request. The limits leave room in a transaction for keys that scripts do not declare.</summary>
 internal readonly record struct ForwardedSize(int Calls, int Keys, long Bytes)
 {
-    public const int KeyLimit = Transaction.MaximumKeys / 2;
+    public const int KeyLimit = Transaction.OrdinaryKeys / 2;
     public const int BytesLimit = 256 * 1024;
 
     private const int CallLimit = 256;

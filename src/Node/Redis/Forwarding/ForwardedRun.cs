@@ -33,7 +33,8 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
             if (request.SettingsHash == ForwardingCodec.HashSettings(services)) Decode();
             var uses = _pipelines.SelectMany(pipeline => pipeline.Calls).SelectMany(call => call.Keys)
                 .Append(new KeyUse(TransactionKeys.Receipt(Id.Source), KeyAccess.Update));
-            var transaction = CommandKeys.Declare(view => RunAsync(view, batch), [.. uses]);
+            // The sender would not wait for a large transaction. It runs the calls itself.
+            var transaction = CommandKeys.Declare(view => RunAsync(view, batch), [.. uses]) with { MayGrow = false };
             var failure = await engine.RunAsync(transaction, services.Cluster.RequestTimeout / 2).ConfigureAwait(false);
             return failure is null && _replies is not null ? new ForwardedReplies(_replies) : _unknown;
         }

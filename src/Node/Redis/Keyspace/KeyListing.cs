@@ -39,7 +39,7 @@ internal sealed class KeyListing(RedisSession session, ReadOnlyMemory<byte> pref
     {
         Invariant.Assert(!IsComplete);
         var right = IsForDeleting ? AccessRight.Write : AccessRight.Read;
-        var reply = session.Connection.CheckKey(prefix.Span, right) ?? await session.Services.Cluster.SendWithRetriesAsync(new ListKeys
+        var reply = session.Connection.CheckKey(prefix.Span, right) ?? await SendAsync(new ListKeys
         {
             Prefix = prefix,
             From = Position,
@@ -53,5 +53,16 @@ internal sealed class KeyListing(RedisSession session, ReadOnlyMemory<byte> pref
         var rows = IsForDeleting ? page.Rows : page.Rows.RemoveAll(row => !KeySnapshot.Of(row.Row).Exists);
         (Position, IsComplete, Count) = (page.Next, page.Next.IsEmpty, Count + rows.Length);
         return rows;
+    }
+
+    private async ValueTask<ClientReply> SendAsync(ListKeys request)
+    {
+        var services = session.Services;
+        var waitingSince = services.Cluster.Now;
+        while (true)
+        {
+            var reply = await services.Cluster.SendWithRetriesAsync(request).ConfigureAwait(false);
+            if (!await services.Keys.ExtendsWaitAsync(reply as RequestFailure, waitingSince).ConfigureAwait(false)) return reply;
+        }
     }
 }

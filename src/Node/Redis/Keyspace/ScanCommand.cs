@@ -20,12 +20,12 @@ internal static class ScanCommand
 
     /// <param name="Filter">The keys to return; null for a type that no key can have.</param>
     /// <param name="Count">How many keys to examine.</param>
-    private readonly record struct Options(ScanFilter? Filter, long Count);
+    public readonly record struct Options(ScanFilter? Filter, long Count);
 
     public static async ValueTask<RespValue> RunAsync(RedisSession session, CommandArguments args)
     {
         if (!ulong.TryParse(args[1].Span, NumberStyles.None, CultureInfo.InvariantCulture, out var cursor)) return _invalidCursor;
-        if (Parse(session, args, out var options) is { } error) return error;
+        if (Parse(session.Prefix, args, out var options) is { } error) return error;
         if (options is not ({ } filter, var count)) return Reply(0, []);
         if (session.Connection.CheckKey(filter.Prefix.Span, AccessRight.Read) is { } denial) return Failed(denial);
 
@@ -54,11 +54,19 @@ internal static class ScanCommand
         return saveFailure is null ? Reply(next, names) : Failed(saveFailure);
     }
 
+    /// <summary>The filter and the count of a valid command, in the database with this prefix.</summary>
+    public static Options OptionsOf(ReadOnlyMemory<byte> prefix, CommandArguments args)
+    {
+        var error = Parse(prefix, args, out var options);
+        Invariant.Assert(error is null);
+        return options;
+    }
+
     /// <summary>Returns an error, or null. As in Redis, a repeated option replaces the earlier one.</summary>
-    private static RespValue? Parse(RedisSession session, CommandArguments args, out Options options)
+    private static RespValue? Parse(ReadOnlyMemory<byte> prefix, CommandArguments args, out Options options)
     {
         options = default;
-        var (filter, count, isKnownType) = (new ScanFilter(session.Prefix, null), (long)DefaultCount, true);
+        var (filter, count, isKnownType) = (new ScanFilter(prefix, null), (long)DefaultCount, true);
         for (var i = 2; i < args.Count; i += 2)
         {
             if (args.Is(i, "novalues"u8)) return RespValue.Error("ERR NOVALUES option can only be used in HSCAN");

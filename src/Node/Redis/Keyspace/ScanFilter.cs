@@ -12,7 +12,7 @@ internal sealed record ScanFilter(ReadOnlyMemory<byte> Database, ReadOnlyMemory<
     /// <summary>Enough for any ordinary pattern on a page of the longest keys.</summary>
     private const long StepsPerPage = 8 * 1024 * 1024;
 
-    public static RespValue TooExpensive { get; } = RespValue.Error("ERR The pattern is too expensive to match. Use a simpler one.");
+    public static RespValue TooExpensive { get; } = RespValue.Unsupported("ERR The pattern is too expensive to match. Use a simpler one.");
 
     /// <summary>The stored prefix that all matching keys share. Only those keys are read.</summary>
     public ReadOnlyMemory<byte> Prefix
@@ -31,10 +31,20 @@ internal sealed record ScanFilter(ReadOnlyMemory<byte> Database, ReadOnlyMemory<
         foreach (var (key, row) in page)
         {
             var name = key[Database.Length..];
-            if (Type is not null && Type != InspectionCommands.TypeOf(KeySnapshot.Of(row).ContentType)) continue;
-            if (Pattern is not { } pattern || Glob.IsMatch(pattern.Span, name.Span, ref steps)) names.Add(RespValue.Bulk(name));
+            if (Selects(name.Span, KeySnapshot.Of(row).ContentType, ref steps)) names.Add(RespValue.Bulk(name));
         }
 
         return steps >= 0;
     }
+
+    /// <summary>True if a stored key with this content type matches.</summary>
+    public bool Selects(ReadOnlySpan<byte> key, string contentType)
+    {
+        var steps = StepsPerPage;
+        return key.StartsWith(Database.Span) && Selects(key[Database.Length..], contentType, ref steps);
+    }
+
+    private bool Selects(ReadOnlySpan<byte> name, string contentType, ref long steps) =>
+        (Type is null || Type == InspectionCommands.TypeOf(contentType))
+        && (Pattern is not { } pattern || Glob.IsMatch(pattern.Span, name, ref steps));
 }

@@ -50,14 +50,14 @@ internal sealed class ScriptService(ScriptSettings settings, MemoryAccountant me
 
     private async ValueTask<ScriptOutcome> RunOnWorkerAsync(Script script, Func<LuaSandbox, ScriptOutcome> work)
     {
-        var loop = LoopAwaiters.CallingLoop;
+        var loop = BodyThread.IsCurrent ? null : LoopAwaiters.CallingLoop;
         try
         {
-            return await Workers.RunAsync(work).ConfigureAwait(false);
+            return loop is null ? Workers.RunOnCurrentThread(work) : await Workers.RunAsync(work).ConfigureAwait(false);
         }
         finally
         {
-            await loop.Resume();
+            if (loop is not null) await loop.Resume();
             Cache.Update(script);
         }
     }

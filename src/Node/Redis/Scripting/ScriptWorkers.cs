@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>
@@ -13,12 +15,17 @@ internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time, 
     private static readonly ScriptOutcome _busy = new(
         RespValue.Error("BUSY Too many scripts are waiting to run on this node. The script did not run; retry later."), IsStopped: true);
 
+    /// <summary>The sandbox of a <see cref="BodyThread"/>, which ends with its run.</summary>
+    [ThreadStatic]
+    private static LuaSandbox? _ownSandbox;
+
     /// <summary>A script that waited longer is rejected, so a backlog of slow scripts cannot outlast the clients that sent it.</summary>
     private readonly TimeSpan _waitLimit = settings.TimeLimit + TimeSpan.FromSeconds(5);
 
-    // The queue's monitor guards these three fields.
+    // The queue's monitor guards these four fields.
     private readonly Queue<Job> _queue = [];
     private readonly List<LuaSandbox> _sandboxes = [];
+    private readonly List<LuaSandbox> _runningElsewhere = [];
     private int _idleThreads;
 
     public static bool IsCurrentThread => Thread.CurrentThread.Name == ThreadName;
@@ -37,13 +44,29 @@ internal sealed class ScriptWorkers(ScriptSettings settings, TimeProvider time, 
         return job.Outcome.Task;
     }
 
+    /// <summary>Runs work on the thread of a large transaction, where it can wait for keys without occupying a worker.</summary>
+    public ScriptOutcome RunOnCurrentThread(Func<LuaSandbox, ScriptOutcome> work)
+    {
+        Invariant.Assert(BodyThread.IsCurrent && BodyThread.StackBytes >= LuaSandbox.StackBytes);
+        _ownSandbox ??= new LuaSandbox(settings, time, memory);
+        lock (_queue) _runningElsewhere.Add(_ownSandbox);
+        try
+        {
+            return work(_ownSandbox);
+        }
+        finally
+        {
+            lock (_queue) _runningElsewhere.Remove(_ownSandbox);
+        }
+    }
+
     /// <summary>Stops the scripts that have run for at least this long. Returns false if there are none.</summary>
     public bool Kill(TimeSpan minimumAge)
     {
         var isKilled = false;
         lock (_queue)
         {
-            foreach (var sandbox in _sandboxes) isKilled |= sandbox.Kill(minimumAge);
+            foreach (var sandbox in _sandboxes.Concat(_runningElsewhere)) isKilled |= sandbox.Kill(minimumAge);
         }
         return isKilled;
     }

@@ -7,6 +7,9 @@ namespace AkkaKv.Node;
 /// <remarks>A page is used only if it has the checksum in its parent, so an outdated one needs no invalidation.</remarks>
 internal sealed class PageCache(CollectionLimits limits)
 {
+    /// <summary>A branch with full buffers can exceed the usual size.</summary>
+    private const int LargestPageBytes = CollectionLimits.DefaultPageBytes * 3 / 2;
+
     /// <summary>Created on first use, because most nodes have no collections.</summary>
     private readonly Lazy<FastConcurrentLru<ReadOnlyMemory<byte>, byte[]>> _pages = new(() => new(
         concurrencyLevel: 2, (int)Math.Max(3, limits.CacheBytes / CollectionLimits.DefaultPageBytes), KeyComparer.Instance));
@@ -17,7 +20,7 @@ internal sealed class PageCache(CollectionLimits limits)
     public void Update(ReadOnlyMemory<byte> key, StoredValue? page)
     {
         if (!key.Span.StartsWith(CollectionKeys.PagePrefix)) return;
-        if (page?.Bytes.Length <= CollectionLimits.DefaultPageBytes) _pages.Value.AddOrUpdate(key, page.Bytes.ToArray());
+        if (page?.Bytes.Length <= LargestPageBytes) _pages.Value.AddOrUpdate(key, page.Bytes.ToArray());
         else _pages.Value.TryRemove(key);
     }
 }

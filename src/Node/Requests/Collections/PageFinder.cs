@@ -15,12 +15,28 @@ internal sealed class PageFinder(TransactionEngine engine, TransactionView? view
     private Dictionary<ReadOnlyMemory<byte>, StoredValue?>? _loaded;
     private int _loadedBytes;
 
-    public int PageBytes => engine.Environment.Collections.PageBytes;
+    /// <summary>The work of the current call.</summary>
+    private long _work;
+
+    /// <summary>True if the current call has done too much work for an event loop.</summary>
+    private bool _isOutgrown;
+
+    /// <inheritdoc cref="TreePolicy.DefersFlush"/>
+    public bool DefersFlush { get; init; }
+
+    /// <summary>Without a transaction, the key whose calls are running; empty for none.</summary>
+    public ReadOnlyMemory<byte> OnlyKey { get; init; }
+
+    public TreePolicy Policy => new(engine.Environment.Collections.PageBytes)
+    {
+        MayBuffer = engine.Environment.Cluster.Ring is { } ring && GatedFeature.BufferedCollections.IsEnabledIn(ring.Document),
+        DefersFlush = DefersFlush,
+    };
 
     public bool CanWrite => engine.IsSupported;
 
-    /// <summary>True if an operation lacked a page. Its result is then invalid.</summary>
-    public bool HasRequests => _requested is not null;
+    /// <summary>True if an operation lacked a page, or needs a large transaction. Its result is then invalid.</summary>
+    public bool HasRequests => _requested is not null || _isOutgrown;
 
     public Guid NewId() => engine.Environment.NewId();
 
@@ -29,6 +45,29 @@ internal sealed class PageFinder(TransactionEngine engine, TransactionView? view
         ?? (engine.Pages.Find(key) is { } cached && cached.Checksum == checksum ? cached : null);
 
     public void Request(byte[] key) => (_requested ??= new(KeyComparer.Instance)).Add(key);
+
+    public bool TryWaitForRequests()
+    {
+        if (view is not { IsLarge: true, Failure: null }) return false;
+        SubmitRequests();
+        view.WaitForRequestedPages();
+        return view.Failure is null;
+    }
+
+    public bool TryCharge(long work)
+    {
+        if (view is { IsLarge: true }) return view.Failure is null;
+        _work += work;
+        if (_work <= engine.Environment.Sizes.OrdinaryWork || !MayGrow()) return true;
+        _isOutgrown = true;
+        view?.Outgrow();
+        return false;
+    }
+
+    public ReadOnlyMemory<byte> Spill(ReadOnlyMemory<byte> page) => view?.Spill(page) ?? page;
+
+    /// <summary>Gives the next call of a batch the whole limit on work.</summary>
+    public void ResetWork() => _work = 0;
 
     /// <summary>Opens the collection that a stored value heads; null for any other value.</summary>
     public StoredCollection? Open(StoredValue? value) =>
@@ -49,7 +88,7 @@ internal sealed class PageFinder(TransactionEngine engine, TransactionView? view
     /// <summary>Briefly blocks a script's thread to load the requested pages, which saves running its whole batch again.</summary>
     public bool TryLoadRequests()
     {
-        if (_requested is not { Count: <= LoadPagesLimit } keys || _loadedBytes > LoadBytesLimit) return false;
+        if (_isOutgrown || _requested is not { Count: <= LoadPagesLimit } keys || _loadedBytes > LoadBytesLimit) return false;
         // A page that does not match after it was loaded means that the head has changed.
         if (keys.Overlaps((_loaded ??= new(KeyComparer.Instance)).Keys)) return false;
         var (wanted, loading) = (keys.ToArray(), new TaskCompletionSource<KeyRead?[]>());
@@ -67,6 +106,11 @@ internal sealed class PageFinder(TransactionEngine engine, TransactionView? view
 
     private static TreePage? Verified(StoredValue? value, ulong checksum) =>
         value is not null && new TreePage(value.Bytes) is var page && page.Checksum == checksum ? page : null;
+
+    /// <summary>A call that needs no transaction must not be the one that makes the ring exclude earlier releases.</summary>
+    private bool MayGrow() => view is not null
+        || (!OnlyKey.IsEmpty && engine.IsSupported && (engine.IsEnabled || Policy.MayBuffer)
+            && engine.Environment.Cluster.Ring!.Conflicts.AllowsTransactions(OnlyKey.Span));
 
     private async Task LoadAsync(ReadOnlyMemory<byte>[] keys, TaskCompletionSource<KeyRead?[]> result)
     {

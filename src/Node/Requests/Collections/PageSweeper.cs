@@ -3,13 +3,22 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Deletes the pages of collections that no key refers to anymore, and the subtrees that were trimmed away.</summary>
-/// <remarks>It deletes in transactions, so that a running backup keeps the pages of the heads that it copies.</remarks>
+/// <remarks>
+/// It deletes in transactions, so that a running backup keeps the pages of the heads that it copies.
+/// It also finds the sorted sets that need an <see cref="IndexCleanup"/>.
+/// </remarks>
 /// <param name="engine">The node's transactions.</param>
 /// <param name="hasRestoreEnded">True if the restore with this ID is known to have ended.</param>
 internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> hasRestoreEnded)
 {
     private const int KeysPerStep = 256;
     private const int Concurrency = 4;
+
+    /// <summary>Staging a delete rewrites the page's record, so a transaction deletes pages of about this total size.</summary>
+    private const int BytesPerStep = 512 * 1024;
+
+    /// <summary>A set that is trimmed continuously must not keep the sweep from the other collections.</summary>
+    private const int CleanupStepsPerPass = 512;
 
     /// <summary>The anchor at which the current pass continues.</summary>
     private ReadOnlyMemory<byte> _next;
@@ -20,6 +29,8 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
 
     /// <summary>The pause between two passes over all anchors.</summary>
     public int IntervalMilliseconds { get; init; } = 10_000;
+
+    public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
 
     private IClusterClient Cluster => engine.Environment.Cluster;
 
@@ -44,10 +55,16 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
     public static ListKeys ListAnchors(ReadOnlyMemory<byte> from) => List(CollectionKeys.AnchorPrefix.ToArray()) with { From = from };
 
     /// <summary>A rename changes the anchor. If that is unchanged after its key was seen without the ID, no key has the ID.</summary>
-    public static async Task<bool> HasLostHeadAsync(TransactionEngine engine, ScanRow anchor)
+    public static async Task<bool> HasLostHeadAsync(TransactionEngine engine, ScanRow anchor) =>
+        await HasLostHeadAsync(engine, anchor, await ReadHeadAsync(engine, anchor).ConfigureAwait(false)).ConfigureAwait(false);
+
+    private static ValueTask<ClientReply> ReadHeadAsync(TransactionEngine engine, ScanRow anchor) =>
+        engine.Environment.WaitingCluster.SendAsync(new Get(anchor.Row.Value) { ReturnsHead = true });
+
+    private static async Task<bool> HasLostHeadAsync(TransactionEngine engine, ScanRow anchor, ClientReply head)
     {
-        var (cluster, id) = (engine.Environment.WaitingCluster, CollectionKeys.Parse(anchor.Key.Span)?.Id);
-        var head = await cluster.SendAsync(new Get(anchor.Row.Value) { ReturnsHead = true }).ConfigureAwait(false);
+        var cluster = engine.Environment.WaitingCluster;
+        var id = CollectionKeys.Parse(anchor.Key.Span)?.Id;
         if (head is RequestFailure || (head as Found)?.Versions.Any(one => CollectionHead.IdOf(one.Value, one.ContentType) == id) == true)
             return false;
         var again = await cluster.SendAsync(new Get(anchor.Key) { IsFromNode = true }).ConfigureAwait(false);
@@ -65,8 +82,21 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
             return false;
         var isEmpty = number > 0
             ? await TryDeleteSubtreeAsync(id, number).ConfigureAwait(false)
-            : await HasLostHeadAsync(engine, anchor).ConfigureAwait(false) && await TryDeletePagesAsync(id).ConfigureAwait(false);
-        return isEmpty && await TryDeleteAsync([anchor.Key]).ConfigureAwait(false);
+            : await TrySweepCollectionAsync(anchor, id).ConfigureAwait(false);
+        return isEmpty && await TryCommitAsync(view => view.Set(anchor.Key, null)).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns true if the collection has no head and no pages left.</summary>
+    private async Task<bool> TrySweepCollectionAsync(ScanRow anchor, Guid id)
+    {
+        var head = await ReadHeadAsync(engine, anchor).ConfigureAwait(false);
+        if (await HasLostHeadAsync(engine, anchor, head).ConfigureAwait(false)) return await TryDeletePagesAsync(id).ConfigureAwait(false);
+        if (head is not Found { Versions: [var only] } || !IndexCleanup.IsNeededBy(new(only.Value, only.ContentType))) return false;
+        var cleanup = new IndexCleanup(engine, anchor.Row.Value);
+        var isCommitted = true;
+        for (var steps = 0; steps < CleanupStepsPerPass && isCommitted && cleanup.HasMore; steps++)
+            isCommitted = await TryCommitAsync(cleanup.Step).ConfigureAwait(false);
+        return false;
     }
 
     private async Task<bool> TryFenceAsync(uint restore)
@@ -79,9 +109,10 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
 
     private async Task<bool> TryDeletePagesAsync(Guid id)
     {
-        var list = List(CollectionKeys.Pages(id)) with { OmitsValues = true };
+        // Only the values reveal the size of the pages.
+        var list = List(CollectionKeys.Pages(id));
         while (await Cluster.SendAsync(list).ConfigureAwait(false) is KeyPage page
-            && await TryDeleteAsync([.. page.Rows.Select(row => row.Key)]).ConfigureAwait(false))
+            && await TryDeleteAsync(page.Rows.Select(row => (row.Key, (long)row.Row.Value.Length))).ConfigureAwait(false))
         {
             if (page.Next.IsEmpty) return true;
             list = list with { From = page.Next };
@@ -96,25 +127,39 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
         var key = CollectionKeys.Page(id, number);
         var read = await engine.Steps.ReadAsync(key, engine.Environment.DefaultDeadline).ConfigureAwait(false);
         if (read?.Value is not { } stored) return read is not null;
-        var (branch, keys) = (new TreePage(stored.Bytes), new List<ReadOnlyMemory<byte>> { key });
-        for (var i = 0; i < branch.Count; i++)
+        var branch = new TreePage(stored.Bytes);
+        List<(ReadOnlyMemory<byte> Key, long Bytes)> pages = [];
+        foreach (var link in Enumerable.Range(0, branch.Count).Select(branch.Link))
         {
-            if (branch.Height == 1) keys.Add(CollectionKeys.Page(id, branch.Link(i).Number));
-            else if (!await TryDeleteSubtreeAsync(id, branch.Link(i).Number).ConfigureAwait(false)) return false;
+            if (branch.Height == 1) pages.Add((CollectionKeys.Page(id, link.Number), link.Bytes));
+            else if (!await TryDeleteSubtreeAsync(id, link.Number).ConfigureAwait(false)) return false;
         }
 
-        return await TryDeleteAsync(keys).ConfigureAwait(false);
+        pages.Add((key, stored.Bytes.Length));
+        return await TryDeleteAsync(pages).ConfigureAwait(false);
     }
 
-    private Task<bool> TryDeleteAsync(List<ReadOnlyMemory<byte>> keys) => TryCommitAsync(view => keys.ForEach(key => view.Set(key, null)));
-
-    private async Task<bool> TryCommitAsync(Action<TransactionView> body)
+    private async Task<bool> TryDeleteAsync(IEnumerable<(ReadOnlyMemory<byte> Key, long Bytes)> pages)
     {
-        var transaction = new Transaction(view =>
+        foreach (var step in Slices.Split(pages, page => page.Bytes, BytesPerStep, () => KeysPerStep))
         {
-            body(view);
-            return ValueTask.CompletedTask;
-        });
+            if (!await TryCommitAsync(view => step.ForEach(page => view.Set(page.Key, null))).ConfigureAwait(false)) return false;
+        }
+
+        return true;
+    }
+
+    private Task<bool> TryCommitAsync(Action<TransactionView> body) => TryCommitAsync(new Transaction(view =>
+    {
+        body(view);
+        return ValueTask.CompletedTask;
+    }));
+
+    private async Task<bool> TryCommitAsync(Transaction transaction)
+    {
+        var pause = Scheduler.PauseAsync(WorkClass.Sweep, CancellationToken.None);
+        if (!pause.IsCompleted) await engine.Environment.JoinThreadAsync(pause).ConfigureAwait(false);
+        using var slice = Scheduler.Begin(WorkClass.Sweep);
         return await engine.RunAsync(transaction, Cluster.RequestTimeout).ConfigureAwait(false) is null;
     }
 }

@@ -15,6 +15,8 @@ internal sealed record CommitServices
         Contended = new ContendedKeys(environment);
         Pages = new PageCache(environment.Collections);
         Values = environment.Memory.Open("transaction-values", HeldBytesLimit);
+        LargeSlots = new LargeSlots(environment);
+        Activity = new LargeActivity(environment, Steps);
     }
 
     /// <summary>The index of the loop.</summary>
@@ -38,6 +40,10 @@ internal sealed record CommitServices
 
     /// <summary>The memory of the values that running attempts have read or will write.</summary>
     public MemoryAccount Values { get; }
+
+    public LargeSlots LargeSlots { get; }
+
+    public LargeActivity Activity { get; }
 
     public CommitServices ForLoop(int loop) => loop == Loop ? this : this with
     {

@@ -6,16 +6,20 @@ namespace AkkaKv.Node;
 
 /// <summary>The value of a decision key.</summary>
 /// <param name="Attempt">The last attempt that has ended. Every earlier one has aborted, or has resolved all of its intents.</param>
-/// <param name="Keys">The keys that it has committed, and that may still have its intents.</param>
+/// <param name="Keys">The keys that it has committed, and that may still have its intents; or their <see cref="KeyLists"/>.</param>
 internal sealed record Decision(ulong Attempt, IReadOnlyList<ReadOnlyMemory<byte>> Keys)
 {
+    /// <summary>True in the heartbeat of a large attempt.</summary>
+    public bool IsNextLarge { get; init; }
+
     public static Decision Decode(ReadOnlyMemory<byte> bytes)
     {
         var wire = Wire.Decision.Parser.ParseFrom(bytes.Span);
-        return new Decision(wire.Attempt, [.. wire.Keys.Select(key => key.Memory)]);
+        return new Decision(wire.Attempt, [.. wire.Keys.Select(key => key.Memory)]) { IsNextLarge = wire.IsNextLarge };
     }
 
-    public byte[] Encode() => new Wire.Decision { Attempt = Attempt, Keys = { Keys.Select(ClientCodec.Wrap) } }.ToByteArray();
+    public byte[] Encode() =>
+        new Wire.Decision { Attempt = Attempt, IsNextLarge = IsNextLarge, Keys = { Keys.Select(ClientCodec.Wrap) } }.ToByteArray();
 }
 
 /// <summary>The owner's side of a decision key, which records the outcome of one attempt at a time.</summary>
@@ -37,6 +41,9 @@ internal sealed class DecisionKey(TransactionEnvironment environment, StepSender
     /// <summary>True if the key must not be written again, because its value is unknown or intents still depend on it.</summary>
     public bool IsAbandoned { get; set; }
 
+    /// <summary>True if the running attempt belongs to a large transaction.</summary>
+    public bool IsLarge { get; set; }
+
     private byte[] Key => field ??= TransactionKeys.Decision(Attempt.Decision);
 
     /// <summary>Must succeed before the first intent is staged, because a missing key means that the attempt has aborted.</summary>
@@ -51,7 +58,8 @@ internal sealed class DecisionKey(TransactionEnvironment environment, StepSender
     public void SendHeartbeatIfDue()
     {
         if (!_isUndecided || IsAbandoned || !_heartbeat.IsCompleted || environment.Now - UsedAt < HeartbeatMilliseconds) return;
-        _heartbeat = WriteAsync(new Decision(Attempt.Number - 1, []), environment.DefaultDeadline, StepSender.FewTries);
+        var undecided = new Decision(Attempt.Number - 1, []) { IsNextLarge = IsLarge };
+        _heartbeat = WriteAsync(undecided, environment.DefaultDeadline, IsLarge ? int.MaxValue : StepSender.FewTries);
     }
 
     /// <summary>Stops the heartbeats.</summary>

@@ -8,6 +8,9 @@ internal sealed class IntentRecovery(TransactionEnvironment environment, StepSen
     /// <summary>An undecided attempt is aborted if its decision key shows no heartbeat for this long.</summary>
     public const int PatienceMilliseconds = 700;
 
+    /// <summary>A large attempt causes the load that delays its heartbeats, and is expensive to repeat.</summary>
+    private const int LargePatienceMilliseconds = 3_000;
+
     /// <summary>Further reports are dropped. They are repeated for as long as a request waits.</summary>
     private const int KeyLimit = 16_384;
 
@@ -30,7 +33,8 @@ internal sealed class IntentRecovery(TransactionEnvironment environment, StepSen
     /// </summary>
     public async Task<bool> RetireAsync(Guid id)
     {
-        var (deadline, attempts) = (environment.DefaultDeadline, new HashSet<ulong>());
+        var deadline = environment.DefaultDeadline;
+        var attempts = new HashSet<ulong>();
         while (environment.Now < deadline && await ReadAsync(id).ConfigureAwait(false) is var (decision, eTag))
         {
             if (decision is null) return true;
@@ -49,7 +53,8 @@ internal sealed class IntentRecovery(TransactionEnvironment environment, StepSen
             if (await ReadAsync(attempt.Decision).ConfigureAwait(false) is not var (decision, eTag)) return;
             if (decision?.Attempt < attempt.Number)
             {
-                await environment.Cluster.DelayAsync(PatienceMilliseconds).ConfigureAwait(false);
+                var patience = decision.IsNextLarge ? LargePatienceMilliseconds : PatienceMilliseconds;
+                await environment.Cluster.DelayAsync(patience).ConfigureAwait(false);
                 if (!await TryDeleteAsync(attempt.Decision, eTag).ConfigureAwait(false)) return;
             }
 
@@ -64,8 +69,20 @@ internal sealed class IntentRecovery(TransactionEnvironment environment, StepSen
         }
     }
 
-    private ValueTask<bool> RollForwardAsync(Guid id, Decision decision) =>
-        steps.ResolveAsync(decision.Keys, new AttemptId(id, decision.Attempt), isCommitted: true, environment.DefaultDeadline);
+    private async ValueTask<bool> RollForwardAsync(Guid id, Decision decision)
+    {
+        var attempt = new AttemptId(id, decision.Attempt);
+        if (!await steps.ResolveInSlicesAsync(decision.Keys, attempt, isCommitted: true, _ => 0).ConfigureAwait(false)) return false;
+        foreach (var list in decision.Keys.Where(KeyLists.Contains))
+        {
+            if (await steps.ReadAsync(list, environment.DefaultDeadline).ConfigureAwait(false) is not { } read) return false;
+            if (read.Value is not { } names) continue;
+            if (!await RollForwardAsync(id, Decision.Decode(names.Bytes)).ConfigureAwait(false)) return false;
+            if (!await KeyLists.TryDeleteAsync(steps, list, environment.DefaultDeadline).ConfigureAwait(false)) return false;
+        }
+
+        return true;
+    }
 
     /// <summary>Returns null on failure, and no decision if the key has been deleted.</summary>
     private async ValueTask<(Decision? Decision, string ETag)?> ReadAsync(Guid id) =>

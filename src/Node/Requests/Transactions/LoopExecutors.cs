@@ -49,6 +49,17 @@ internal sealed class LoopExecutors(TransactionEngine engine, CommitServices ser
         return member.Task;
     }
 
+    /// <summary>Runs a transaction that is too large for a batch.</summary>
+    public async Task<RequestFailure?> RunLargeAsync(SubmittedTransaction member)
+    {
+        Count++;
+        if (!_isTicking) Environment.Detach(TickAsync());
+        var failure = await new LargeExecutor(services, member).RunAsync().ConfigureAwait(false);
+        Count--;
+        RecordOutcome(failure);
+        return failure;
+    }
+
     /// <summary>Returns null if the transaction should have an executor of its own.</summary>
     private TransactionExecutor? FindExecutorToShare(Transaction transaction)
     {
@@ -90,10 +101,15 @@ internal sealed class LoopExecutors(TransactionEngine engine, CommitServices ser
     private void OnFinished(SubmittedTransaction member)
     {
         Count--;
-        if (member.Task.Result is null) _admission.RecordCompletion();
-        var outcome = member.Task.Result switch { null => "completed", RequestTimeout => "unknown", _ => "aborted" };
-        Environment.Meters.Transactions.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
+        if (!member.MustGrow) RecordOutcome(member.Task.Result);
         Environment.Scheduler.RemoveTransaction(member);
+    }
+
+    private void RecordOutcome(RequestFailure? failure)
+    {
+        if (failure is null) _admission.RecordCompletion();
+        var outcome = failure switch { null => "completed", RequestTimeout => "unknown", _ => "aborted" };
+        Environment.Meters.Transactions.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
     }
 
     private async Task TickAsync()

@@ -6,19 +6,15 @@ namespace AkkaKv.Node;
 /// <param name="Body">
 /// May run several times, and on values that are inconsistent or only guessed, so it must have no effect outside the view. Only its last
 /// run counts, and only if the transaction succeeds. It is called on any event loop. It may move to another thread, but must complete on
-/// the one that called it.
+/// the one that called it. A large transaction calls it on a <see cref="BodyThread"/> instead, where it must complete synchronously.
 /// </param>
 internal sealed record Transaction(Func<TransactionView, ValueTask> Body)
 {
-    public const int MaximumKeys = 1024;
-    public const int MaximumWriteBytes = 8 * 1024 * 1024;
-    public const int MaximumReadBytes = 16 * 1024 * 1024;
+    /// <summary>The limit on the keys that get a value. <see cref="TransactionSize"/> has the other limits.</summary>
+    public const int MaximumKeys = 32_768;
 
-    /// <summary>The limit on the pages and anchors that it writes, which do not count as keys.</summary>
-    public const int MaximumPages = 4096;
-
-    /// <summary>The limit on the pages that it loads, which do not count as reads.</summary>
-    public const int MaximumLoadedPageBytes = 32 * 1024 * 1024;
+    /// <summary>The limit on the keys of a batch. A transaction with more is a large one (<see cref="LargeExecutor"/>).</summary>
+    public const int OrdinaryKeys = 1_024;
 
     /// <summary>Keys that are read before the first run. The body may use others, at the cost of another run.</summary>
     public IReadOnlyCollection<ReadOnlyMemory<byte>> Reads { get; init; } = [];
@@ -30,6 +26,9 @@ internal sealed record Transaction(Func<TransactionView, ValueTask> Body)
     /// True to lock the keys before the body reads them, even if there has been no conflict. The body then runs on the caller's loop.
     /// </summary>
     public bool LocksKeys { get; init; }
+
+    /// <summary>False to fail instead of becoming a large transaction.</summary>
+    public bool MayGrow { get => field && !LocksKeys; init; } = true;
 
     /// <summary>True if the body takes little time, so that it may share a batch with unrelated transactions.</summary>
     public bool IsBrief { get; init; }
@@ -46,4 +45,10 @@ internal sealed class SubmittedTransaction(Transaction transaction, ulong starte
     public ulong StartedAt => startedAt;
 
     public long Deadline => deadline;
+
+    /// <summary>The keys that the transaction had read when it outgrew an ordinary attempt.</summary>
+    public IReadOnlyCollection<ReadOnlyMemory<byte>> DiscoveredKeys { get; set; } = [];
+
+    /// <summary>True if the result only means that the transaction must be repeated as a large one.</summary>
+    public bool MustGrow => transaction.MayGrow && TransactionSize.IsExceededBy(Task.Result);
 }

@@ -40,6 +40,8 @@ internal sealed class TransactionEngine
 
     public PageCache Pages => _services.Pages;
 
+    public LargeActivity LargeActivity => _services.Activity;
+
     public ContendedKeys Contended => _services.Contended;
 
     /// <summary>The transactions that wait or run.</summary>
@@ -63,11 +65,25 @@ internal sealed class TransactionEngine
     /// Null if the last run of the body has committed, and <see cref="RequestTimeout"/> if it may have. After any other failure, nothing
     /// was changed.
     /// </returns>
-    public Task<RequestFailure?> RunAsync(Transaction transaction, TimeSpan timeout)
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="timeout">The time for its ordinary attempts. A large transaction continues for as long as it makes progress.</param>
+    public async Task<RequestFailure?> RunAsync(Transaction transaction, TimeSpan timeout)
     {
-        if (Validate(transaction) is { } failure) return Task.FromResult<RequestFailure?>(failure);
+        if (Validate(transaction) is { } invalid) return invalid;
+        var loop = Loops.CallingLoop;
         var member = new SubmittedTransaction(transaction, NextStart(), Environment.Now + (long)timeout.TotalMilliseconds);
-        return SubmitAsync(member, Loops.CallingLoop, movesLeft: transaction.LocksKeys ? 0 : MoveLimit);
+        var declared = new TransactionSize { UsedKeys = Math.Max(transaction.Reads.Count, transaction.Writes.Count) };
+        if (declared.ExcessOver(Environment.Sizes.Ordinary) is not { } excess)
+        {
+            var failure = await SubmitAsync(member, loop, movesLeft: transaction.LocksKeys ? 0 : MoveLimit).ConfigureAwait(false);
+            if (!transaction.MayGrow || !TransactionSize.IsExceededBy(failure)) return failure;
+        }
+        else if (!transaction.MayGrow)
+        {
+            return excess;
+        }
+
+        return await _byLoop[loop].RunLargeAsync(member).ConfigureAwait(false);
     }
 
     private Task<RequestFailure?> SubmitAsync(SubmittedTransaction member, int loop, int movesLeft)
@@ -91,7 +107,6 @@ internal sealed class TransactionEngine
     {
         if (Environment.Cluster.Ring is not { } ring) return new NotReady("it has no ring yet");
         if (!IsSupported) return Unsupported;
-        if (transaction.Reads.Count > Transaction.MaximumKeys) return new TooManyEntries(transaction.Reads.Count, Transaction.MaximumKeys);
         foreach (var key in transaction.Reads)
         {
             if (TransactionView.Validate(key, ring) is { } failure) return failure;

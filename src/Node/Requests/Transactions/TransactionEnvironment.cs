@@ -22,6 +22,20 @@ internal sealed record TransactionEnvironment(
 
     public CollectionLimits Collections { get; init; } = new();
 
+    public SizeRules Sizes { get; init; } = new();
+
+    /// <summary>Where large transactions create their temporary files.</summary>
+    public string SpillDirectory { get; init; } = Path.GetTempPath();
+
+    /// <summary>Waits for a task that another thread completes, and continues on the calling loop. It never throws.</summary>
+    public Func<Task, ValueTask> JoinThreadAsync { get; init; } = ResumeAfterAsync;
+
+    /// <summary>Ends the threads that wait for an event loop which has stopped.</summary>
+    public CancellationToken Stopping { get; init; }
+
+    /// <summary>Tells the operator about a rejected request. It receives the name of the limit and the error. Thread-safe.</summary>
+    public Action<string, string> OnLimitExceeded { get; init; } = (_, _) => { };
+
     /// <summary>Tells whether a restore may have replaced a transaction's writes.</summary>
     public Func<ReplacedWrites, Task<bool>> MayRestoreHaveUndoneAsync { get; init; } = _ => Task.FromResult(false);
 
@@ -31,11 +45,21 @@ internal sealed record TransactionEnvironment(
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => Cluster.Now;
 
+    /// <summary>Unix time in milliseconds.</summary>
+    public long WallTime => Cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
     /// <summary>The deadline of work that starts now, and for which no client waits.</summary>
     public long DefaultDeadline => Cluster.DefaultDeadline;
 
     /// <summary>Lets a task run without waiting for it.</summary>
     public void Detach(Task task) => _ = ObserveAsync(task);
+
+    private static async ValueTask ResumeAfterAsync(Task task)
+    {
+        var loop = LoopAwaiters.CallingLoop;
+        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await loop.Resume();
+    }
 
     private async Task ObserveAsync(Task task)
     {

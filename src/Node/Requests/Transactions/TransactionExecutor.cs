@@ -14,6 +14,9 @@ internal sealed class TransactionExecutor(CommitServices services)
 
     private readonly List<SubmittedTransaction> _queue = [];
 
+    /// <summary>The response after an unexpected exception.</summary>
+    public static RequestTimeout NodeFailed { get; } = new(0, 0) { Cause = "The node failed; see its log." };
+
     /// <summary>The index of the only event loop that may use this executor.</summary>
     public int Loop => services.Loop;
 
@@ -25,7 +28,7 @@ internal sealed class TransactionExecutor(CommitServices services)
     public void Enqueue(SubmittedTransaction transaction) => _queue.Add(transaction);
 
     /// <summary>Fails the queued transactions whose deadline has passed.</summary>
-    public void ExpireQueued() => Expire([.. _queue], CommitAttempt.Contended);
+    public void ExpireQueued() => Expire([.. _queue], AttemptSteps.Contended);
 
     /// <summary>Runs until the queue is empty.</summary>
     /// <param name="onFinished">Called for each transaction once its intents are gone.</param>
@@ -60,7 +63,7 @@ internal sealed class TransactionExecutor(CommitServices services)
     private List<SubmittedTransaction> TakeBatch()
     {
         var (count, keys) = (1, KeysOf(_queue[0].Transaction));
-        while (count < Math.Min(_queue.Count, BatchLimit) && (keys += KeysOf(_queue[count].Transaction)) <= Transaction.MaximumKeys)
+        while (count < Math.Min(_queue.Count, BatchLimit) && (keys += KeysOf(_queue[count].Transaction)) <= Transaction.OrdinaryKeys)
             count++;
         var batch = _queue[..count];
         _queue.RemoveRange(0, count);
@@ -68,7 +71,7 @@ internal sealed class TransactionExecutor(CommitServices services)
 
         // A transaction that asks for locks waits for its client, so it runs alone.
         static int KeysOf(Transaction transaction) =>
-            transaction.LocksKeys ? Transaction.MaximumKeys + 1 : Math.Max(transaction.Reads.Count, transaction.Writes.Count);
+            transaction.LocksKeys ? Transaction.OrdinaryKeys + 1 : Math.Max(transaction.Reads.Count, transaction.Writes.Count);
     }
 
     /// <summary>True if the next transaction may write, and would otherwise wait for the commit's resolves.</summary>
@@ -105,7 +108,7 @@ internal sealed class TransactionExecutor(CommitServices services)
         catch (Exception e)
         {
             services.Environment.Report(e);
-            foreach (var member in batch) member.TrySetResult(new RequestTimeout(0, 0) { Cause = "The node failed; see its log." });
+            foreach (var member in batch) member.TrySetResult(NodeFailed);
         }
 
         await ResolveAsync(previous).ConfigureAwait(false);
@@ -118,33 +121,35 @@ internal sealed class TransactionExecutor(CommitServices services)
         var conflicts = 0;
         var failures = 0;
         var reads = ReadsOf(batch);
-        RequestFailure cause = CommitAttempt.Contended;
+        RequestFailure cause = AttemptSteps.Contended;
         while (Expire(batch, cause) > 0)
         {
             var first = services.Contended.FindAmong(reads);
             isLocking |= !first.IsEmpty && batch.Exists(static member => member.Transaction.Writes.Count > 0);
             if (isLocking) await ResolveAsync(previous).ConfigureAwait(false);
-            var attempt = new CommitAttempt(services, batch, isLocking)
+            var steps = new AttemptSteps(services, batch.Min(static member => member.Deadline))
             {
+                StartedAt = isLocking ? batch.Min(static member => member.StartedAt) : 0,
                 WaitsWhenBlocked = !IsShared || batch.Count == 1,
                 FirstLock = first,
                 Previous = previous is { IsResolving: false } ? previous : null,
             };
+            var attempt = new CommitAttempt(services, batch, steps);
             await attempt.RunAsync(reads).ConfigureAwait(false);
-            if (attempt.Failure is null) return attempt.Commit;
-            cause = attempt.Failure;
-            if (cause == CommitAttempt.Contended)
+            if (steps.Failure is null) return attempt.Commit;
+            cause = steps.Failure;
+            if (cause == AttemptSteps.Contended)
             {
                 services.Environment.Meters.TransactionConflicts.Add(1);
                 if (attempt.Run is { } run) reads = [.. run.Reads];
-                if (attempt.ConflictingKey.IsEmpty) continue;
-                services.Contended.Add(attempt.ConflictingKey);
+                if (steps.ConflictingKey.IsEmpty) continue;
+                services.Contended.Add(steps.ConflictingKey);
                 // An older attempt has the key. Waiting for it is safe now that this one has no intents.
-                if (isLocking) await services.Steps.ReadAsync(attempt.ConflictingKey, batch.Min(one => one.Deadline)).ConfigureAwait(false);
+                if (isLocking) await services.Steps.ReadAsync(steps.ConflictingKey, steps.Deadline).ConfigureAwait(false);
                 conflicts++;
                 isLocking |= conflicts >= OptimisticReads || attempt.Run?.Writes.Count > 0;
             }
-            else if (batch.Count > 1 && cause is TooManyEntries or RequestTooLarge)
+            else if (batch.Count > 1 && TransactionSize.IsExceededBy(cause))
             {
                 await CommitAndResolveAsync(batch[..(batch.Count / 2)]).ConfigureAwait(false);
                 reads = ReadsOf(batch.Where(member => !member.Task.IsCompleted));
@@ -161,6 +166,7 @@ internal sealed class TransactionExecutor(CommitServices services)
             }
             else
             {
+                batch[0].DiscoveredKeys = [.. attempt.Run?.Reads ?? []];
                 batch[0].SetResult(cause);
             }
         }

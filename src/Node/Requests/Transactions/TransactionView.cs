@@ -7,26 +7,36 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
 {
     private static readonly KeyRead _missing = new(0);
 
+    /// <summary>The keys that an ordinary run has used.</summary>
     private readonly HashSet<ReadOnlyMemory<byte>> _keys = new(KeyComparer.Instance);
-    private readonly Dictionary<ReadOnlyMemory<byte>, StoredValue?> _writes = new(KeyComparer.Instance);
-
-    /// <summary>The writes before the savepoint, which <see cref="_writes"/> overrides.</summary>
-    private Dictionary<ReadOnlyMemory<byte>, StoredValue?>? _saved;
-    private long _savedBytes;
-    private long _writeBytes;
+    private RequestFailure? _failure;
 
     public long Now => batch.Now;
 
     /// <summary>Set once the body has used an ordinary key or exceeded a limit. Nothing is then committed, so it should stop.</summary>
-    public RequestFailure? Failure { get; private set; }
+    public RequestFailure? Failure => _failure ?? batch.AttemptFailure;
 
-    /// <summary>True if the run has used a key that was not loaded, and may therefore be repeated.</summary>
-    public bool HasGuessed => batch.Guessed.Count + batch.RequestedPages.Count > 0;
+    /// <summary>True if <see cref="Failure"/> is about a key that transactions cannot use.</summary>
+    public bool HasOrdinaryKey => _failure is BadRequest { Limit: null } or NotReady;
 
-    public long WriteBytes => _writeBytes;
+    /// <summary>True if the run has used a key or a page that was not loaded, and may therefore be repeated.</summary>
+    public bool HasGuessed => batch.Guessed.Count > 0 || HasRequestedPages;
 
-    /// <summary>The keys that the run has used.</summary>
-    public IReadOnlyCollection<ReadOnlyMemory<byte>> Keys => _keys;
+    /// <summary>True if the run has lacked a page, and will therefore be repeated.</summary>
+    public bool HasRequestedPages => batch.HasRequestedPages;
+
+    /// <summary>True if the body runs on a <see cref="BodyThread"/>.</summary>
+    public bool IsLarge => batch.Large is not null;
+
+    /// <summary>Only <see cref="Set"/> may add to them.</summary>
+    public WriteSet Writes { get; } = new(batch.Large, batch.Sizes.ResidentBytes);
+
+    /// <summary>The keys that the run has used. Those of a large run include repetitions and the keys of earlier runs.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> Keys =>
+        IsLarge ? batch.Reads.Concat(batch.Guessed).Concat(Writes.All.Select(write => write.Key)) : _keys;
+
+    /// <summary>About the number of <see cref="Keys"/>.</summary>
+    public int KeyCount => IsLarge ? batch.Reads.Count + batch.Guessed.Count + Writes.Size.StoredKeys : _keys.Count;
 
     /// <summary>Why transactions cannot use a key; null if they can.</summary>
     public static RequestFailure? Validate(ReadOnlyMemory<byte> key, Ring ring) =>
@@ -52,10 +62,8 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
     public void Set(ReadOnlyMemory<byte> key, StoredValue? value)
     {
         if (!TryUse(key)) return;
-        TryGetWritten(key, out var previous);
-        _writeBytes += (value?.Bytes.Length ?? 0) - (previous?.Bytes.Length ?? 0);
-        _writes[key] = value;
-        if (_writeBytes > Transaction.MaximumWriteBytes) Failure = new RequestTooLarge(_writeBytes, Transaction.MaximumWriteBytes);
+        Writes.Set(key, value);
+        _failure = Writes.Size.ExcessOver(batch.Limits);
     }
 
     /// <summary>A page that the batch has written or loaded. The caller must verify it against a head that it has read.</summary>
@@ -64,44 +72,46 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
     /// <summary>Loads a page, and runs the body again.</summary>
     public void RequestPage(ReadOnlyMemory<byte> key) => batch.RequestPage(key);
 
+    /// <summary>Loads the requested pages during an ordinary run, instead of repeating it. Must be called on its event loop.</summary>
+    public ValueTask LoadRequestedPagesAsync() => batch.LoadRequestedPagesAsync();
+
+    /// <summary>Loads the requested pages during a large run.</summary>
+    public void WaitForRequestedPages() => batch.Wait(batch.LoadRequestedPagesAsync);
+
+    /// <summary>Moves bytes that will be written out of memory, if the run is large.</summary>
+    public ReadOnlyMemory<byte> Spill(ReadOnlyMemory<byte> bytes) => batch.Large?.Spill(bytes) ?? bytes;
+
+    /// <summary>Ends an ordinary run, so that the transaction is repeated as a large one.</summary>
+    public void Outgrow()
+    {
+        Invariant.Assert(!IsLarge);
+        _failure ??= AttemptSteps.Outgrown;
+    }
+
     /// <summary>Undoes the writes so far. The reads are still validated, so an error that the body returns is a real one.</summary>
-    public void DiscardWrites()
-    {
-        (_saved, _savedBytes) = (null, 0);
-        RollBackToSavepoint();
-    }
-
-    public void SetSavepoint()
-    {
-        foreach (var (key, value) in _writes) (_saved ??= new(KeyComparer.Instance))[key] = value;
-        _writes.Clear();
-        _savedBytes = _writeBytes;
-    }
-
-    /// <summary>Undoes the writes since the last savepoint, or since the start.</summary>
-    public void RollBackToSavepoint()
-    {
-        _writes.Clear();
-        _writeBytes = _savedBytes;
-    }
+    public void DiscardWrites() => Writes.Clear();
 
     /// <summary>Makes the writes visible to the following transactions of the batch.</summary>
     internal void End()
     {
         if (Failure is not null) return;
-        if (_saved is not null) SetSavepoint();
-        foreach (var (key, value) in _saved ?? _writes) batch.Set(key, value);
+        batch.Writes.EnsureCapacity(Writes.Size.ChangedKeys);
+        foreach (var (key, value) in Writes.All) batch.Set(key, value);
+        Writes.Clear();
     }
 
-    private bool TryGetWritten(ReadOnlyMemory<byte> key, out StoredValue? value) =>
-        _writes.TryGetValue(key, out value) || _saved?.TryGetValue(key, out value) == true;
+    private bool TryGetWritten(ReadOnlyMemory<byte> key, out StoredValue? value)
+    {
+        var isWritten = Writes.TryGet(key, out var written);
+        value = LargeWorkspace.Load(written);
+        return isWritten;
+    }
 
     private bool TryUse(ReadOnlyMemory<byte> key)
     {
-        if (Failure is not null || CollectionKeys.Contains(key.Span) || !_keys.Add(key)) return Failure is null;
-        Failure = _keys.Count > Transaction.MaximumKeys
-            ? new TooManyEntries(_keys.Count, Transaction.MaximumKeys)
-            : Validate(key, batch.Ring);
-        return Failure is null;
+        if (Failure is not null) return false;
+        if (CollectionKeys.Contains(key.Span) || (!IsLarge && !_keys.Add(key))) return true;
+        _failure = Validate(key, batch.Ring) ?? new TransactionSize { UsedKeys = _keys.Count }.ExcessOver(batch.Limits);
+        return _failure is null;
     }
 }

@@ -22,6 +22,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
             Memory = node.Memory,
             Scheduler = new KeyScheduler(node.Traffic),
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
+            SpillDirectory = node.Context.Settings.DataDirectory,
             Report = e => Report(e),
             MayRestoreHaveUndoneAsync = MayRestoreHaveUndoneAsync,
         });
@@ -62,7 +63,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
         if (Interlocked.Exchange(ref _isSweeping, true)) return;
         var rows = new RowSweeper(Engine.Environment, Engine.Steps, _node.Disk.TransactionRows);
         var decisions = new DecisionSweeper(Engine, ProposeAsync);
-        var pages = new PageSweeper(Engine, _node.Backups.LastRestore.HasEnded);
+        var pages = new PageSweeper(Engine, _node.Backups.LastRestore.HasEnded) { Scheduler = _node.Background };
         Repeat(rows.RunAsync);
         Repeat(() => IsFirstReachableMember() ? pages.RunAsync() : Task.CompletedTask);
         Repeat(() => decisions.RunAsync(IsFirstReachableMember()));

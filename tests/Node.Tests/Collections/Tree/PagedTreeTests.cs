@@ -27,9 +27,9 @@ public sealed class PagedTreeTests
 
     [Theory]
     [InlineData("RPUSH k", "m{0}", "LINDEX k 54321|LSET k 54321 x|LPUSH k x|RPOP k|LTRIM k 30000 70000", 160)]
-    [InlineData("SADD k", "m{0}", "SISMEMBER k m54321|SADD k x|SREM k m54321", 4)]
-    [InlineData("HSET k", "m{0} v", "HGET k m54321|HSET k x v|HDEL k m54321", 4)]
-    [InlineData("ZADD k", "{0} m{0}", "ZRANK k m54321|ZADD k 7 m54321|ZCOUNT k 1000 90000|ZREM k m77777", 8)]
+    [InlineData("SADD k", "m{0}", "SISMEMBER k m54321|SADD k x|SREM k m54321", 8)]
+    [InlineData("HSET k", "m{0} v", "HGET k m54321|HSET k x v|HDEL k m54321", 8)]
+    [InlineData("ZADD k", "{0} m{0}", "ZRANK k m54321|ZADD k 7 m54321|ZCOUNT k 1000 90000|ZREM k m77777", 12)]
     public void Command_on_a_large_collection_should_use_few_pages(string add, string element, string commands, int limit)
     {
         var keys = new MemoryKeyspace { Pages = new(CollectionLimits.DefaultPageBytes) };

@@ -12,6 +12,16 @@ internal sealed class MemoryPages(int pageBytes) : IPageSource
 
     public int PageBytes => pageBytes;
 
+    public bool MayBuffer { get; set; } = true;
+
+    /// <summary>True to load pages during an operation, as a large transaction does.</summary>
+    public bool Waits { get; set; }
+
+    public TreePolicy Policy => new(pageBytes) { MayBuffer = MayBuffer };
+
+    /// <summary>The size of all page writes so far.</summary>
+    public long WrittenBytes { get; private set; }
+
     public bool CanWrite => true;
 
     /// <summary>The number of pages that have been loaded or written since the last <see cref="Evict"/>.</summary>
@@ -28,6 +38,16 @@ internal sealed class MemoryPages(int pageBytes) : IPageSource
 
     public void Request(byte[] key) => _requested.Add(key);
 
+    public bool TryWaitForRequests()
+    {
+        if (Waits) LoadRequested();
+        return Waits;
+    }
+
+    public bool TryCharge(long work) => true;
+
+    public ReadOnlyMemory<byte> Spill(ReadOnlyMemory<byte> page) => page;
+
     /// <summary>Returns false if no page has been requested.</summary>
     public bool LoadRequested()
     {
@@ -42,6 +62,7 @@ internal sealed class MemoryPages(int pageBytes) : IPageSource
     public void Write(ReadOnlyMemory<byte> key, StoredValue? value)
     {
         _loaded.Add(key);
+        WrittenBytes += value?.Bytes.Length ?? 0;
         if (value is null) Assert.True(Stored.Remove(key), "A page that does not exist was deleted.");
         else Stored[key] = value.Bytes;
     }

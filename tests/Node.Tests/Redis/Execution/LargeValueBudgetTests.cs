@@ -34,7 +34,7 @@ public sealed class LargeValueBudgetTests
         var first = 0;
         var second = 0;
 
-        await budget.WaitForTransactionShareAsync(Transaction.MaximumWriteBytes);
+        await budget.WaitForTransactionShareAsync(TransactionSize.Ordinary.ValueBytes);
 
         Assert.True(budget.TryCover(ref first, LargeValueBudget.LargestValueBytes));
         Assert.False(budget.TryCover(ref second, LargeValueBudget.LargestValueBytes));

@@ -3,6 +3,9 @@ namespace AkkaKv.Node;
 /// <summary>A call that may use keys more than once, and can be aborted halfway. Each run is a <see cref="KeyTransaction"/>.</summary>
 internal abstract class CompoundCall(RedisSession session) : DataCall(session)
 {
+    /// <summary>What the call's scripts have listed. It outlasts their runs.</summary>
+    public ScriptListings Listings => field ??= new ScriptListings(Session);
+
     public sealed override ValueTask<CallResult> ApplyAsync(KeyView view) => ApplyAsync(view, writeError: null);
 
     /// <param name="view">The keys.</param>

@@ -31,6 +31,13 @@ internal abstract class LocalBatch(RedisSession session, int expectedCalls) : Ca
         return !result.EndsPipeline;
     }
 
+    /// <summary>Gives the first call an error as its result. The others have not run.</summary>
+    protected void FailFirst(RespValue error)
+    {
+        _results.Clear();
+        _results.Add(CallResult.Aborted(error));
+    }
+
     /// <summary>Gives every call an error as its result.</summary>
     protected void FailAll(Func<DataCall, RespValue> errorOf)
     {

@@ -14,6 +14,12 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     /// <summary>True if the last run used a key that is not strong.</summary>
     private bool _hasOrdinaryKey;
 
+    /// <summary>Why the calls were not committed; usually null.</summary>
+    private RequestFailure? _failure;
+
+    /// <summary>The listings that the first call has lacked in the last run. If there are any, the run wrote nothing.</summary>
+    private IReadOnlyList<ListingStep>? _wantedListings;
+
     /// <summary>Monotonic milliseconds. The wait for the <see cref="LargeValueBudget"/> extends it.</summary>
     private long _deadline;
 
@@ -36,9 +42,10 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
         var rules = Services.Cluster.Ring?.Conflicts;
 
         // The first call gets the whole limit, however often it repeats a key.
+        var limit = Count == 0 ? Services.Transactions!.Environment.Sizes.Largest.StoredKeys : Transaction.OrdinaryKeys;
         foreach (var use in before == 0 ? call.Keys.DistinctBy(use => use.Key, KeyComparer.Instance) : call.Keys)
         {
-            if (_uses.Count == Transaction.MaximumKeys || rules?.AllowsTransactions(use.Key.Span) == false)
+            if (_uses.Count >= limit || rules?.AllowsTransactions(use.Key.Span) == false)
             {
                 _uses.RemoveRange(before, _uses.Count - before);
                 return false;
@@ -53,23 +60,39 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     }
 
     /// <summary>Commits the only call, and returns its reply.</summary>
-    /// <param name="fallback">Runs instead if the call exceeds a limit or uses an ordinary key; null to return an error.</param>
+    /// <param name="fallback">Runs instead if <see cref="MayFallBack"/>; null to return an error.</param>
     public async ValueTask<RespValue> RunAloneAsync(Func<ValueTask<RespValue>>? fallback)
     {
         Invariant.Assert(Count == 1);
         var fits = await CommitAsync().ConfigureAwait(false);
-        return fits || fallback is null ? await ReplyAsync(0).ConfigureAwait(false) : await fallback().ConfigureAwait(false);
+        if (fits || fallback is null || !MayFallBack()) return await ReplyAsync(0).ConfigureAwait(false);
+        return await fallback().ConfigureAwait(false);
     }
 
     public override async ValueTask<bool> CommitAsync()
     {
-        if (await TransactAsync(Services.Transactions!).ConfigureAwait(false) is not { } failure) return true;
+        _failure = await TransactAsync(Services.Transactions!).ConfigureAwait(false);
+        if (_failure is not { } failure) return true;
         FailAll(call => RedisFailures.ToError(failure, call.MayWrite));
-        return failure is RequestTimeout || !(failure is TooManyEntries or RequestTooLarge || _hasOrdinaryKey);
+        return failure is RequestTimeout || !(TransactionSize.IsExceededBy(failure) || _hasOrdinaryKey);
     }
+
+    /// <summary>A call that lists keys must come first, because its listings are read outside the transaction.</summary>
+    protected override bool Record(CallResult result, KeyView view)
+    {
+        if (result.Outcome != CallOutcome.NeedsListings) return base.Record(result, view);
+        if (AnsweredCount == 0) _wantedListings = result.WantedListings;
+        return false;
+    }
+
+    /// <summary>A command such as <c>DEL</c> also works key by key, which helps unless the size of its own writes is the problem.</summary>
+    private bool MayFallBack() => _hasOrdinaryKey
+        || (Calls[0] is MultiKeyCall { Commands: [{ Command.Name: not "copy" }] }
+            && _failure is not BadRequest { Limit: TransactionSize.ValueBytesLimitName });
 
     private async ValueTask<RequestFailure?> TransactAsync(TransactionEngine engine)
     {
+        var startedAt = Services.Cluster.Now;
         _deadline = Services.Cluster.DefaultDeadline;
         var largeBytes = Calls.Sum(LargeValueBytesOf);
         var isBrief = largeBytes == 0 && !Calls.Exists(call => call.HasScript);
@@ -77,11 +100,14 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
 
         // A snapshot is not validated, so it must not precede the settling of one of its keys.
         _unsettled = UncertainAmong(transaction.Reads);
-        while (await TrySettleAsync().ConfigureAwait(false))
+        while (await TrySettleAsync().ConfigureAwait(false) && await TryListAsync().ConfigureAwait(false))
         {
             var failure = await RunWithShareAsync(engine, transaction, largeBytes).ConfigureAwait(false);
             ReleaseReplies();
-            if (failure is not null || _unsettled.Count == 0) return failure;
+            if (failure is TransactionAborted && await Services.Keys.ExtendsWaitAsync(failure, startedAt).ConfigureAwait(false))
+                _deadline = Services.Cluster.DefaultDeadline;
+            else if (failure is not null || (_unsettled.Count == 0 && _wantedListings is null))
+                return failure;
         }
 
         return null;
@@ -93,7 +119,9 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
         var cluster = Services.Cluster;
         var budget = Services.Keys.LargeValues;
         var waitingSince = cluster.Now;
-        var shareBytes = await budget.WaitForTransactionShareAsync(largeBytes).ConfigureAwait(false);
+        // A large transaction sends its values in slices, and would hold its share for long.
+        var isLarge = largeBytes > engine.Environment.Sizes.Ordinary.ValueBytes || KeyCount > Transaction.OrdinaryKeys;
+        var shareBytes = await budget.WaitForTransactionShareAsync(isLarge ? 0 : largeBytes).ConfigureAwait(false);
         _deadline += cluster.Now - waitingSince;
         try
         {
@@ -136,13 +164,26 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
         return true;
     }
 
-    private List<byte[]> UncertainAmong(IEnumerable<ReadOnlyMemory<byte>> keys) =>
-        [.. keys.Where(Services.Keys.Scheduler.IsUncertain).Select(key => key.ToArray())];
+    /// <summary>Returns false if the keys could not be listed. The first call then has that error as its reply.</summary>
+    private async ValueTask<bool> TryListAsync()
+    {
+        if (_wantedListings is not { } wanted) return true;
+        _wantedListings = null;
+        var error = await ((CompoundCall)Calls[0]).Listings.ReadAsync(wanted).ConfigureAwait(false);
+        _deadline = Services.Cluster.DefaultDeadline;
+        if (error is not null) FailFirst(error.Value);
+        return error is null;
+    }
+
+    private List<byte[]> UncertainAmong(IEnumerable<ReadOnlyMemory<byte>> keys) => Services.Keys.Scheduler.UncertainBytes == 0
+        ? []
+        : [.. keys.Where(Services.Keys.Scheduler.IsUncertain).Select(key => key.ToArray())];
 
     private async ValueTask RunBodyAsync(TransactionView view)
     {
+        _wantedListings = null;
         await RunAsync(new TransactionKeyView(Services.Keys, view)).ConfigureAwait(false);
-        _hasOrdinaryKey = view.Failure is BadRequest or NotReady;
+        _hasOrdinaryKey = view.HasOrdinaryKey;
         _unsettled = UncertainAmong(view.Keys);
         if (_unsettled.Count > 0) view.DiscardWrites();
     }

@@ -23,6 +23,9 @@ internal sealed class KeyQueue : OneKeyQueue
     /// <summary>When those attempts end, in monotonic milliseconds.</summary>
     private long _deadline;
 
+    /// <summary>When the first of them began.</summary>
+    private long _startedAt;
+
     /// <summary>True if the next batch must be a transaction.</summary>
     private bool _needsTransaction;
 
@@ -55,7 +58,12 @@ internal sealed class KeyQueue : OneKeyQueue
         {
             while (_waiting.First is not null)
             {
-                if (_failures == 0) _deadline = Cluster.DefaultDeadline;
+                if (_failures == 0)
+                {
+                    _startedAt = Cluster.Now;
+                    _deadline = _startedAt + (long)Cluster.RequestTimeout.TotalMilliseconds;
+                }
+
                 var attempt = await AttemptAsync().ConfigureAwait(false);
                 _oneKey.ReleaseValue();
                 await ContinueAfterAsync(attempt).ConfigureAwait(false);
@@ -112,7 +120,7 @@ internal sealed class KeyQueue : OneKeyQueue
         var timeout = Cluster.TimeoutUntil(Cluster.FinishBy(_deadline));
         var failure = await _queues.Transactions!.RunAsync(transaction, timeout).ConfigureAwait(false);
         batch.ReleaseReplies();
-        if (failure is TooManyEntries or RequestTooLarge && batch.Count > 1)
+        if (TransactionSize.IsExceededBy(failure) && batch.Count > 1)
         {
             _transactionLimit = batch.Count / 2;
             return BatchAttempt.NeedsTransaction;
@@ -144,19 +152,22 @@ internal sealed class KeyQueue : OneKeyQueue
         return default;
     }
 
-    private ValueTask ContinueAfterAsync(RequestFailure failure)
+    private async ValueTask ContinueAfterAsync(RequestFailure failure)
     {
+        if (Cluster.Now >= _deadline && await _queues.ExtendsWaitAsync(failure, _startedAt).ConfigureAwait(false))
+            _deadline = Cluster.DefaultDeadline;
+
         // A lasting failure may concern only the first operation.
         var mayRepeat = failure.IsTransient || failure is PreconditionFailed or StaleWrite;
         if (!mayRepeat || Cluster.Now >= _deadline)
         {
             _failures = 0;
             _waiting.Fail(mayRepeat ? _waiting.Count : 1, failure, isSent: false);
-            return default;
+            return;
         }
 
         // The reservation of the next attempt resolves a conflict, so it need not wait.
         _failures++;
-        return failure is PreconditionFailed ? default : Cluster.BackOffAsync(_failures - 1);
+        if (failure is not PreconditionFailed) await Cluster.BackOffAsync(_failures - 1).ConfigureAwait(false);
     }
 }

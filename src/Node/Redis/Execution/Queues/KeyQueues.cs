@@ -67,6 +67,10 @@ internal sealed class KeyQueues
     /// <summary>Settles a key's uncertain write, which its queue does before any operation. Returns an error if that fails.</summary>
     public ValueTask<RespValue> SettleAsync(byte[] key) => RunAsync(new TagOperation(key, ReadLevel.Value));
 
+    /// <inheritdoc cref="LargeActivity.ExtendsAsync"/>
+    public ValueTask<bool> ExtendsWaitAsync(RequestFailure? failure, long waitingSince) =>
+        Transactions?.LargeActivity.ExtendsAsync(failure, waitingSince) ?? default;
+
     /// <summary>
     /// Returns the ID for a request to a strong key. A key has at most one write in flight, so all keys share one writer. That keeps
     /// registers small, and each write prevents an earlier one with an unknown outcome from taking effect after it.

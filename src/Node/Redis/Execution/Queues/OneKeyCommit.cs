@@ -133,6 +133,8 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
     private async ValueTask<ClientReply> ResolveAsync(WriteRequest write, long finishBy)
     {
         var outcome = await Cluster.ResolveAsync(write, finishBy).ConfigureAwait(false);
+        while (await queues.ExtendsWaitAsync(outcome as RequestTimeout, waitingSince: finishBy).ConfigureAwait(false))
+            outcome = await Cluster.ResolveAsync(write, Cluster.DefaultDeadline).ConfigureAwait(false);
         if (outcome is RequestTimeout) queues.Settler.Add(key);
         return outcome;
     }

@@ -7,6 +7,9 @@ namespace AkkaKv.Node;
 /// <remarks>Not thread-safe, but a script may use the view on its own thread while the batch waits for it.</remarks>
 internal abstract class KeyView(KeyQueues queues)
 {
+    /// <summary>The work that a command is charged for each argument (<see cref="IPageSource.TryCharge"/>).</summary>
+    private const int ArgumentWork = 512;
+
     private bool _hasKeptWrites;
 
     /// <summary>True if the running call has changed a key.</summary>
@@ -64,6 +67,7 @@ internal abstract class KeyView(KeyQueues queues)
     public RespValue Apply(
         ReadOnlyMemory<byte> key, KeyAccess access, Func<KeyState, CommandArguments, RespValue> apply, CommandArguments arguments)
     {
+        if (Pages?.TryCharge((1L + arguments.Count) * ArgumentWork) == false) return CollectionCommand.MissingPage;
         var state = Open(key, access);
         queues.Lookups.Record(access, state);
         var reply = apply(state, arguments);
@@ -77,9 +81,13 @@ internal abstract class KeyView(KeyQueues queues)
     {
         _hasKeptWrites |= isKept && _isWriting;
         _isWriting = false;
+        Pages?.ResetWork();
         if (isKept) KeepCall();
         else UndoCall();
     }
+
+    /// <summary>Completes the changes after the last call.</summary>
+    public virtual ValueTask FinishAsync() => default;
 
     protected static bool IsNamed(ReadOnlySpan<byte> key, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> name) =>
         key.Length == prefix.Length + name.Length && key.EndsWith(name) && key.StartsWith(prefix);

@@ -27,7 +27,7 @@ internal sealed class OneKeyView(KeyQueues queues, byte[] onlyKey, KeySnapshot v
 
     public override bool IsExhausted => NeedsTransaction;
 
-    public override PageFinder? Pages { get; } = queues.Transactions is { } engine ? new PageFinder(engine) : null;
+    public override PageFinder? Pages { get; } = queues.Transactions is { } engine ? new PageFinder(engine) { OnlyKey = onlyKey } : null;
 
     public override bool TryFind(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> name, out ReadOnlyMemory<byte> key)
     {

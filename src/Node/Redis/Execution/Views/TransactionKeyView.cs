@@ -5,12 +5,16 @@ namespace AkkaKv.Node;
 /// <summary>The keys and pages of a <see cref="TransactionView"/>, which the engine commits in two phases.</summary>
 internal sealed class TransactionKeyView(KeyQueues queues, TransactionView view) : KeyView(queues)
 {
+    /// <summary>A batch takes no further call beyond this many keys, so that it rarely becomes a large transaction.</summary>
+    private const int BatchKeys = Transaction.OrdinaryKeys * 3 / 4;
+
     /// <summary>Read in advance, because a script applies its commands on another thread.</summary>
     private readonly ClockOff? _clockFault = queues.Cluster.ClockFault;
 
     /// <summary>The last hash and its stored form, which saves consecutive commands from decoding it.</summary>
     private (ReadOnlyMemory<byte> Bytes, HashValue? Decoded) _lastHash;
     private bool _usesClock;
+    private DeferredRoots? _roots;
 
     /// <summary>The key to which the calls are limited; null for none.</summary>
     public byte[]? OnlyKey { get; init; }
@@ -18,21 +22,25 @@ internal sealed class TransactionKeyView(KeyQueues queues, TransactionView view)
     /// <summary>True if a call has changed a collection that has pages.</summary>
     public bool HasWrittenPages { get; private set; }
 
+    /// <summary>The changes of the calls so far.</summary>
+    public WriteSet Writes => view.Writes;
+
     /// <summary>The number of keys that the calls have used.</summary>
-    public int KeyCount => view.Keys.Count;
+    public int KeyCount => view.KeyCount;
 
     public override bool HasAllKeys => OnlyKey is null;
 
     /// <summary>Even a result that has changed nothing may rest on a guess, or on reads that are not validated yet.</summary>
     public override bool NeedsCommit => true;
 
-    public override bool IsExhausted => view.Failure is not null;
+    public override bool IsExhausted =>
+        view.Failure is not null || KeyCount > BatchKeys || _roots?.IsFull == true;
 
-    public override long WriteBytes => view.WriteBytes;
+    public override long WriteBytes => view.Writes.Size.ValueBytes + view.Writes.Size.PageBytes;
 
     public override RequestFailure? Failure => view.Failure ?? (_usesClock ? _clockFault : null);
 
-    public override PageFinder Pages { get; } = new(queues.Transactions!, view);
+    public override PageFinder Pages { get; } = new(queues.Transactions!, view) { DefersFlush = true };
 
     public override bool TryFind(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> name, out ReadOnlyMemory<byte> key)
     {
@@ -41,6 +49,11 @@ internal sealed class TransactionKeyView(KeyQueues queues, TransactionView view)
     }
 
     public override ulong? TagOf(ReadOnlyMemory<byte> key) => view.Read(key).Tag;
+
+    public override async ValueTask FinishAsync()
+    {
+        if (_roots is not null) HasWrittenPages |= await _roots.FlushAsync().ConfigureAwait(false);
+    }
 
     /// <summary>The later calls still run, so that their pages are loaded together.</summary>
     protected override bool LacksPages(CallResult result) => Pages.SubmitRequests();
@@ -66,6 +79,12 @@ internal sealed class TransactionKeyView(KeyQueues queues, TransactionView view)
         if (!state.IsChanged) return;
         _usesClock |= state.ExpiresAt is not null;
         view.Set(state.StoredKey, state.Exists ? new StoredValue(state.Value, state.ContentType, state.ExpiresAt) : null);
+        if (CollectionHead.HasBuffers(state.Value, state.ContentType))
+        {
+            _roots ??= new DeferredRoots(view, Pages);
+            _roots.Add(state.StoredKey, state.Value.Length);
+        }
+
         if (state.PageWrites is not { } pages) return;
         HasWrittenPages = true;
         foreach (var (key, value) in pages) view.Set(key, value);
@@ -73,13 +92,13 @@ internal sealed class TransactionKeyView(KeyQueues queues, TransactionView view)
 
     protected override void KeepCall()
     {
-        view.SetSavepoint();
+        view.Writes.SetSavepoint();
         _usesClock = false;
     }
 
     protected override void UndoCall()
     {
-        view.RollBackToSavepoint();
+        view.Writes.RollBackToSavepoint();
         _usesClock = false;
     }
 }

@@ -112,6 +112,22 @@ internal sealed class StepSender(TransactionEnvironment environment)
         return true;
     }
 
+    /// <summary>Like <see cref="ResolveAsync"/>, for any number of keys. It gives up if slices keep timing out.</summary>
+    public async ValueTask<bool> ResolveInSlicesAsync(
+        IEnumerable<ReadOnlyMemory<byte>> keys, AttemptId attempt, bool isCommitted, Func<ReadOnlyMemory<byte>, long> bytesOf)
+    {
+        var isComplete = true;
+        foreach (var slice in Slices.Paced(environment, keys, bytesOf))
+        {
+            var deadline = environment.DefaultDeadline;
+            if (await ResolveAsync(slice, attempt, isCommitted, deadline).ConfigureAwait(false)) continue;
+            if (!isComplete && environment.Now >= deadline) return false;
+            isComplete = false;
+        }
+
+        return isComplete;
+    }
+
     private static ImmutableArray<StepResult> ResultsOf(WriteRequest[] steps, StepOutcome outcome) =>
         [.. Enumerable.Repeat(new StepResult(outcome), steps.Length)];
 

@@ -20,6 +20,12 @@ internal sealed class UnresolvedCommit(
     /// <summary>The part of <see cref="CommitServices.Values"/> that this commit releases.</summary>
     public required long HeldBytes { get; init; }
 
+    /// <summary>The size of each key of a large attempt, which is resolved in slices; null for an ordinary attempt.</summary>
+    public Func<ReadOnlyMemory<byte>, long>? SliceBytesOf { get; init; }
+
+    /// <summary>The decision's <see cref="KeyLists"/>, which are among the staged keys; null for none.</summary>
+    public IReadOnlyList<ReadOnlyMemory<byte>>? Lists { get; init; }
+
     /// <summary>The keys that may still have an intent of this attempt.</summary>
     public IReadOnlyCollection<ReadOnlyMemory<byte>> Keys => staged;
 
@@ -39,14 +45,26 @@ internal sealed class UnresolvedCommit(
     /// <summary>Resolves the remaining intents, and returns the decision key. Later calls only wait for the first.</summary>
     public Task ResolveAsync() => SharedTask.JoinAsync(_resolving ??= ResolveRemainingAsync());
 
+    private async ValueTask<bool> TryDeleteListsAsync()
+    {
+        foreach (var list in Lists ?? [])
+        {
+            if (!await KeyLists.TryDeleteAsync(services.Steps, list, services.Environment.DefaultDeadline).ConfigureAwait(false))
+                return false;
+        }
+
+        return true;
+    }
+
     private async Task<bool> ResolveRemainingAsync()
     {
         var isResolved = false;
         try
         {
-            var deadline = services.Environment.DefaultDeadline;
-            isResolved = await services.Steps.ResolveAsync([.. staged], decision.Attempt, isCommitted: true, deadline)
-                .ConfigureAwait(false);
+            var resolving = SliceBytesOf is null
+                ? services.Steps.ResolveAsync([.. staged], decision.Attempt, isCommitted: true, services.Environment.DefaultDeadline)
+                : services.Steps.ResolveInSlicesAsync(staged, decision.Attempt, isCommitted: true, SliceBytesOf);
+            isResolved = await resolving.ConfigureAwait(false) && await TryDeleteListsAsync().ConfigureAwait(false);
             return isResolved;
         }
         finally

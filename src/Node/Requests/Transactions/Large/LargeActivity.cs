@@ -1,0 +1,55 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Tells a request that has timed out whether a large transaction, on any node, may have held its keys. Thread-safe.</summary>
+/// <remarks>
+/// Redis makes commands wait for a slow one, and libraries treat an error as fatal. A slow transaction therefore keeps renewing a hidden
+/// key. That key does not say which keys are held, and only ever extends a wait, so nothing depends on it being accurate or available.
+/// </remarks>
+internal sealed class LargeActivity(TransactionEnvironment environment, StepSender steps)
+{
+    /// <summary>The longest wait, in request timeouts.</summary>
+    private const int WaitTimeouts = 60;
+
+    private const int RenewalsPerTimeout = 5;
+    private const int ReadsPerTimeout = 10;
+
+    /// <summary>Until this time, a recent read of the key still answers for all requests.</summary>
+    private long _knownUntil;
+
+    public long LongestWaitMilliseconds => WaitTimeouts * (long)TimeoutMilliseconds;
+
+    private int TimeoutMilliseconds => (int)environment.Cluster.RequestTimeout.TotalMilliseconds;
+
+    /// <summary>Renews the key until a transaction has ended.</summary>
+    public async Task AnnounceAsync(Task transaction)
+    {
+        var renewal = new Put(TransactionKeys.LargeActivity, ReadOnlyMemory<byte>.Empty)
+        {
+            TimeToLive = 1.5 * environment.Cluster.RequestTimeout,
+        };
+        while (true)
+        {
+            await environment.Cluster.DelayAsync(TimeoutMilliseconds / RenewalsPerTimeout).ConfigureAwait(false);
+            if (transaction.IsCompleted) return;
+            if (HasTransactions) await steps.SendAsync(renewal, environment.DefaultDeadline).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>True if a request that has failed should get another timeout.</summary>
+    /// <param name="failure">The failure.</param>
+    /// <param name="waitingSince">When the request began, in monotonic milliseconds.</param>
+    public async ValueTask<bool> ExtendsAsync(RequestFailure? failure, long waitingSince)
+    {
+        var waited = environment.Now - waitingSince;
+        if (failure is not (RequestTimeout or TransactionAborted) || waited >= LongestWaitMilliseconds || !HasTransactions) return false;
+        if (environment.Now < Volatile.Read(ref _knownUntil)) return true;
+        var deadline = environment.Now + (TimeoutMilliseconds / ReadsPerTimeout);
+        if (await steps.SendAsync(new Get(TransactionKeys.LargeActivity), deadline).ConfigureAwait(false) is not Found) return false;
+        Volatile.Write(ref _knownUntil, environment.Now + (TimeoutMilliseconds / RenewalsPerTimeout));
+        return true;
+    }
+
+    private bool HasTransactions => environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) == true;
+}
