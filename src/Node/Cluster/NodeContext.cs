@@ -30,6 +30,9 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockMo
     /// <summary>Counters and histograms.</summary>
     public NodeMeters Meters => meters;
 
+    /// <summary>Counts and logs the requests that exceed a limit.</summary>
+    public LimitReporter Limits => meters.Limits;
+
     /// <summary>The time since the node began to open its stores.</summary>
     public TimeSpan Uptime => time.GetElapsedTime(_startedAt);
 
@@ -44,6 +47,13 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockMo
     {
         get => _ring;
         set => _ring = value;
+    }
+
+    /// <summary>Connects the components that outlive the actor system to the host's log.</summary>
+    public void UseLoggers(ILoggerFactory loggers)
+    {
+        Access.Audit.Logger = loggers.CreateLogger(AuditLog.Category);
+        Limits.Logger = loggers.CreateLogger<LimitReporter>();
     }
 
     /// <summary>The name of the member with this replica id, for messages; the id itself if there is no such member.</summary>

@@ -86,7 +86,7 @@ public static class AkkaKvHosting
         {
             system.RegisterOnTermination(node.Dispose);
             if (system.Settings.Setup.Get<LoggerFactorySetup>() is { HasValue: true } setup)
-                node.Context.Access.Audit.Logger = setup.Value.LoggerFactory.CreateLogger(AuditLog.Category);
+                node.Context.UseLoggers(setup.Value.LoggerFactory);
             if (system.Name != SystemName)
             {
                 throw new InvalidOperationException(
@@ -141,7 +141,7 @@ public static class AkkaKvHosting
                 settings, provider.GetRequiredService<IFileSystem>(), provider.GetRequiredService<TimeProvider>(),
                 provider.GetRequiredService<NodeMeters>(), provider.GetService<IPartitionExchange>());
             if (provider.GetService<ILoggerFactory>() is { } loggers)
-                node.Context.Access.Audit.Logger = loggers.CreateLogger(AuditLog.Category);
+                node.Context.UseLoggers(loggers);
             return node;
         });
     }

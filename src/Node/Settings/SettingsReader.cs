@@ -145,7 +145,7 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
     {
         var text = Text(key);
         if (Quantity.TryBytes(text, out var bytes) && bytes >= minimum && bytes <= maximum) return bytes;
-        Fail(key, $"is '{text}'; it must be a number of bytes from {minimum} to {maximum}, or a size such as 64KiB or 4MiB");
+        Fail(key, $"is '{text}'; it must be a number of bytes from {minimum} to {maximum}, optionally with a unit such as KiB or MiB");
         return Quantity.TryBytes(DefaultOf(key), out bytes) ? bytes : minimum;
     }
 

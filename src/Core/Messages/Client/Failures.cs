@@ -117,7 +117,7 @@ public sealed record ValueTooLarge(long Bytes, long Limit) : RequestFailure
 {
     /// <inheritdoc/>
     public override string Message =>
-        Text($"The value is {Bytes} bytes, but the limit is {Limit} (akkakv.limits.value-bytes). Split or compress the value.");
+        Text($"The value is {Bytes} bytes, but the limit is {RequestLimits.DescribeValueLimit(Limit)}. Split or compress the value.");
 }
 
 /// <summary>The key cannot accept another sibling because the existing ones are too many or too large.</summary>

@@ -20,6 +20,11 @@ internal static class RequestLimits
     /// <summary>The longest time that a request may take.</summary>
     public static TimeSpan MaximumTimeout { get; } = TimeSpan.FromSeconds(60);
 
+    /// <summary>The size limit of values, for an error. The setting cannot raise it, so it is named only if it has lowered it.</summary>
+    public static string DescribeValueLimit(long limitBytes) => limitBytes < DefaultValueBytes
+        ? FormattableString.Invariant($"{limitBytes} bytes, set by akkakv.limits.value-bytes")
+        : FormattableString.Invariant($"{limitBytes} bytes");
+
     /// <summary>Returns the failure for a request that exceeds a limit, or null.</summary>
     public static RequestFailure? Validate(IProtocolMessage request, int valueBytesLimit) => request switch
     {

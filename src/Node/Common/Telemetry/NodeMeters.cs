@@ -11,7 +11,13 @@ internal sealed class NodeMeters : IDisposable
 
     private readonly Meter _meter;
 
-    public NodeMeters(string node) => _meter = new Meter(Name, version: null, tags: [new("node", node)]);
+    public NodeMeters(string node)
+    {
+        _meter = new Meter(Name, version: null, tags: [new("node", node)]);
+        Limits = new LimitReporter(_meter, TimeProvider.System);
+    }
+
+    public LimitReporter Limits { get; }
 
     /// <summary>The meter itself, for gauges (<c>NodeGauges</c>).</summary>
     public Meter Meter => _meter;

@@ -98,7 +98,12 @@ internal static class BatchEndpoint
         }
 
         if (node.Context.Access.Check(caller, message, source) is { } denial) return denial;
-        if (RequestLimits.Validate(message, node.Context.Settings.ValueBytesLimit) is { } invalid) return invalid;
+        if (RequestLimits.Validate(message, node.Context.Settings.ValueBytesLimit) is { } invalid)
+        {
+            node.Context.Limits.ReportIfValueTooLarge(invalid);
+            return invalid;
+        }
+
         var remaining = (item.Remaining == TimeSpan.Zero ? node.Context.Settings.RequestTimeout : item.Remaining) - waited;
         var timeout = TimeSpan.FromMilliseconds(Math.Clamp(remaining.TotalMilliseconds, 1, RequestLimits.MaximumTimeout.TotalMilliseconds));
         return message switch

@@ -16,7 +16,11 @@ internal static class PublishCommands
     {
         if (args[1].Length > SubscriptionTable.MaximumNameBytes) return SubscribeCommands.NameTooLong;
         if (session.Services.Cluster.ValueBytesLimit is var limit && args[2].Length > limit)
-            return RespValue.Error($"ERR The message is {args[2].Length} bytes, but the limit is {limit} (akkakv.limits.value-bytes).");
+        {
+            var text = $"ERR The message is {args[2].Length} bytes, but the limit is {RequestLimits.DescribeValueLimit(limit)}.";
+            return RespValue.Error(text).WithLimit(RedisLimit.ValueBytes);
+        }
+
         return session.Services.PubSub.Rights.CheckPublish(session, args[1].Span) is { } denial
             ? RedisFailures.ToError(denial, isWrite: false)
             : null;

@@ -86,6 +86,9 @@ internal readonly struct RespValue
     /// <summary>Clients do not see this.</summary>
     public ErrorCause Cause { get; private init; }
 
+    /// <summary>The limit that caused this error. Clients do not see this.</summary>
+    public RedisLimit Limit { get; private init; }
+
     public bool IsUnsupported => Cause == ErrorCause.Unsupported;
 
     /// <summary>True if a valid command has failed because of the state of the cluster.</summary>
@@ -140,6 +143,9 @@ internal readonly struct RespValue
     /// <summary>Rebuilds a reply from its properties.</summary>
     public static RespValue Of(RespKind kind, long number, ReadOnlyMemory<byte> bytes, RespValue[] items) =>
         new(kind, number, bytes, kind is (>= RespKind.Array and <= RespKind.Push) or RespKind.Sequence ? items : null);
+
+    /// <summary>Marks an error as caused by a limit. Its text is then logged, so it must not contain keys or values.</summary>
+    public RespValue WithLimit(RedisLimit limit) => this with { Limit = limit };
 
     /// <summary>Formats the reply for tests and debugging.</summary>
     public override string ToString() => Kind switch

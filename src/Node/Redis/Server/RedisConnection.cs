@@ -138,6 +138,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     /// <summary>Encodes a reply, and returns its size in bytes.</summary>
     public long Write(in RespValue reply)
     {
+        if (reply.Limit != RedisLimit.None) _server.ReportLimit(reply);
         if (_socket.IsClosed) return 0;
         var output = _socket.BeginWrite();
         var before = output.Length;

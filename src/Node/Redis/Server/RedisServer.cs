@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Json;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -108,6 +109,10 @@ internal sealed class RedisServer
                 ConnectionCount);
         }
     }
+
+    /// <summary>Reports an error that has a <see cref="RespValue.Limit"/>.</summary>
+    public void ReportLimit(in RespValue error) => Services.Node.Context.Limits.Report(
+        JsonNamingPolicy.KebabCaseLower.ConvertName(error.Limit.ToString()), Encoding.UTF8.GetString(error.Bytes.Span));
 
     /// <summary>Logs an exception from a command, and returns the client's reply.</summary>
     public RespValue ReportFailure(Exception e)

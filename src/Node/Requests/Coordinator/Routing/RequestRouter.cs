@@ -163,6 +163,7 @@ internal sealed class RequestRouter<TClient>
             ?? RequestCheck.ValidateFeatures(request, _environment.AllNodesSupport)
             ?? RequestCheck.ValidateRetry(request, _ring!)
             ?? _writers.Validate(request, _ring!);
+        _environment.Meters.Limits.ReportIfValueTooLarge(failure);
         if (failure is null && !_environment.Admission.TryEnter(isExempt: Admission.IsExempt(request)))
         {
             _environment.Meters.Overloads.Add(1);
