@@ -7,6 +7,12 @@ namespace AkkaKv.Node;
 /// <summary>The settings of the Redis listener. Its TLS settings are in <see cref="SecuritySettings"/>.</summary>
 public sealed record RedisSettings
 {
+    /// <summary>64 MiB of values, 8 MiB of names, and the overhead of a million arguments.</summary>
+    internal const int LargestCommandBytes = 112 * 1024 * 1024;
+
+    /// <summary>The size of a command that every node accepts, unless <c>command-bytes</c> is lower.</summary>
+    internal const int GuaranteedCommandBytes = 8 * 1024 * 1024;
+
     private const int Databases = 16;
     private const string DatabaseNumber = "{db}";
     private const int LongestPrefixBytes = 128;
@@ -27,6 +33,7 @@ public sealed record RedisSettings
     public required int CommandBytes { get; init; }
 
     /// <summary>The maximum total size, in bytes, of the large commands that are being received or executed.</summary>
+    /// <remarks>If the setting is <c>auto</c>, only about the first MiB of each command or transaction counts.</remarks>
     public required long InputBytes { get; init; }
 
     /// <summary>The maximum total size, in bytes, of replies that clients have not read yet. One client may use a quarter of it.</summary>
@@ -69,8 +76,8 @@ public sealed record RedisSettings
     internal static RedisSettings? Read(SettingsReader read, string httpHost)
     {
         var port = ReadPort(read);
-        var commandBytes = (int)read.Bytes("akkakv.redis.command-bytes", 64 * 1024, 64 * 1024 * 1024);
-        var inputBytes = read.BytesOrAutomatic("akkakv.redis.input-bytes", 2L * commandBytes, 1L << 40);
+        var commandBytes = read.BytesOrAutomatic("akkakv.redis.command-bytes", 64 * 1024, LargestCommandBytes);
+        var inputBytes = read.BytesOrAutomatic("akkakv.redis.input-bytes", 2 * (commandBytes ?? GuaranteedCommandBytes), 1L << 40);
         var outputBytes = read.BytesOrAutomatic("akkakv.redis.output-bytes", 1024 * 1024, 1L << 40);
         var subscriptionBytes = read.BytesOrAutomatic("akkakv.redis.subscription-bytes", 64 * 1024, 1L << 40);
         var settings = new RedisSettings
@@ -79,8 +86,8 @@ public sealed record RedisSettings
             Port = port ?? 0,
             Prefixes = ReadPrefixes(read),
             Connections = read.Number("akkakv.redis.max-connections", 1, 1_000_000),
-            CommandBytes = commandBytes,
-            InputBytes = inputBytes ?? Math.Max(64 * 1024 * 1024, 2L * commandBytes),
+            CommandBytes = (int)(commandBytes ?? Math.Min((inputBytes ?? long.MaxValue) / 2, LargestCommandBytes)),
+            InputBytes = inputBytes ?? (64 * 1024 * 1024),
             IsInputAutomatic = inputBytes is null,
             OutputBytes = outputBytes ?? (128 * 1024 * 1024),
             IsOutputAutomatic = outputBytes is null,

@@ -32,7 +32,8 @@ internal sealed class RespTarget : FuzzTarget
     private static (byte[] Results, bool IsValid) Parse(ReadOnlySpan<byte> input, int readBytes, bool needsLogin)
     {
         var (budget, results, result) = (new ByteBudget(MemoryAccount.Standalone(1 << 20)), new ArrayBufferWriter<byte>(), ParseResult.Incomplete);
-        var parser = new RespParser(CommandBytes, budget);
+        var memory = new InputMemory(budget);
+        var parser = new RespParser(CommandBytes, memory);
         while (!input.IsEmpty && result != ParseResult.Malformed)
         {
             var read = input[..Math.Min(readBytes, input.Length)];
@@ -41,8 +42,8 @@ internal sealed class RespTarget : FuzzTarget
             Assert.NotEqual(ParseResult.Blocked, result);
             input = input[(length - read.Length)..];
             if (result == ParseResult.Incomplete) continue;
-            Assert.InRange(command.Bytes, 0, CommandBytes);
-            budget.Return(command.Bytes);
+            Assert.InRange(memory.Bytes, 0, CommandBytes);
+            memory.Discard();
             RespWriter.Write(results, result == ParseResult.Command ? ArrayOf(command.Arguments) : command.Error, protocol: 2);
         }
 

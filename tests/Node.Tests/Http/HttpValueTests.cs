@@ -69,7 +69,7 @@ public sealed class HttpValueTests(SharedCluster shared)
         {
             Assert.Equal((HttpStatusCode.RequestEntityTooLarge, "ValueTooLarge"), (refused.Status, refused.Error));
             Assert.Contains("1048577", refused.Message, StringComparison.Ordinal);
-            Assert.Contains("akkakv.limits.value-bytes", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("the limit is 1048576 bytes. ", refused.Message, StringComparison.Ordinal);
         }
 
         Assert.Equal("small", (await Http.GetAsync("/kv/too-large")).Json.GetProperty("value").GetString());

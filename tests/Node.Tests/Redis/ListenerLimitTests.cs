@@ -40,14 +40,14 @@ public sealed class ListenerLimitTests
     [Fact]
     public async Task Oversized_command_should_be_skipped_and_abort_its_transaction()
     {
-        await using var node = await LoneListener.StartAsync();
+        await using var node = await LoneListener.StartAsync("input-bytes = 16MiB");
         using var client = await node.ConnectAsync();
 
         var refused = await client.TextAsync("SET", "k", new byte[(1 << 20) + 1]);
         Assert.Matches("^Error ERR .*(1048576|1,048,576|1 MiB)", refused);
         await client.CallAsync("MULTI");
         Assert.Equal(
-            "Error ERR The command is larger than the limit of 8388608 bytes (akkakv.redis.command-bytes).",
+            "Error ERR The command is larger than the limit of 8388608 bytes (akkakv.redis.command-bytes). Split it.",
             await client.TextAsync("SET", "k", new byte[9 << 20]));
         Assert.StartsWith("Error EXECABORT ", await client.TextAsync("EXEC"), StringComparison.Ordinal);
         Assert.Equal(0, node.Router.Count);

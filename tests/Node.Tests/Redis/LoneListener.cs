@@ -55,6 +55,8 @@ internal sealed class LoneListener : IAsyncDisposable
     {
         await Listener.StopAsync(TimeSpan.Zero);
         await WaitAsync(group => group.Input.Used == 0 && group.Output.Used == 0, "all buffers are released");
+        var large = Parts.Memory.Accounts.Where(account => account.Name is "redis-large-input" or "redis-large-replies");
+        await WaitAsync(_ => large.All(account => account.Used == 0), "all large requests are released");
         _node.Dispose();
     }
 }

@@ -31,9 +31,9 @@ public sealed class RespParserTests
     [Fact]
     public void Command_with_too_many_arguments_should_be_skipped()
     {
-        var input = $"*100001\r\n{string.Concat(Enumerable.Repeat("$1\r\nk\r\n", 100_001))}PING\r\n";
+        var input = $"*1048577\r\n{string.Concat(Enumerable.Repeat("$1\r\nk\r\n", 1_048_577))}PING\r\n";
 
-        Assert.Equal("ERR The command has more than 100000 arguments. Split it.[PING]", Parse(input, 4096));
+        Assert.Equal("ERR The command has 1048577 arguments, but the limit is 1048576. Split it.[PING]", Parse(input, 4096));
     }
 
     [Fact]
@@ -68,10 +68,36 @@ public sealed class RespParserTests
         Assert.Equal(expected, Encoding.UTF8.GetString(output.WrittenSpan));
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Reply_should_be_encoded_the_same_in_slices(int protocol)
+    {
+        RespValue[] items = [.. Enumerable.Range(0, 30_000).Select(index => RespValue.Bulk($"item {index}"))];
+        var text = new byte[(3 * SlicedReply.SliceBytes) + 1];
+        new Random(1).NextBytes(text);
+        var reply = RespValue.Array(RespValue.Pairs(items), RespValue.Set(), RespValue.NestedMap(items), RespValue.Bulk(text));
+        var expected = new ArrayBufferWriter<byte>();
+        RespWriter.Write(expected, reply, protocol);
+
+        var actual = new ArrayBufferWriter<byte>();
+        var sliced = new SlicedReply(reply, protocol);
+        while (!sliced.IsComplete)
+        {
+            var before = actual.WrittenCount;
+            sliced.WriteSlice(actual);
+            Assert.InRange(actual.WrittenCount - before, 1, 2 * SlicedReply.SliceBytes);
+        }
+
+        Assert.True(expected.WrittenSpan.SequenceEqual(actual.WrittenSpan));
+    }
+
     /// <summary>Returns each command in brackets, and each error without its common prefix.</summary>
     private static string Parse(string text, int readBytes)
     {
-        var (parser, results) = (new RespParser(1 << 20, new ByteBudget(MemoryAccount.Standalone(1 << 30))), new StringBuilder());
+        var memory = new InputMemory(new ByteBudget(MemoryAccount.Standalone(1 << 30)));
+        var parser = new RespParser(1 << 20, memory);
+        var results = new StringBuilder();
         for (ReadOnlySpan<byte> input = Encoding.UTF8.GetBytes(text); !input.IsEmpty;)
         {
             var read = input[..Math.Min(readBytes, input.Length)];
@@ -81,6 +107,7 @@ public sealed class RespParserTests
             if (result == ParseResult.Command) results.Append('[').AppendJoin('|', WordsOf(command.Arguments)).Append(']');
             else if (command.Error.IsError) results.Append(Encoding.UTF8.GetString(command.Error.Bytes.Span));
             if (result == ParseResult.Malformed) break;
+            if (result == ParseResult.Command) memory.Discard();
         }
 
         return results.Replace("ERR Protocol error: ", "").ToString();

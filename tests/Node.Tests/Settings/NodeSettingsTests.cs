@@ -81,7 +81,7 @@ public sealed class NodeSettingsTests
     [InlineData("rejoin.stagger", "0s", "from 100 to 600000 ms")]
     [InlineData("rejoin.back-off-limit", "2h", "from 1000 to 3600000 ms")]
     [InlineData("storage.memtable-bytes", "1024", "from 65536")]
-    [InlineData("storage.memtable-bytes", "64 megs", "a size such as 64KiB")]
+    [InlineData("storage.memtable-bytes", "64 megs", "a unit such as KiB")]
     [InlineData("memory", "100MiB", "a size from 256MiB")]
     [InlineData("memory", "150%", "a percentage of the memory")]
     [InlineData("memory", "0%", "a percentage of the memory")]

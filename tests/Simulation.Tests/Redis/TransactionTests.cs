@@ -123,15 +123,13 @@ public sealed class TransactionTests : RedisScenario
         Assert.Equal("Get Put", Server.Sent);
     }
 
-    [Theory]
-    [InlineData(CommandBudget.CommandLimit, 1)]
-    [InlineData(8, 1_000_000)]
-    public void Transaction_should_be_bounded(int commands, int valueBytes)
+    [Fact]
+    public void Transaction_should_be_bounded()
     {
-        var set = $"SET k {new string('v', valueBytes)}";
-        Assert.EndsWith("Status QUEUED", Client.Run($"MULTI; {string.Join("; ", Enumerable.Repeat(set, commands))}"), StringComparison.Ordinal);
-        const string Reason = "The transaction has more than 10,000 commands or 8 MiB. Split it up.";
-        Assert.Equal($"Error ERR {Reason}; {Aborted}{Reason}", Client.Run($"{set}; EXEC"));
+        var commands = string.Join("; ", Enumerable.Repeat("SET k v", CommandBudget.CommandLimit));
+        Assert.EndsWith("Status QUEUED", Client.Run($"MULTI; {commands}"), StringComparison.Ordinal);
+        const string Reason = "The transaction has more than 100,000 commands. Split it up.";
+        Assert.Equal($"Error ERR {Reason}; {Aborted}{Reason}", Client.Run("SET k v; EXEC"));
     }
 
     [Fact]

@@ -68,6 +68,7 @@ internal static class KeyEndpoints
         }
         catch (BadHttpInput input)
         {
+            http.RequestServices.GetRequiredService<NodeParts>().Context.Limits.ReportIfValueTooLarge(input.Failure);
             await HttpDoor.FailAsync(http, input.Failure).ConfigureAwait(false);
         }
     }

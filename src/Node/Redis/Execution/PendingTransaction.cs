@@ -55,8 +55,8 @@ internal sealed class PendingTransaction
     {
         // These change how the connection's replies are written, or who it is logged in as.
         if (command.Name is "hello" or "auth" || command.Name.EndsWith("subscribe", StringComparison.Ordinal))
-            return Reject("ERR Command not allowed inside a transaction");
-        if (!_budget.TryAdd(arguments)) return Reject($"ERR The transaction has more than {CommandBudget.Limits}. Split it up.");
+            return Reject(RespValue.Error("ERR Command not allowed inside a transaction"));
+        if (QueueError is null && !_budget.TryAdd(arguments)) return Reject(_budget.Error);
         if ((command as MultiKeyCommand)?.Subcommands?.Run(session, arguments) is { IsError: true } invalid)
             return TransactionCommands.Reject(this, command, invalid);
         if (QueueError is not null) return _queued;
@@ -82,9 +82,8 @@ internal sealed class PendingTransaction
         Unwatch();
     }
 
-    private RespValue Reject(string text)
+    private RespValue Reject(RespValue error)
     {
-        var error = RespValue.Error(text);
         Fail(error);
         return error;
     }

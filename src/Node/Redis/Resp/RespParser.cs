@@ -20,28 +20,25 @@ internal enum ParseResult
 
 /// <summary>A command, or the error that takes its place.</summary>
 /// <param name="Arguments">The command.</param>
-/// <param name="Bytes">The command's share of the input budget. The caller must return it.</param>
 /// <param name="Error">Why the command was skipped or is malformed.</param>
-internal readonly record struct ParsedCommand(CommandArguments Arguments, int Bytes, RespValue Error = default);
+internal readonly record struct ParsedCommand(CommandArguments Arguments, RespValue Error = default);
 
 /// <summary>Parses the commands of one connection: arrays of bulk strings, and inline commands.</summary>
 /// <remarks>
 /// <para>The parser consumes all the input that it is given and copies each argument directly to its own array. Its work is therefore
 /// linear however the input is split, and it holds no buffer between commands. A command cannot contain an array, so nothing nests.</para>
-/// <para>An argument is charged to the budget when its length is announced. Small commands may overdraw the budget, so that large ones
-/// cannot lock them out; the connection limit bounds their total. A command waits for room only for its first large argument, because
-/// commands that wait while they hold memory could block each other.</para>
+/// <para>An argument is charged when its length is announced. The caller must queue, detach or discard the memory of a complete command
+/// before it parses the next one.</para>
 /// </remarks>
 /// <param name="commandBytes">The maximum size of a command.</param>
-/// <param name="budget">The memory for the commands of all connections.</param>
-internal sealed class RespParser(int commandBytes, ByteBudget budget)
+/// <param name="memory">The connection's memory for input.</param>
+internal sealed class RespParser(int commandBytes, InputMemory memory)
 {
-    public const int ArgumentLimit = 100_000;
+    public const int ArgumentLimit = 1024 * 1024;
     public const int InlineLimit = 64 * 1024;
-    public const int SmallCommandBytes = 4 * 1024;
 
-    /// <summary>The memory that an argument takes in addition to its bytes.</summary>
-    private const int ArgumentOverhead = 40;
+    /// <summary>The array of arguments grows from this size as they arrive, so that a header alone reserves little memory.</summary>
+    private const int InitialArguments = 64;
 
     /// <summary>A type byte, a 64-bit integer and a carriage return.</summary>
     private const int HeaderLimit = 22;
@@ -60,7 +57,6 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     private ReadOnlyMemory<byte>[] _arguments = [];
     private int _count;
     private int _index;
-    private int _bytes;
 
     /// <summary>The argument being read; null while the command is being skipped.</summary>
     private byte[]? _bulk;
@@ -80,13 +76,14 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     }
 
     public static RespValue OutOfMemory { get; } = RespValue.Error(
-        "TRYAGAIN The node is receiving too many large commands (akkakv.memory, akkakv.redis.input-bytes). The command was not executed.");
+        "TRYAGAIN The node is receiving too many large commands (akkakv.memory, akkakv.redis.input-bytes). The command was not executed.")
+        .WithLimit(RedisLimit.InputBytes);
 
     /// <summary>True if a command has begun but is not complete.</summary>
     public bool IsInCommand => _state != State.Idle;
 
-    /// <summary>The budget that the incomplete command holds.</summary>
-    public int HeldBytes => _bytes + (_line?.WrittenCount ?? 0);
+    /// <summary>The memory of the commands that have not started.</summary>
+    public int HeldBytes => memory.Bytes + (_line?.WrittenCount ?? 0);
 
     /// <summary>Consumes input up to the end of the next command.</summary>
     /// <param name="input">Advanced past the consumed bytes.</param>
@@ -97,6 +94,7 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         command = default;
         while (!input.IsEmpty)
         {
+            if (_state == State.Idle && !memory.TryBeginCommand()) return ParseResult.Blocked;
             if (_state == State.Reserve && !TryReserve()) return ParseResult.Blocked;
             var fault = _state switch
             {
@@ -109,27 +107,25 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
             if (fault is not null)
             {
                 Release();
-                command = new ParsedCommand(default, 0, RespValue.Error($"ERR Protocol error: {fault}"));
+                command = new ParsedCommand(default, RespValue.Error($"ERR Protocol error: {fault}"));
                 return ParseResult.Malformed;
             }
 
             if (_state != State.Idle || _count == 0) continue;
-            command = new ParsedCommand(new CommandArguments(_arguments), _bytes, _error);
-            (_arguments, _count, _index, _bytes, _error) = ([], 0, 0, 0, default);
+            command = new ParsedCommand(new CommandArguments(_arguments), _error);
+            (_arguments, _count, _index, _error) = ([], 0, 0, default);
             return command.Error.IsError ? ParseResult.Skipped : ParseResult.Command;
         }
 
         return ParseResult.Incomplete;
     }
 
-    /// <summary>Continues a command that is <see cref="ParseResult.Blocked"/> but must not wait. Skips it if the budget is full.</summary>
-    public void Unblock() => Reserve(hasRoom: false);
-
     /// <summary>Frees an incomplete command.</summary>
     public void Release()
     {
-        budget.Return(HeldBytes);
-        (_arguments, _bulk, _line, _bytes) = ([], null, null, 0);
+        memory.Budget.Return(_line?.WrittenCount ?? 0);
+        memory.DiscardCommand();
+        (_arguments, _bulk, _line) = ([], null, null);
     }
 
     private string? Begin(byte first)
@@ -142,11 +138,11 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     {
         if (IsLineLongerThan(needsLogin ? LengthBeforeLogin : InlineLimit, input)) return "too big inline request";
         if (!TryReadLine(ref input, out var line))
-            return _line!.WrittenCount <= SmallCommandBytes || budget.HasRoomFor(0) ? null : "too big inline request";
+            return _line!.WrittenCount <= InputMemory.SmallCommandBytes || memory.Budget.HasRoomFor(0) ? null : "too big inline request";
         if (InlineCommand.IsHttp(line)) return "this port serves the Redis protocol, not HTTP";
         if (InlineCommand.Split(line) is not { } words) return "unbalanced quotes in request";
         (_arguments, _count, _state) = (words, words.Length, State.Idle);
-        if (_count > 0) Charge(line.Length + (_count * ArgumentOverhead));
+        if (_count > 0 && !TryCharge(line.Length + (_count * CommandBudget.ArgumentOverheadBytes))) Skip(OutOfMemory);
         return null;
     }
 
@@ -158,8 +154,8 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         if (!TryParseHeader(line, out var count) || count > int.MaxValue) return Invalid;
         if (needsLogin && count > ArgumentsBeforeLogin) return "unauthenticated multibulk length";
         (_count, _state) = count > 0 ? ((int)count, State.Length) : (0, State.Idle);
-        if (count > ArgumentLimit) Skip(RespValue.Error($"ERR The command has more than {ArgumentLimit} arguments. Split it."));
-        else if (count > 0 && Charge(_count * ArgumentOverhead)) _arguments = new ReadOnlyMemory<byte>[_count];
+        if (count > ArgumentLimit) Skip(TooManyArguments(count));
+        else if (count > 0) _arguments = new ReadOnlyMemory<byte>[Math.Min(_count, InitialArguments)];
         return null;
     }
 
@@ -179,18 +175,13 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
     private bool TryReserve()
     {
         var length = _missing - 2;
-        var mayWait = _bytes <= SmallCommandBytes && _bytes + length > SmallCommandBytes && _bytes + length <= commandBytes;
-        if (mayWait && !budget.HasRoomToBegin(length)) return false;
-        // A second check could fail because of another loop, and would reject a command that may wait.
-        Reserve(hasRoom: mayWait);
-        return true;
-    }
-
-    private void Reserve(bool hasRoom)
-    {
-        var length = _missing - 2;
-        if (Charge(length, hasRoom)) _arguments[_index] = _bulk = GC.AllocateUninitializedArray<byte>(length);
+        if (!TryCharge(length + CommandBudget.ArgumentOverheadBytes)) return false;
         _state = State.Bulk;
+        if (_error.IsError) return true;
+        if (_index == _arguments.Length) Array.Resize(ref _arguments, Math.Min(_count, 2 * _index));
+        _bulk = GC.AllocateUninitializedArray<byte>(length);
+        _arguments[_index] = _bulk;
+        return true;
     }
 
     private string? ReadBulk(ref ReadOnlySpan<byte> input)
@@ -208,25 +199,38 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         return null;
     }
 
-    /// <summary>Reserves memory for the command. At a limit, skips the command and returns false.</summary>
-    private bool Charge(int bytes, bool hasRoom = false)
+    /// <summary>Reserves memory for the command, or skips it at a limit. Returns false if the command must wait for room.</summary>
+    private bool TryCharge(int bytes)
     {
-        if (_bytes + bytes > commandBytes)
+        if (CheckSize(memory.CommandBytes + bytes) is { } error)
         {
-            Skip(RespValue.Error($"ERR The command is larger than the limit of {commandBytes} bytes (akkakv.redis.command-bytes)."));
-            return false;
+            Skip(error);
+            return true;
         }
 
-        if (!hasRoom && _bytes + bytes > SmallCommandBytes && !budget.HasRoomFor(bytes))
-        {
-            Skip(OutOfMemory);
-            return false;
-        }
-
-        budget.Take(bytes);
-        _bytes += bytes;
-        return true;
+        var grant = memory.Take(bytes);
+        if (grant == InputGrant.Denied) Skip(OutOfMemory);
+        return grant != InputGrant.Wait;
     }
+
+    private RespValue? CheckSize(int bytes)
+    {
+        // A small command may be the EXEC of a full transaction.
+        if (bytes <= InputMemory.SmallCommandBytes) return null;
+        if (bytes > commandBytes) return TooLarge();
+        return memory.QueuedBytes + bytes > CommandBudget.BytesLimit ? CommandBudget.TooManyBytes : null;
+    }
+
+    private RespValue TooLarge()
+    {
+        var setting = commandBytes < RedisSettings.LargestCommandBytes ? " (akkakv.redis.command-bytes)" : "";
+        return RespValue.Error($"ERR The command is larger than the limit of {commandBytes} bytes{setting}. Split it.")
+            .WithLimit(RedisLimit.CommandBytes);
+    }
+
+    private static RespValue TooManyArguments(long count) =>
+        RespValue.Error($"ERR The command has {count} arguments, but the limit is {ArgumentLimit}. Split it.")
+            .WithLimit(RedisLimit.CommandArguments);
 
     private void Skip(RespValue error)
     {
@@ -248,13 +252,13 @@ internal sealed class RespParser(int commandBytes, ByteBudget budget)
         input = end < 0 ? default : input[(end + 1)..];
         if (end < 0)
         {
-            budget.Take(line.Length);
+            memory.Budget.Take(line.Length);
             (_line ??= new ArrayBufferWriter<byte>()).Write(line);
             return false;
         }
 
         if (_line is not { } start) return true;
-        budget.Return(start.WrittenCount);
+        memory.Budget.Return(start.WrittenCount);
         start.Write(line);
         line = start.WrittenSpan;
         _line = null;

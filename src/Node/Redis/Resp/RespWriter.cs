@@ -9,17 +9,28 @@ internal static class RespWriter
     /// <summary>A type byte, a 64-bit integer with its sign, and a line break.</summary>
     private const int LongestHeader = 23;
 
-    private static ReadOnlySpan<byte> LineBreak => "\r\n"u8;
+    public static ReadOnlySpan<byte> LineBreak => "\r\n"u8;
 
     /// <param name="output">Receives the encoded reply.</param>
     /// <param name="value">The reply.</param>
     /// <param name="protocol">The RESP version: 2 or 3.</param>
     public static void Write(IBufferWriter<byte> output, in RespValue value, int protocol)
     {
+        WriteStart(output, value, protocol);
+        var items = value.Items;
+        for (var index = 0; index < items.Length; index++)
+        {
+            WriteItemPrefix(output, value.Kind, index, protocol);
+            Write(output, items[index], protocol);
+        }
+    }
+
+    /// <summary>Writes all of a value except its items.</summary>
+    public static void WriteStart(IBufferWriter<byte> output, in RespValue value, int protocol)
+    {
         var isResp3 = protocol == 3;
         var bytes = value.Bytes.Span;
         var items = value.Items;
-        var isPaired = value.Kind == (isResp3 ? RespKind.Pairs : RespKind.NestedMap);
         switch (value.Kind)
         {
             case RespKind.Null or RespKind.NullArray:
@@ -46,7 +57,7 @@ internal static class RespWriter
             case RespKind.Map or RespKind.NestedMap when isResp3:
                 WriteHeader(output, '%', items.Length / 2);
                 break;
-            case RespKind.Pairs or RespKind.NestedMap when isPaired:
+            case RespKind.Pairs or RespKind.NestedMap when IsPaired(value.Kind, protocol):
                 WriteHeader(output, '*', items.Length / 2);
                 break;
             case RespKind.Set or RespKind.Push when isResp3:
@@ -56,13 +67,17 @@ internal static class RespWriter
                 WriteHeader(output, '*', items.Length);
                 break;
         }
-
-        for (var index = 0; index < items.Length; index++)
-        {
-            if (isPaired && index % 2 == 0) WriteHeader(output, '*', 2);
-            Write(output, items[index], protocol);
-        }
     }
+
+    /// <summary>Writes the header of a pair, if one begins at this item.</summary>
+    public static void WriteItemPrefix(IBufferWriter<byte> output, RespKind parent, int index, int protocol)
+    {
+        if (IsPaired(parent, protocol) && index % 2 == 0) WriteHeader(output, '*', 2);
+    }
+
+    public static void WriteBulkHeader(IBufferWriter<byte> output, int length) => WriteHeader(output, '$', length);
+
+    private static bool IsPaired(RespKind kind, int protocol) => kind == (protocol == 3 ? RespKind.Pairs : RespKind.NestedMap);
 
     private static void WriteHeader(IBufferWriter<byte> output, char type, long number)
     {

@@ -29,9 +29,19 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     /// <summary>Replaces the client timeout while memory is scarce, and limits the wait for a client to close its side.</summary>
     private const int ShortTimeoutMilliseconds = 2_000;
 
+    /// <summary>A large command gets the client timeout for each part of this size.</summary>
+    private const int CommandPartBytes = 8 * 1024 * 1024;
+
+    /// <summary>The client timeout also applies between the commands of a larger transaction.</summary>
+    private const int IdleTransactionBytes = 16 * 1024 * 1024;
+
+    /// <summary>How long a large request may wait for others, in client timeouts. It outlasts a request that has stalled.</summary>
+    private const int LargeWaitTimeouts = 4;
+
     private readonly RedisServer _server;
     private readonly ConnectionGroup _group;
     private readonly RedisSocket _socket;
+    private readonly InputMemory _memory;
     private readonly RespParser _parser;
     private readonly ReplyQueue _replies;
 
@@ -40,9 +50,6 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     private long _parsedCount;
     private long _receivedBytes;
 
-    /// <summary>The input budget that the commands queued by <c>MULTI</c> hold.</summary>
-    private int _transactionBytes;
-
     /// <summary>Negative while the next turn is scheduled.</summary>
     private int _turnLeft = CommandsPerTurn;
     private bool _isResumeScheduled;
@@ -50,7 +57,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     /// <summary>True if the command that started last can wait for a key.</summary>
     private bool _mayBlock;
-    private StallTimer _command, _input, _output, _login;
+    private StallTimer _command, _input, _output, _login, _largeWait;
 
     /// <exception cref="SocketException">The connection has already been reset.</exception>
     public RedisConnection(ConnectionGroup group, Socket socket, long id)
@@ -58,8 +65,9 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         (_server, _group) = (group.Server, group);
         var clients = _server.Services.Node.Context.Settings.Security.Clients;
         _socket = new RedisSocket(socket, group.Loop, group.Input, group.Output, _server.Certificate, clients, this);
-        _parser = new RespParser(_server.Settings.CommandBytes, group.Input);
-        _replies = new ReplyQueue(this, group);
+        _memory = new InputMemory(group.Input, _server.LargeInput);
+        _parser = new RespParser(_server.Settings.CommandBytes, _memory);
+        _replies = new ReplyQueue(this, group, _memory);
         Session = new RedisSession(_server.Services, this)
         {
             Loop = group.Loop,
@@ -71,10 +79,13 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     public RedisSession Session { get; }
 
     /// <summary>The memory of the commands that have not started.</summary>
-    public int InputBytes => _parser.HeldBytes + _transactionBytes;
+    public int InputBytes => _parser.HeldBytes;
 
     /// <summary>Other loops may read this, and get a recent value.</summary>
     public long UnsentBytes => _socket.UnsentBytes + _replies.HeldBytes;
+
+    /// <summary>The part of <see cref="UnsentBytes"/> that waits only for the client.</summary>
+    public long EncodedBytes => _socket.UnsentBytes;
 
     public bool IsClosed => _socket.IsClosed;
 
@@ -91,11 +102,11 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
     private bool IsOutputScarce => _group.Output.IsScarceFor(UnsentBytes);
 
-    private bool IsOutputFull =>
-        UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _group.OutputBytesPerClient || IsOutputScarce || Session.NeedsLogin);
+    private bool IsOutputFull => _replies.IsWritingLargeReply
+        || (UnsentBytes >= SmallOutputBytes && (UnsentBytes >= _group.OutputBytesPerClient || IsOutputScarce || Session.NeedsLogin));
 
     /// <summary>True if only the client can make room. Replies that wait for an earlier command need that command to run instead.</summary>
-    private bool IsClientBehind => IsOutputFull && _socket.UnsentBytes >= SmallOutputBytes;
+    private bool IsClientBehind => _replies.IsWritingLargeReply || (IsOutputFull && _socket.UnsentBytes >= SmallOutputBytes);
 
     private bool CanTakeCommand => !_replies.IsExclusive && !_replies.IsFull && !IsOutputFull;
 
@@ -144,11 +155,17 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var before = output.Length;
         RespWriter.Write(output, reply, Session.Protocol);
         var written = output.Length - before;
-        _group.Statistics.OutputBytes += written;
-        if (_turnLeft > 0) _turnLeft = (int)Math.Max(0, _turnLeft - (written / 1024));
-        if (IsClientBehind) Session.Pipeline.Pause();
-        _server.OutputLimiter.Enforce();
+        CountOutput(written);
         return written;
+    }
+
+    /// <summary>Encodes the next slice of a large reply.</summary>
+    public void WriteSlice(SlicedReply reply)
+    {
+        var output = _socket.BeginWrite();
+        var before = output.Length;
+        reply.WriteSlice(output);
+        CountOutput(output.Length - before);
     }
 
     /// <summary>Continues later in this iteration, if the connection has paused or is ending.</summary>
@@ -172,9 +189,12 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var shortTimeout = Math.Min(timeout, ShortTimeoutMilliseconds);
         var isFinished = _isEnding && _replies.IsEmpty;
         var awaitsInput = !_isEnding && !_socket.HasUnread;
-        var holdsInput = InputBytes > RespParser.SmallCommandBytes;
-        var command = _command.Sample(awaitsInput && _parser.IsInCommand, _parsedCount, now);
-        var input = _input.Sample(awaitsInput && holdsInput && _group.Input.IsScarce, _receivedBytes / ProgressBytes, now);
+        var holdsInput = _next is null && InputBytes > InputMemory.SmallCommandBytes;
+        var mustContinue = _parser.IsInCommand || (holdsInput && InputBytes > IdleTransactionBytes);
+        var command = _command.Sample(awaitsInput && mustContinue, _parsedCount + (_receivedBytes / CommandPartBytes), now);
+        var isInputScarce = holdsInput && (_group.Input.IsScarce || _memory.DelaysOthers);
+        var largeWait = _largeWait.Sample(_memory.IsWaiting, _receivedBytes, now);
+        var input = _input.Sample(awaitsInput && isInputScarce, _receivedBytes / ProgressBytes, now);
         var output = _output.Sample(isFinished || (IsOutputFull && _socket.UnsentBytes > 0), _socket.SentBytes, now);
         var login = _login.Sample(!_isEnding && (_socket.IsHandshaking || Session.NeedsLogin), 0, now);
         if (output >= (IsOutputScarce || UnsentBytes == 0 ? shortTimeout : timeout))
@@ -188,6 +208,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             Close();
         else if (command >= timeout || input >= shortTimeout)
             Reject(Rejection.Timeout, RespValue.Error("ERR Timed out waiting for the rest of the command (akkakv.redis.client-timeout)."));
+        else if (largeWait >= LargeWaitTimeouts * timeout)
+            Reject(Rejection.Timeout, RespParser.OutOfMemory);
     }
 
     int IRedisSocketHandler.OnReceived(ReadOnlySpan<byte> input)
@@ -198,8 +220,6 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             LogInWithCertificate();
             var result = _parser.Parse(ref rest, Session.NeedsLogin, out var parsed);
             if (result is not (ParseResult.Incomplete or ParseResult.Blocked)) Accept(result, parsed);
-            // Transactions that wait while they hold memory could block each other.
-            else if (result == ParseResult.Blocked && _transactionBytes > RespParser.SmallCommandBytes) _parser.Unblock();
             else if (result == ParseResult.Blocked) EndTurn(BlockedRetryMilliseconds);
         }
 
@@ -213,6 +233,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     void IRedisSocketHandler.OnProgress()
     {
         if (_turnLeft >= 0) _turnLeft = CommandsPerTurn;
+        _replies.ContinueLargeReply();
         ResumePipeline();
         ScheduleResume();
     }
@@ -221,15 +242,24 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         StopReading();
         _group.Remove(this);
+        _replies.ContinueLargeReply();
         // The waiting commands hold memory until they have run.
         ResumePipeline();
     }
 
     /// <summary>The commands start later in this iteration, because the socket or one of them may be on the stack.</summary>
-    private void ResumePipeline()
+    public void ResumePipeline()
     {
         if (Session.Pipeline.IsPaused && !IsClientBehind)
             _group.Loop.Post(static pipeline => ((CommandPipeline)pipeline).Resume(), Session.Pipeline);
+    }
+
+    private void CountOutput(long bytes)
+    {
+        _group.Statistics.OutputBytes += bytes;
+        if (_turnLeft > 0) _turnLeft = (int)Math.Max(0, _turnLeft - (bytes / 1024));
+        if (IsClientBehind) Session.Pipeline.Pause();
+        _server.OutputLimiter.Enforce();
     }
 
     /// <summary>A certificate is the login of a client that has sent no password, also after <c>RESET</c> or a mode change.</summary>
@@ -257,8 +287,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         }
         else if (command is not null && !error.IsError)
         {
-            // The small commands of a transaction add up, so they may not overdraw the budget.
-            if (_transactionBytes <= RespParser.SmallCommandBytes || _group.Input.HasRoomFor(0) || !IsQueued(command))
+            if (_memory.CanQueue || !IsQueued(command))
             {
                 _next = (command, parsed);
                 return;
@@ -270,8 +299,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
 
         if (command is not null) _group.Statistics[command].RejectedCalls++;
         error = TransactionCommands.Reject(Session.Transaction, command, error);
-        ReleaseTransaction();
-        _group.Input.Return(parsed.Bytes);
+        _memory.Discard();
         _replies.Append(error);
     }
 
@@ -286,11 +314,14 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         _next = null;
         _mayBlock = command is MultiKeyCommand { Blocking: not null };
         _group.CountCommand(Session.Client, command);
-        var isQueued = IsQueued(command);
-        if (isQueued) _transactionBytes += parsed.Bytes;
+
+        // EXEC takes over the memory of the queued commands, and holds it until it has run.
+        var staysOpen = Session.Transaction.IsOpen && command.Name != "exec";
+        if (IsQueued(command)) _memory.QueueCommand();
+        else if (staysOpen) _memory.DiscardCommand();
         if (hasMoreInput) Session.Pipeline.Gather();
-        _replies.Start(command, isQueued ? parsed with { Bytes = 0 } : parsed, overlap);
-        if (Session.Transaction.Count == 0) ReleaseTransaction();
+        _replies.Start(command, parsed.Arguments, staysOpen ? default : _memory.Detach(), overlap);
+        if (staysOpen && Session.Transaction.Count == 0) _memory.Discard();
         return !_isEnding;
     }
 
@@ -338,12 +369,6 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         ScheduleResume();
     }
 
-    private void ReleaseTransaction()
-    {
-        _group.Input.Return(_transactionBytes);
-        _transactionBytes = 0;
-    }
-
     private void Resume()
     {
         _isResumeScheduled = false;
@@ -362,10 +387,9 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         if (_isEnding) return;
         _isEnding = true;
-        _group.Input.Return(_next?.Parsed.Bytes ?? 0);
         _next = null;
         _parser.Release();
-        ReleaseTransaction();
+        _memory.Discard();
         // A command or a publisher may be on the stack, so its subscriptions and other state must not change under it.
         _group.Loop.Post(static session => ((RedisSession)session).Close(), Session);
     }

@@ -28,7 +28,10 @@ internal sealed class RedisServer
         var (firstLoop, loops) = (node.Traffic.Loops[0], node.Traffic.Loops.Length);
         var memory = node.Memory;
         // The reserve covers all that one connection can have in flight.
-        var input = ViewsOf(memory.Open("redis-input", settings.InputBytes, settings.IsInputAutomatic, 2L * settings.CommandBytes), loops);
+        var reserve = 2L * Math.Min(settings.CommandBytes, RedisSettings.GuaranteedCommandBytes);
+        var input = ViewsOf(memory.Open("redis-input", settings.InputBytes, settings.IsInputAutomatic, reserve), loops);
+        if (settings.IsInputAutomatic) LargeInput = new LargeInputQueue(memory.Open("redis-large-input", long.MaxValue), memory.Limit / 4);
+        LargeReplies = memory.Open("redis-large-replies", long.MaxValue, settings.IsOutputAutomatic);
         var output = ViewsOf(memory.Open("redis-output", settings.OutputBytes, settings.IsOutputAutomatic), loops);
         OutputLimiter = new OutputLimiter(output[0]);
         Meters = new RedisMeters(node.Context.Meters.Meter, () => ConnectionCount, () => CommandCount, input[0], output[0]);
@@ -63,6 +66,12 @@ internal sealed class RedisServer
     public ServerCertificate? Certificate { get; }
 
     public OutputLimiter OutputLimiter { get; }
+
+    /// <summary>Null if the operator has limited all input to a size.</summary>
+    public LargeInputQueue? LargeInput { get; }
+
+    /// <summary>The replies that a <see cref="LargeReplyWriter"/> is encoding.</summary>
+    public MemoryAccount LargeReplies { get; }
 
     public int ConnectionCount => Groups.Sum(group => group.Count);
 

@@ -22,7 +22,8 @@ internal enum Overlap : byte
 /// <summary>Tracks a connection's commands in flight, and writes their replies in the order of the commands.</summary>
 /// <param name="connection">Receives the replies.</param>
 /// <param name="group">Provides the loop and the budgets.</param>
-internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup group)
+/// <param name="input">Takes back the memory of finished commands.</param>
+internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup group, InputMemory input)
 {
     private const int CommandLimit = 1024;
     private const int CommandBytesLimit = 4 * 1024 * 1024;
@@ -54,7 +55,12 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     /// <summary>Adapts to the size of recent replies, which is not known in advance.</summary>
     private int _readLimit = InitialReadLimit;
 
-    public bool IsEmpty => _first is null;
+    /// <summary>The reply that is being encoded. It precedes all entries.</summary>
+    private LargeReplyWriter? _large;
+
+    public bool IsEmpty => _first is null && _large is null;
+
+    public bool IsWritingLargeReply => _large is not null;
 
     /// <summary>True while a command runs that may change how later input is handled, such as <c>AUTH</c>.</summary>
     public bool IsExclusive { get; private set; }
@@ -63,7 +69,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     public long HeldBytes { get; private set; }
 
     public bool IsFull =>
-        _count >= CommandLimit || _commandBytes >= (group.Input.IsScarce ? RespParser.SmallCommandBytes : CommandBytesLimit);
+        _count >= CommandLimit || _commandBytes >= (group.Input.IsScarce ? InputMemory.SmallCommandBytes : CommandBytesLimit);
 
     public bool CanStart(Overlap overlap) => overlap switch
     {
@@ -74,13 +80,13 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     };
 
     /// <summary>Runs a command. Its place in the queue is taken first, so that messages that it pushes follow its reply.</summary>
-    public void Start(RedisCommand command, in ParsedCommand parsed, Overlap overlap)
+    public void Start(RedisCommand command, CommandArguments arguments, InputLease lease, Overlap overlap)
     {
         var entry = Enqueue();
-        (entry.Overlap, entry.CommandBytes) = (overlap, parsed.Bytes);
+        (entry.Overlap, entry.Input) = (overlap, lease);
         (entry.Counters, entry.StartedAt) = (group.Statistics[command], Time.GetTimestamp());
         Count(entry, 1);
-        entry.Run(connection.Session, command, parsed.Arguments);
+        entry.Run(connection.Session, command, arguments);
     }
 
     /// <summary>Writes an error or a pushed message after the replies to all commands that have started.</summary>
@@ -97,6 +103,8 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
         Hold(entry, SizeOf(message));
     }
 
+    public void ContinueLargeReply() => _large?.Continue();
+
     private void Hold(Entry entry, long bytes)
     {
         HeldBytes += entry.HeldBytes = bytes;
@@ -110,7 +118,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
         entry.Counters!.Calls++;
         entry.Counters.Duration += Time.GetElapsedTime(entry.StartedAt);
         if (entry.Reply.IsError) entry.Counters.FailedCalls++;
-        if (entry == _first)
+        if (entry == _first && _large is null)
         {
             WriteFinished();
         }
@@ -118,7 +126,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
         {
             entry.Reply = default;
         }
-        else if (SizeOf(entry.Reply) is > SmallReplyBytes and var bytes)
+        else if (ReplyBudget.SizeOf(entry.Reply) is > SmallReplyBytes and var bytes)
         {
             Hold(entry, bytes);
             group.Server.OutputLimiter.Enforce();
@@ -137,7 +145,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     private void Count(Entry entry, int change)
     {
         _count += change;
-        _commandBytes += change * entry.CommandBytes;
+        _commandBytes += change * entry.Input.Bytes;
         if (entry.Overlap == Overlap.Never) IsExclusive = change > 0;
         else if (entry.Overlap == Overlap.Read) _reads += change;
         else if (entry.Overlap == Overlap.Pipelined) _pipelined += change;
@@ -145,19 +153,38 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
 
     private void WriteFinished()
     {
-        while (_first is { IsDone: true } entry)
+        while (_large is null && _first is { IsDone: true } entry)
         {
             if ((_first = entry.Next) is null) _last = null;
             if (entry.Overlap is not null) Count(entry, -1);
             HeldBytes -= entry.HeldBytes;
             group.Output.Return(entry.HeldBytes);
-            group.Input.Return(entry.CommandBytes);
-            var written = connection.Write(entry.Reply);
+            input.Return(entry.Input);
+            var written = Write(entry.Reply);
             if (entry.Overlap == Overlap.Read)
                 _readLimit = (int)Math.Clamp(ReadBytes / (written + 1), 1, Math.Min(_readLimit + 1, ReadLimit));
             entry.Clear();
             if ((_free ??= new()).Count < KeptEntries) _free.Push(entry);
         }
+    }
+
+    /// <summary>Encodes a reply, or begins to. Returns its approximate size in bytes.</summary>
+    private long Write(in RespValue reply)
+    {
+        var size = ReplyBudget.Of(reply);
+        if (size.Bytes < LargeReplyWriter.MinimumBytes || connection.IsClosed) return connection.Write(reply);
+        _large = new LargeReplyWriter(connection, group, reply, size, OnLargeReplyEnded);
+        connection.Session.Pipeline.Pause();
+        _large.Continue();
+        return size.Bytes;
+    }
+
+    private void OnLargeReplyEnded()
+    {
+        _large = null;
+        WriteFinished();
+        connection.ResumePipeline();
+        connection.ScheduleResume();
     }
 
     /// <summary>Estimates the memory that a message holds.</summary>
@@ -191,7 +218,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
         /// <summary>Null for a message.</summary>
         public Overlap? Overlap { get; set; }
 
-        public int CommandBytes { get; set; }
+        public InputLease Input { get; set; }
 
         public CommandStatistics.Counters? Counters { get; set; }
 
@@ -221,7 +248,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
         }
 
         public void Clear() =>
-            (Queue, Next, Overlap, CommandBytes, HeldBytes, Reply, IsDone, _running) = (null, null, null, 0, 0, default, false, default);
+            (Queue, Next, Overlap, Input, HeldBytes, Reply, IsDone, _running) = (null, null, null, default, 0, default, false, default);
 
         private void OnCompleted()
         {

@@ -130,7 +130,7 @@ public sealed class PubSubTests(RedisCluster redis)
 
         Assert.Contains("at most 1024 bytes", await client.TextAsync("SUBSCRIBE", "short", tooLong));
         Assert.Contains("at most 1024 bytes", await client.TextAsync("PUBLISH", tooLong, "x"));
-        Assert.Contains("akkakv.limits.value-bytes", await client.TextAsync("PUBLISH", "short", new byte[(1 << 20) + 1]));
+        Assert.EndsWith("the limit is 1048576 bytes.", await client.TextAsync("PUBLISH", "short", new byte[(1 << 20) + 1]));
         Assert.Contains("too expensive", await client.TextAsync(["PSUBSCRIBE", .. expensive]));
         Assert.Equal("Array [Bulk subscribe, Bulk only, Integer 1]", await client.TextAsync("SUBSCRIBE", "only"));
     }
