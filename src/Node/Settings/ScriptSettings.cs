@@ -9,10 +9,10 @@ public sealed record ScriptSettings
     /// <summary>The maximum number of scripts that wait for a thread.</summary>
     public required int QueueLength { get; init; }
 
-    /// <summary>How long one run of a script may take.</summary>
+    /// <summary>How long one run of a script may spend in Lua code. Each command that it calls adds a little time.</summary>
     public required TimeSpan TimeLimit { get; init; }
 
-    /// <summary>The maximum number of bytes that one run of a script may allocate, including those that it has released.</summary>
+    /// <summary>The maximum number of bytes that one run of a script may keep in use, in addition to the size of its arguments.</summary>
     public required long MemoryLimitBytes { get; init; }
 
     /// <summary>The maximum size of a script's source, in bytes.</summary>

@@ -8,7 +8,7 @@ public sealed class ScriptSettingsTests
         var settings = Read("");
 
         Assert.Equal(
-            (2, TimeSpan.FromSeconds(2), 64L << 20, 128 << 10),
+            (2, TimeSpan.FromSeconds(2), 96L << 20, 128 << 10),
             (settings.Threads, settings.TimeLimit, settings.MemoryLimitBytes, settings.SizeLimitBytes));
     }
 

@@ -9,7 +9,9 @@ internal static class BaseFunctions
     private static readonly LuaFunction _next = LuaCall.Define("next", Next);
 
     private static readonly LuaFunction _nextItem = LuaCall.Define("ipairs", call =>
-        call.Table(0).TryGetValue(call.Number(1) + 1, out var item) ? call.Return(call.Number(1) + 1, item) : call.Return());
+        new LuaSequence(call, 0)[call.Number(1) + 1] is { Type: not LuaValueType.Nil } item
+            ? call.Return(call.Number(1) + 1, item)
+            : call.Return());
 
     public static IReadOnlyList<(string, NativeFunction)> All { get; } =
     [
@@ -57,9 +59,16 @@ internal static class BaseFunctions
     {
         var (handler, stack) = (call.Any(1), call.State.Stack);
         stack.PopUntil(call.Base + 1);
-        if (call.Run.TryCall(call.State, call.Base) is not { } error) return ReturnSuccess(call);
+        call.Run.HeldValues.Push(handler);
+        var error = call.Run.TryCall(call.State, call.Base);
+        call.Run.HeldValues.Pop();
+        if (error is null) return ReturnSuccess(call);
+
         stack.PushRange(handler, error.ErrorObject);
-        if (call.Run.TryCall(call.State, call.Base) is not null) return call.Return(false, "error in error handling");
+        call.Budget.Memory.CallbackDepth++;
+        var handlerError = call.Run.TryCall(call.State, call.Base);
+        call.Budget.Memory.CallbackDepth--;
+        if (handlerError is not null) return call.Return(false, "error in error handling");
         return call.Return(false, stack.Count > call.Base ? stack[call.Base] : default);
     }
 
@@ -84,7 +93,7 @@ internal static class BaseFunctions
 
     private static int Iterate(LuaCall call, LuaFunction iterator, LuaValue start)
     {
-        call.Table(0);
+        if (call[0].Type != LuaValueType.Table) throw call.BadType(0, "table");
         return call.Return(iterator, call[0], start);
     }
 
@@ -106,9 +115,10 @@ internal static class BaseFunctions
         if (line.IndexOfAny('\r', '\n') is >= 0 and var end) line = line[..end];
         name = line is ['=' or '@', ..] ? line[1..].ToString() : $"[string \"{line}{(line.Length < name.Length ? "..." : "")}\"]";
         call.Budget.Check();
-        return LuaCompiler.TryCompile(source, name, out var function, out var error)
-            ? call.Return(new LuaClosure(call.State, function, call.Run.Globals))
-            : call.Return(LuaValue.Nil, error);
+        var allocated = call.Budget.Memory.AllocatedBytes;
+        if (!LuaCompiler.TryCompile(source, name, out var function, out var error)) return call.Return(LuaValue.Nil, error);
+        call.Budget.Memory.KeepSince(allocated);
+        return call.Return(new LuaClosure(call.State, function, call.Run.Globals));
     }
 
     private static int Select(LuaCall call)
@@ -144,8 +154,8 @@ internal static class BaseFunctions
 
     private static int Unpack(LuaCall call)
     {
-        var table = call.Table(0);
-        var (first, last) = (call.Integer(1, 1), call.Integer(2, LuaTables.Length(table)));
+        var table = new LuaSequence(call, 0);
+        var (first, last) = (call.Integer(1, 1), call.Integer(2, table.Length));
         if (last - first >= LuaCall.ResultLimit) throw call.Error("too many results to unpack");
         var stack = call.State.Stack;
         for (var index = first; index <= last; index++) stack.Push(table[index]);

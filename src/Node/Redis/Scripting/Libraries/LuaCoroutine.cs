@@ -49,6 +49,9 @@ internal sealed class LuaCoroutine(LuaState thread) : IValueTaskSource<int>
     private static LuaState Create(LuaCall call)
     {
         if (!call[0].TryRead<LuaFunction>(out var body) || body is not LuaClosure) throw call.BadArgument(0, "Lua function expected");
+
+        // A Lua thread keeps values that cannot be found, such as its last error.
+        call.Budget.Memory.MeasureReachable = null;
         var created = call.State.CreateThread();
         LuaSandbox.InstallHook(created, call.Budget.HasHugeString);
         created.Stack.Push(body);

@@ -39,12 +39,7 @@ internal static class RedisFunctions
             arguments[index] = LuaValues.ToBytes(text, call.Budget);
         }
 
-        // A command keeps at most one value, so its temporary copies do not count against the script.
-        var allocated = call.Budget.AllocatedBytes;
-        var reply = call.Run.Commands(new CommandArguments(arguments)) ?? throw call.Budget.Stop("ERR The transaction was aborted.");
-        call.Budget.RefundSince(allocated);
-        call.Budget.Check();
-        return reply;
+        return call.Budget.RunCommand(call.Run.Commands, new CommandArguments(arguments));
     }
 
     /// <summary>The first word is the error code. A single word gets the code <c>ERR</c>.</summary>

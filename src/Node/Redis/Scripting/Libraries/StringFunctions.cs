@@ -75,7 +75,9 @@ internal static class StringFunctions
         call.Budget.ReserveString(text.Length * count);
         return call.Return(string.Create((int)(text.Length * count), text, static (result, source) =>
         {
-            for (; !result.IsEmpty; result = result[source.Length..]) source.CopyTo(result);
+            source.CopyTo(result);
+            for (var filled = source.Length; filled < result.Length; filled *= 2)
+                result[..Math.Min(filled, result.Length - filled)].CopyTo(result[filled..]);
         }));
     }
 
@@ -115,7 +117,7 @@ internal static class StringFunctions
             if (!matcher.Find(start)) return next.Return();
             start = Math.Max(matcher.End, matcher.Start + 1);
             return next.Return(matcher.Captures());
-        }));
+        }, text, pattern));
     }
 
     private static int Substitute(LuaCall call)

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Lua;
+using Lua.Runtime;
 
 namespace AkkaKv.Node;
 
@@ -29,7 +30,16 @@ internal readonly struct LuaCall(LuaFunctionExecutionContext context)
     /// <summary>An argument; nil if it is missing.</summary>
     public LuaValue this[int index] => index < Count ? State.Stack[Base + index] : default;
 
-    public static LuaFunction Define(string name, NativeFunction function) => new(name, (context, _) => new(function(new(context))));
+    /// <param name="name">The name in error messages.</param>
+    /// <param name="function">The implementation.</param>
+    /// <param name="captured">The Lua values that the implementation keeps alive, so that <see cref="LuaHeap"/> finds them.</param>
+    public static LuaFunction Define(string name, NativeFunction function, params LuaValue[] captured) =>
+        new CSharpClosure(name, captured, (context, _) =>
+        {
+            var call = new LuaCall(context);
+            call.Budget.Memory.BeginFunction();
+            return new(function(call));
+        });
 
     public bool Has(int index) => this[index].Type != LuaValueType.Nil;
 
@@ -61,7 +71,16 @@ internal readonly struct LuaCall(LuaFunctionExecutionContext context)
         var (stack, index) = (State.Stack, State.Stack.Count);
         stack.Push(function);
         stack.PushRange(arguments);
-        Run.Call(State, index);
+        Budget.Memory.CallbackDepth++;
+        try
+        {
+            Run.Call(State, index);
+        }
+        finally
+        {
+            Budget.Memory.CallbackDepth--;
+        }
+
         var result = stack.Count > index ? stack[index] : default;
         stack.PopUntil(index);
         return result;

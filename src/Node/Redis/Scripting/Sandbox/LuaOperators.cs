@@ -10,7 +10,7 @@ internal static class LuaOperators
     public static LuaFunction Length { get; } = LuaCall.Define("#", call => call.Return(call[0].Type switch
     {
         LuaValueType.String => call.Text(0).Length,
-        LuaValueType.Table => LuaTables.Length(call.Table(0)),
+        LuaValueType.Table => new LuaSequence(call, 0).Length,
         _ => throw call.Error($"attempt to get length of a {LuaValues.TypeName(call[0])} value"),
     }));
 

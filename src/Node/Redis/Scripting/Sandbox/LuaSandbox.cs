@@ -28,7 +28,7 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time, Mem
     private static readonly LuaFunction _checkBudget = LuaCall.Define("hook", call =>
     {
         if (call.State.CallStackFrameCount > FrameLimit)
-            throw call.Budget.Stop($"ERR Script changed nothing: stack overflow after {FrameLimit} nested calls.");
+            throw call.Budget.Stop($"ERR Script changed nothing: stack overflow after {FrameLimit} nested calls.", RedisLimit.ScriptDepth);
         call.Budget.Check();
         return call.Return();
     });
@@ -64,6 +64,11 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time, Mem
         var (state, variables) = (_state ?? CreateState(), LuaTables.Contents(Globals));
         var budget = new ScriptBudget(settings, time, memory);
         var run = new ScriptRun(budget, Globals, commands);
+        budget.Memory.MeasureReachable = () =>
+        {
+            ClearPools();
+            return LuaHeap.Measure(run, state);
+        };
         budget.CreatingHugeString += () =>
         {
             foreach (var thread in run.Coroutines.Keys.Append(state)) InstallHook(thread, hasHugeString: true);
@@ -71,25 +76,38 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time, Mem
         (ScriptRun.Current, _running, _state) = (run, budget, null);
         try
         {
-            var keys = ScriptCommand.DeclaredKeys(command);
-            variables["KEYS"] = ToArray(command, 3, keys, budget);
-            variables["ARGV"] = ToArray(command, 3 + keys, command.Count - 3 - keys, budget);
-            var reply = RespConversion.ToReply(run, Call(run, state, function));
-            if (budget.AllocatedBytes <= RetainedBytesLimit && !budget.HasHugeString) _state = state;
+            SetArguments(run, variables, command);
+            var result = Call(run, state, function);
+            run.HeldValues.Push(result);
+            budget.Memory.BeginFunction();
+            var reply = RespConversion.ToReply(run, result);
+            if (budget.Memory.AllocatedBytes <= RetainedBytesLimit && !budget.HasHugeString) _state = state;
             return new(reply);
         }
         catch (LuaError error)
         {
             var text = budget.StopReason ?? Describe(error, script);
-            return new(RespValue.Error(Encoding.Latin1.GetBytes(text)), budget.StopReason is not null);
+            return new(RespValue.Error(Encoding.Latin1.GetBytes(text)).WithLimit(budget.ExceededLimit), budget.StopReason is not null);
         }
         finally
         {
             (variables["KEYS"], variables["ARGV"], _running) = (LuaValue.Nil, LuaValue.Nil, null);
-            if (budget.AllocatedBytes > RetainedBytesLimit) ClearPools();
+            if (budget.Memory.AllocatedBytes > RetainedBytesLimit) _state = ClearPools();
             ScriptRun.Current = null;
-            budget.Release();
+            budget.Memory.Release();
         }
+    }
+
+    private static void SetArguments(ScriptRun run, LuaTable variables, CommandArguments command)
+    {
+        const int FirstKey = 3;
+        var keys = ScriptCommand.DeclaredKeys(command);
+        var first = FirstKey + keys;
+        var bytes = CommandBudget.SizeOf(command);
+        run.Budget.AllowArguments(bytes);
+        if (bytes >= LazyArguments.MinimumBytes) run.LazyArguments = new LazyArguments(command, first, run.Budget);
+        variables["KEYS"] = ToArray(command, FirstKey, keys, run.Budget);
+        variables["ARGV"] = run.LazyArguments?.Table ?? ToArray(command, first, command.Count - first, run.Budget);
     }
 
     private static LuaValue Call(ScriptRun run, LuaState state, Prototype function)
@@ -101,11 +119,16 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time, Mem
         return result;
     }
 
-    private void ClearPools()
+    /// <summary>Returns the new VM that it has used.</summary>
+    private LuaState ClearPools()
     {
+        var interrupted = ScriptRun.Current;
+        var state = CreateState();
         var unlimited = settings with { TimeLimit = TimeSpan.MaxValue, MemoryLimitBytes = long.MaxValue };
-        ScriptRun.Current = new ScriptRun(new ScriptBudget(unlimited, time), Globals, ScriptRun.Current.Commands);
-        Call(ScriptRun.Current, _state = CreateState(), _clearPools);
+        ScriptRun.Current = new ScriptRun(new ScriptBudget(unlimited, TimeProvider.System), Globals, interrupted.Commands);
+        Call(ScriptRun.Current, state, _clearPools);
+        ScriptRun.Current = interrupted;
+        return state;
     }
 
     private static string Describe(LuaError error, Script script)

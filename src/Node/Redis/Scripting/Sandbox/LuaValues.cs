@@ -8,7 +8,13 @@ internal static class LuaValues
 {
     public static string TypeName(LuaValue value) => value.Type == LuaValueType.LightUserData ? "userdata" : value.TypeToString();
 
-    public static LuaTable? AsTable(LuaValue value) => value.Type == LuaValueType.Table ? value.Read<LuaTable>() : null;
+    /// <summary>A table for raw access; null for other values.</summary>
+    public static LuaTable? AsTable(LuaValue value)
+    {
+        if (value.Type != LuaValueType.Table) return null;
+        LazyArguments.Of(value)?.ConvertAll();
+        return value.Read<LuaTable>();
+    }
 
     public static string? AsString(LuaValue value) => value.Type == LuaValueType.String ? value.Read<string>() : null;
 

@@ -35,7 +35,7 @@ internal static class RespConversion
         LuaValueType.Boolean when run.Protocol == 3 => RespValue.Boolean(value.ToBoolean()),
         LuaValueType.Boolean when value.ToBoolean() => RespValue.Integer(1),
         LuaValueType.Table when depth == DepthLimit => RespValue.Error("ERR reached lua stack limit"),
-        LuaValueType.Table => FromTable(run, LuaTables.Contents(value.Read<LuaTable>()), depth + 1),
+        LuaValueType.Table => FromTable(run, LuaTables.Contents(LuaValues.AsTable(value)!), depth + 1),
         _ => RespValue.Null,
     };
 

@@ -1,8 +1,9 @@
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The time and memory that one run of a script may use. Memory is measured as the bytes that the thread allocates, including garbage, so
-/// it needs no help from the interpreter. A script that exceeds its budget is stopped: it gets an error that <c>pcall</c> cannot catch.
+/// The time, commands and memory that one run of a script may use. A script that exceeds its budget is stopped: it gets an error that
+/// <c>pcall</c> cannot catch. The time limit applies only to Lua code, and each command extends it, so a script that works through a
+/// large backlog can finish.
 /// </summary>
 /// <remarks>
 /// The VM calls <see cref="Check"/> every few instructions. A library function must call <see cref="Reserve"/> before an allocation whose
@@ -10,14 +11,21 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, MemoryAccount? memory = null)
 {
+    public const int CommandLimit = 1_000_000;
+
     private const int StepsPerCheck = 4096;
-    private const int ChargeStepBytes = 1 << 20;
     private const int HugeStringLength = 2 << 20;
 
+    private static readonly TimeSpan _timePerCommand = TimeSpan.FromMicroseconds(100);
+    private static readonly TimeSpan _timePerKibibyte = TimeSpan.FromMicroseconds(50);
+    private static readonly TimeSpan _totalTimeLimit = TimeSpan.FromMinutes(5);
+
     private readonly long _startedAt = time.GetTimestamp();
-    private long _allocationBase = GC.GetAllocatedBytesForCurrentThread();
+
+    /// <summary>The time that commands have taken or earned.</summary>
+    private TimeSpan _extraTime;
+    private int _commandCount;
     private long _steps;
-    private long _chargedBytes;
     private volatile bool _isKilled;
 
     /// <summary>Raised before the script creates its first huge string.</summary>
@@ -31,9 +39,12 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
     /// <summary>The error for the client; null unless the script has been stopped.</summary>
     public string? StopReason { get; private set; }
 
+    /// <summary>The limit at which the script has been stopped, if any.</summary>
+    public RedisLimit ExceededLimit { get; private set; }
+
     public TimeSpan Elapsed => time.GetElapsedTime(_startedAt);
 
-    public long AllocatedBytes => GC.GetAllocatedBytesForCurrentThread() - _allocationBase;
+    public ScriptMemory Memory { get; } = new(settings.MemoryLimitBytes, memory);
 
     /// <summary>Stops the script at its next check. Thread-safe.</summary>
     public void Kill() => _isKilled = true;
@@ -59,38 +70,72 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
         CreatingHugeString?.Invoke();
     }
 
-    /// <summary>Takes the bytes allocated since an earlier reading of <see cref="AllocatedBytes"/> out of the count.</summary>
-    public void RefundSince(long reading) => _allocationBase += AllocatedBytes - reading;
+    /// <summary>Adds the time and memory that it takes to convert the script's own arguments.</summary>
+    public void AllowArguments(long bytes)
+    {
+        _extraTime += TimeFor(bytes);
+        Memory.RaiseLimit(bytes);
+    }
+
+    /// <summary>Runs a command. Its time and its allocations do not count, because the transaction has limits of its own.</summary>
+    public RespValue RunCommand(CommandRunner commands, CommandArguments command)
+    {
+        _commandCount++;
+        if (_commandCount > CommandLimit)
+            throw Stop($"ERR Script exceeded the limit of {CommandLimit} commands and changed nothing.", RedisLimit.ScriptCommands);
+
+        var allocated = Memory.AllocatedBytes;
+        var calledAt = time.GetTimestamp();
+        var reply = commands(command) ?? throw Stop("ERR The transaction was aborted.");
+        _extraTime += time.GetElapsedTime(calledAt) + TimeEarnedBy(command, reply);
+        Memory.RefundSince(allocated);
+        Check();
+        return reply;
+    }
 
     public void Check(long moreBytes = 0)
     {
         _steps = 0;
         if (_isKilled) throw Stop("ERR Script killed by user with SCRIPT KILL...");
-        if (Elapsed > settings.TimeLimit)
-        {
-            throw Stop($"ERR Script exceeded the time limit of {settings.TimeLimit.TotalMilliseconds} ms "
-                + "(akkakv.redis.scripts.time-limit) and changed nothing.");
-        }
-        if (AllocatedBytes + moreBytes > settings.MemoryLimitBytes)
-        {
-            throw Stop($"ERR Script exceeded the memory limit of {settings.MemoryLimitBytes} bytes "
-                + "(akkakv.redis.scripts.memory-limit) and changed nothing.");
-        }
-
-        // The node's account never stops a script, but makes large requests wait for it.
-        var uncharged = AllocatedBytes + moreBytes - _chargedBytes;
-        if (uncharged < ChargeStepBytes) return;
-        memory?.Take(uncharged);
-        _chargedBytes += uncharged;
-    }
-
-    /// <summary>Returns the memory of a run that has ended to the node's account.</summary>
-    public void Release()
-    {
-        memory?.Return(_chargedBytes);
-        _chargedBytes = 0;
+        CheckTime();
+        if (Memory.TryReserve(moreBytes)) return;
+        throw Stop(
+            $"ERR Script exceeded the memory limit of {settings.MemoryLimitBytes} bytes "
+            + "(akkakv.redis.scripts.memory-limit) and changed nothing.", RedisLimit.ScriptMemory);
     }
 
     /// <summary>Marks the script as stopped, and returns the error that the caller must throw.</summary>
-    public LuaError Stop(string reason) => new(StopReason ??= reason, line: 0);
+    public LuaError Stop(string reason, RedisLimit limit = RedisLimit.None)
+    {
+        if (StopReason is null)
+        {
+            StopReason = reason;
+            ExceededLimit = limit;
+        }
+
+        return new LuaError(StopReason, line: 0);
+    }
+
+    private static TimeSpan TimeEarnedBy(CommandArguments command, in RespValue reply) =>
+        _timePerCommand + TimeFor(CommandBudget.SizeOf(command) + ReplyBudget.SizeOf(reply));
+
+    private static TimeSpan TimeFor(long bytes) => _timePerKibibyte * (bytes / 1024.0);
+
+    private void CheckTime()
+    {
+        var elapsed = Elapsed;
+        if (elapsed - _extraTime > settings.TimeLimit)
+        {
+            throw Stop(
+                $"ERR Script exceeded the time limit of {settings.TimeLimit.TotalMilliseconds} ms "
+                + "(akkakv.redis.scripts.time-limit) and changed nothing.", RedisLimit.ScriptTime);
+        }
+
+        if (elapsed > _totalTimeLimit)
+        {
+            throw Stop(
+                $"ERR Script exceeded the limit of {_totalTimeLimit.TotalMinutes} minutes, including its commands, and changed nothing.",
+                RedisLimit.ScriptTime);
+        }
+    }
 }

@@ -53,6 +53,12 @@ internal sealed class ScriptRun(ScriptBudget budget, LuaTable globals, CommandRu
     /// <summary>The numbers that <c>tostring</c> shows instead of addresses.</summary>
     public Dictionary<LuaValue, int> ObjectIds => field ??= [];
 
+    /// <summary>Values that are in use, but are not on the Lua stack.</summary>
+    public Stack<LuaValue> HeldValues => field ??= [];
+
+    /// <summary>Null unless the command is large.</summary>
+    public LazyArguments? LazyArguments { get; set; }
+
     /// <summary>Calls the value at an index of the stack with the values above it, and replaces them all with the results.</summary>
     public void Call(LuaState state, int index)
     {
