@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using System.Text.Json;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -27,7 +28,10 @@ internal sealed class RedisServer
         var (firstLoop, loops) = (node.Traffic.Loops[0], node.Traffic.Loops.Length);
         var memory = node.Memory;
         // The reserve covers all that one connection can have in flight.
-        var input = ViewsOf(memory.Open("redis-input", settings.InputBytes, settings.IsInputAutomatic, 2L * settings.CommandBytes), loops);
+        var reserve = 2L * Math.Min(settings.CommandBytes, RedisSettings.GuaranteedCommandBytes);
+        var input = ViewsOf(memory.Open("redis-input", settings.InputBytes, settings.IsInputAutomatic, reserve), loops);
+        if (settings.IsInputAutomatic) LargeInput = new LargeInputQueue(memory.Open("redis-large-input", long.MaxValue), memory.Limit / 4);
+        LargeReplies = memory.Open("redis-large-replies", long.MaxValue, settings.IsOutputAutomatic);
         var output = ViewsOf(memory.Open("redis-output", settings.OutputBytes, settings.IsOutputAutomatic), loops);
         OutputLimiter = new OutputLimiter(output[0]);
         Meters = new RedisMeters(node.Context.Meters.Meter, () => ConnectionCount, () => CommandCount, input[0], output[0]);
@@ -62,6 +66,12 @@ internal sealed class RedisServer
     public ServerCertificate? Certificate { get; }
 
     public OutputLimiter OutputLimiter { get; }
+
+    /// <summary>Null if the operator has limited all input to a size.</summary>
+    public LargeInputQueue? LargeInput { get; }
+
+    /// <summary>The replies that a <see cref="LargeReplyWriter"/> is encoding.</summary>
+    public MemoryAccount LargeReplies { get; }
 
     public int ConnectionCount => Groups.Sum(group => group.Count);
 
@@ -108,6 +118,10 @@ internal sealed class RedisServer
                 ConnectionCount);
         }
     }
+
+    /// <summary>Reports an error that has a <see cref="RespValue.Limit"/>.</summary>
+    public void ReportLimit(in RespValue error) => Services.Node.Context.Limits.Report(
+        JsonNamingPolicy.KebabCaseLower.ConvertName(error.Limit.ToString()), Encoding.UTF8.GetString(error.Bytes.Span));
 
     /// <summary>Logs an exception from a command, and returns the client's reply.</summary>
     public RespValue ReportFailure(Exception e)
