@@ -13,6 +13,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- redis [--rounds N] [--seconds N] [--only PART] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- collections [--rounds N] [--seconds N] [--steady MINUTES] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- transactions [--rounds N] [--seconds N] [--churn MINUTES] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- limits [--only A,B] [--percent N,M] [--program PATH] [--json FILE]
 return args switch
 {
     [not "large", .., "--help"] => Usage(),
@@ -29,6 +30,7 @@ return args switch
     ["redis", .. var rest] => await RespSuite.RunAsync(RespOptions.Parse(rest)),
     ["collections", .. var rest] => await CollectionSuite.RunAsync(CollectionOptions.Parse(rest)),
     ["transactions", .. var rest] => await TransactionSuite.RunAsync(TransactionOptions.Parse(rest)),
+    ["limits", .. var rest] => await LimitSuite.RunAsync(LimitOptions.Parse(rest)),
     _ => Usage(),
 };
 
@@ -58,5 +60,6 @@ static int Usage()
     Console.Error.WriteLine(RespOptions.Usage);
     Console.Error.WriteLine(TransactionOptions.Usage);
     Console.Error.WriteLine(CollectionOptions.Usage);
+    Console.Error.WriteLine(LimitOptions.Usage);
     return 2;
 }

@@ -6,13 +6,14 @@ namespace AkkaKv.Benchmarks;
 internal sealed record CollectionOptions
 {
     public const string Usage = """
-        collections [--rounds N] [--seconds N] [--warm-up N] [--only jobs] [--release PATH] [--steady MINUTES] [--rate N]
-                    [--memory MIB] [--json FILE] [--directory DIR]
+        collections [--rounds N] [--seconds N] [--warm-up N] [--only jobs|scores] [--release PATH] [--steady MINUTES] [--rate N]
+                    [--memory MIB] [--program PATH] [--json FILE] [--directory DIR]
           --rounds     Number of rounds; each system runs each workload once per round (default 3)
           --seconds    Measurement time (default 5)
           --warm-up    Seconds of each kind of load on AkkaKv before its first round (default 20)
-          --only       Run only BullMQ through one node
-          --release    Also measure BullMQ and HGET on another build (akkakv.dll or akkakv)
+          --only       jobs: BullMQ through one node. scores: the rate and disk writes of ZADD among a million members
+          --release    Also measure BullMQ, HGET or --only scores on another build (akkakv.dll or akkakv)
+          --program    Run this akkakv.dll or akkakv in the other AkkaKv columns (default: this build)
           --steady     Instead, run BullMQ for this long, with a node down for the third sixth of the time
           --rate       Jobs per second for --steady (default 500)
           --memory     Instead, check that collections of a million elements stay within this memory budget
@@ -27,6 +28,10 @@ internal sealed record CollectionOptions
     public int WarmUpSeconds { get; init; } = 20;
 
     public bool RunsOnlyJobs { get; init; }
+
+    public bool RunsOnlyScores { get; init; }
+
+    public string? Program { get; init; }
 
     public string? ReleaseProgram { get; init; }
 
@@ -46,6 +51,8 @@ internal sealed record CollectionOptions
         ["--seconds", var text] => options with { Seconds = Number(text) },
         ["--warm-up", var text] => options with { WarmUpSeconds = Number(text) },
         ["--only", "jobs"] => options with { RunsOnlyJobs = true },
+        ["--only", "scores"] => options with { RunsOnlyScores = true },
+        ["--program", var path] => options with { Program = ExistingFile(path) },
         ["--release", var path] => options with { ReleaseProgram = ExistingFile(path) },
         ["--steady", var text] => options with { SteadyMinutes = Number(text) },
         ["--rate", var text] => options with { Rate = Number(text) },

@@ -24,14 +24,21 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
 
     public static Task<int> RunAsync(CollectionOptions options)
     {
-        var isAlone = options.SteadyMinutes > 0 || options.BudgetMebibytes > 0;
-        var report = new Report(new ReportHead([Table], isAlone ? [AkkaKv] : [AkkaKv, Local, Release, Valkey, Kvrocks], options.Rounds, options));
+        var report = new Report(new ReportHead([Table], SystemsOf(options), options.Rounds, options));
         var folder = SuiteRun.FolderIn(options.Directory);
         return SuiteRun.RunAsync(report, folder, options.JsonFile, stop =>
         {
             var suite = new CollectionSuite(options, report, folder, stop);
-            return options.SteadyMinutes > 0 ? suite.RunSteadyAsync() : options.BudgetMebibytes > 0 ? suite.CheckBudgetAsync() : suite.CompareAsync();
+            if (options.SteadyMinutes > 0) return suite.RunSteadyAsync();
+            if (options.BudgetMebibytes > 0) return suite.CheckBudgetAsync();
+            return options.RunsOnlyScores ? suite.CompareScoresAsync() : suite.CompareAsync();
         });
+    }
+
+    private static string[] SystemsOf(CollectionOptions options)
+    {
+        if (options.SteadyMinutes > 0 || options.BudgetMebibytes > 0) return [AkkaKv];
+        return options.RunsOnlyScores ? [AkkaKv, Release] : [AkkaKv, Local, Release, Valkey, Kvrocks];
     }
 
     private static int[] PortsOf(AkkaKvServers servers) => [.. servers.Nodes.Select(node => node.RedisPort!.Value)];
@@ -45,7 +52,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
     private async Task CompareAsync()
     {
         report.AddNote("Each Valkey write is followed by WAITAOF 1 1, except those of BullMQ. Kvrocks keeps one copy.");
-        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, ""), folder, stop);
+        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(options.Program, ""), folder, stop);
         if (!options.RunsOnlyJobs) await MeasureThroughAllNodesAsync(nodes);
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
         await using var release = options.ReleaseProgram is null ? null
@@ -81,9 +88,41 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
             (target, seconds) => ValkeyBenchmark.RunAsync(target.Port, 1, seconds, read, stop, keys: ReadFields), warmsUp: true);
     }
 
+    /// <summary>Runs one build at a time, so that neither competes with the other's compactions.</summary>
+    private async Task CompareScoresAsync()
+    {
+        report.AddNote("Disk writes are per command and replica. They include the commit log, and flushes and compactions during the round.");
+        await MeasureScoresAsync(AkkaKv, options.Program);
+        if (options.ReleaseProgram is not null) await MeasureScoresAsync(Release, options.ReleaseProgram);
+    }
+
+    private async Task MeasureScoresAsync(string system, string? program)
+    {
+        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(program, ""), Path.Combine(folder, system), stop);
+        var port = PortsOf(nodes)[0];
+        _targets.Clear();
+        _targets.Add(new(system, port));
+        await FillAsync(SetScore(Large), Large);
+        await Console.Error.WriteLineAsync($"{system}: loaded {Large:N0} members");
+        await ValkeyBenchmark.RunAsync(port, Connections, options.WarmUpSeconds, SetScore(Large), stop, keys: Large);
+        foreach (var connections in new[] { Connections, 1 })
+        {
+            var name = $"ZADD, {Large:N0} elements, {connections} in flight";
+            for (var round = 0; round < options.Rounds; round++)
+            {
+                var before = nodes.WrittenBytes;
+                var rate = await ValkeyBenchmark.RunAsync(port, connections, options.Seconds, SetScore(Large), stop, keys: Large);
+                var bytes = (nodes.WrittenBytes - before) / (rate * options.Seconds * nodes.Replicas);
+                await Console.Error.WriteLineAsync($"{system}, {name}: {Report.Text(rate)} per second, {Report.Text(bytes)} bytes each");
+                report.Add(Table, system, new Figure(name, rate, "ops/s", MoreIsBetter: true));
+                report.Add(Table, system, new Figure($"{name}, disk writes", bytes, "bytes", MoreIsBetter: false));
+            }
+        }
+    }
+
     private async Task MeasureThroughAllNodesAsync(AkkaKvServers nodes)
     {
-        var launch = new NodeLaunch(null, "redis.forward-contended-writes = off");
+        var launch = new NodeLaunch(options.Program, "redis.forward-contended-writes = off");
         await using var local = await RespSuite.StartNodesAsync(launch, Path.Combine(folder, "local"), stop);
         _targets.AddRange(new(AkkaKv, PortsOf(nodes)), new(Local, PortsOf(local)));
         await MeasureAsync("BullMQ jobs through three nodes", RunJobsAsync, warmsUp: true);
@@ -142,7 +181,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
     /// <summary>Fills one collection of each type in the same cluster, and changes it at random.</summary>
     private async Task CheckBudgetAsync()
     {
-        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, $"memory = {options.BudgetMebibytes}MiB"), folder, stop);
+        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(options.Program, $"memory = {options.BudgetMebibytes}MiB"), folder, stop);
         _targets.Add(new(AkkaKv, PortsOf(nodes)));
         foreach (var write in new[] { Push("list"), ["SADD", "set", "member:__rand_int__"], SetField(Large), SetScore(Large), ["XADD", "stream", "*", "field", "__data__"] })
         {
@@ -165,7 +204,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
 
     private async Task RunSteadyAsync()
     {
-        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(null, SteadyState.Settings), folder, stop);
+        await using var nodes = await RespSuite.StartNodesAsync(new NodeLaunch(options.Program, SteadyState.Settings), folder, stop);
         await FillCachesAsync(PortsOf(nodes)[0]);
         var steady = new SteadyState(report, Table, AkkaKv, nodes, stop);
         var (killedAfter, restartedAfter) = (options.SteadyMinutes / 3, options.SteadyMinutes / 2);
