@@ -9,21 +9,23 @@ namespace AkkaKv.Cluster.Tests;
 /// <summary>A Hangfire client and its servers in the test's process, each with its own connection.</summary>
 internal sealed class HangfireQueue : JobActivator, IJobQueue
 {
-    private const int ProducerThreads = 4;
-
     private readonly ConcurrentQueue<string> _acknowledged = [];
     private readonly ConcurrentQueue<string> _completed = [];
     private readonly ConcurrentQueue<string> _errors = [];
     private readonly List<ConnectionMultiplexer> _connections = [];
     private readonly List<BackgroundJobServer> _servers = [];
     private readonly string _connectionOptions;
-    private readonly RedisStorage _storage;
 
     public HangfireQueue(int producerPort, string connectionOptions = "")
     {
         _connectionOptions = connectionOptions;
-        _storage = Connect(producerPort);
+        Storage = Connect(producerPort);
     }
+
+    public int ProducerThreads { get; init; } = 4;
+
+    /// <summary>The producer's storage.</summary>
+    public RedisStorage Storage { get; }
 
     public IReadOnlyCollection<string> Acknowledged => _acknowledged;
 
@@ -40,12 +42,20 @@ internal sealed class HangfireQueue : JobActivator, IJobQueue
         })));
     }
 
-    /// <summary>By default, a server polls for delayed jobs every 15 seconds, and its number of workers depends on the machine.</summary>
-    public void StartWorker(int port) => _servers.Add(new BackgroundJobServer(
-        new BackgroundJobServerOptions { Activator = this, SchedulePollingInterval = TimeSpan.FromSeconds(1), WorkerCount = 10 },
-        Connect(port)));
+    public void StartWorker(int port) => StartServer(port, "default", new RedisStorageOptions());
 
-    public Task<long> CountSucceededAsync() => Task.FromResult(_storage.GetMonitoringApi().GetStatistics().Succeeded);
+    /// <summary>By default, a server polls for delayed jobs every 15 seconds, and its number of workers depends on the machine.</summary>
+    public void StartServer(int port, string queue, RedisStorageOptions options) => _servers.Add(new BackgroundJobServer(
+        new BackgroundJobServerOptions { Activator = this, SchedulePollingInterval = TimeSpan.FromSeconds(1), WorkerCount = 10, Queues = [queue] },
+        Connect(port, options)));
+
+    public async Task StopServersAsync()
+    {
+        await Task.WhenAll(_servers.Select(server => OnOwnThreadAsync(server.Dispose)));
+        _servers.Clear();
+    }
+
+    public Task<long> CountSucceededAsync() => Task.FromResult(Storage.GetMonitoringApi().GetStatistics().Succeeded);
 
     public override object ActivateJob(Type jobType) => this;
 
@@ -59,7 +69,7 @@ internal sealed class HangfireQueue : JobActivator, IJobQueue
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_servers.Select(server => OnOwnThreadAsync(server.Dispose)));
+        await StopServersAsync();
         foreach (var connection in _connections) await connection.DisposeAsync();
     }
 
@@ -67,17 +77,17 @@ internal sealed class HangfireQueue : JobActivator, IJobQueue
     private static Task OnOwnThreadAsync(Action action) =>
         Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private RedisStorage Connect(int port)
+    private RedisStorage Connect(int port, RedisStorageOptions? options = null)
     {
         var connection = ConnectionMultiplexer.Connect($"127.0.0.1:{port},{_connectionOptions}");
         connection.ErrorMessage += (_, error) => _errors.Enqueue(error.Message);
         _connections.Add(connection);
-        return new RedisStorage(connection);
+        return new RedisStorage(connection, options);
     }
 
     private void Enqueue(string name)
     {
-        var client = new BackgroundJobClient(_storage);
+        var client = new BackgroundJobClient(Storage);
         try
         {
             // Hangfire supplies the context.

@@ -37,7 +37,7 @@ public sealed class JobQueueFaultTests(ITestOutputHelper output)
         output.WriteLine($"The faults affect n{_faulty}.");
         await using var cluster = await ProcessCluster.StartAsync(
             "akkakv.trials.cut-links = on", hoconOf: node => $"akkakv.redis.port = {_ports[node]}", loops: new LoopCounts());
-        await Task.WhenAll(_ports.Select(WarmUpAsync));
+        await Task.WhenAll(_ports.Select(RedisWarmUp.RunAsync));
         await using var queue = connect(_ports[Healthy[0]]);
         foreach (var node in Healthy) queue.StartWorker(_ports[node]);
         try
@@ -54,14 +54,6 @@ public sealed class JobQueueFaultTests(ITestOutputHelper output)
             output.WriteLine($"{queue.Acknowledged.Count} jobs acknowledged, {jobs} completed in {runs} runs");
             output.WriteLine($"Unfinished: {string.Join(' ', Unfinished(queue))}\n{queue.Log}");
         }
-    }
-
-    /// <summary>A node compiles its code on first use, which can exceed the default request timeout on a busy machine.</summary>
-    private static async Task WarmUpAsync(int port)
-    {
-        await using var connection = await RedisNodes.ConnectAsync(port);
-        await Eventually.HoldsAsync(Limit, async () => await Record.ExceptionAsync(() => connection.GetDatabase().ScriptEvaluateAsync(
-            "redis.call('lpush', KEYS[1], 1) redis.call('zadd', KEYS[2], 1, 1)", [$"list:{port}", $"set:{port}"])) is null, "a script ran");
     }
 
     private static async Task ProduceAsync(IJobQueue queue, Task faults)
