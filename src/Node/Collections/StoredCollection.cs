@@ -57,8 +57,10 @@ internal sealed class StoredCollection
     public void CheckElementSize(long bytes)
     {
         if (bytes <= ElementBytesLimit) return;
-        throw new CollectionException(
-            $"element exceeds maximum allowed size ({ElementBytesLimit} bytes, set by akkakv.limits.value-bytes)");
+        throw new CollectionException($"element exceeds maximum allowed size ({RequestLimits.DescribeValueLimit(ElementBytesLimit)})")
+        {
+            Excess = CollectionExcess.Element,
+        };
     }
 
     /// <summary>Returns the new value of the collection's key, or null if it must be deleted. Call it once.</summary>

@@ -47,6 +47,13 @@ internal sealed class CollectionException(string message) : Exception(message)
     public const string MissingPage =
         "A page of the collection is missing or damaged. Nothing was changed. Restore the key from a backup, or delete it.";
 
-    /// <summary>The name of the limit that the operation exceeds, as in metrics; null for any other error.</summary>
-    public string? Limit { get; init; }
+    public CollectionExcess Excess { get; init; }
+}
+
+/// <summary>What was too large for an operation on a collection.</summary>
+internal enum CollectionExcess
+{
+    None,
+    Element,
+    Range,
 }

@@ -27,7 +27,7 @@ internal sealed class RangeSize(PageSet pages)
         var limit = entries > MaximumEntries ? $"{MaximumEntries} elements" : $"{MaximumBytes >> 20} MiB";
         throw new CollectionException($"The command reads more than {limit} at once. Nothing was changed. Read the collection in parts.")
         {
-            Limit = "collection-read",
+            Excess = CollectionExcess.Range,
         };
     }
 

@@ -56,7 +56,12 @@ internal static class CollectionCommand
         }
         catch (CollectionException e)
         {
-            return RespValue.Unsupported($"ERR {e.Message}");
+            return RespValue.Unsupported($"ERR {e.Message}").WithLimit(e.Excess switch
+            {
+                CollectionExcess.Element => RedisLimit.ValueBytes,
+                CollectionExcess.Range => RedisLimit.CollectionRange,
+                _ => RedisLimit.None,
+            });
         }
     }
 

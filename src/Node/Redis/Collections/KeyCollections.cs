@@ -50,7 +50,7 @@ internal static class KeyCollections
             throw new CollectionException(
                 $"The collection has more than {TransactionSize.Largest.PageBytes >> 20} MiB. Nothing was changed. Copy it in parts.")
             {
-                Limit = TransactionSize.PageBytesLimitName,
+                Excess = CollectionExcess.Range,
             };
         }
 

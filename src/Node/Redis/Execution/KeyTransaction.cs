@@ -111,7 +111,7 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
     public void AbortIfIncomplete(RespValue[] replies)
     {
         if (_hasEffects && Array.Find(replies, reply => reply.IsUnsupported) is { IsError: true } error)
-            Abort(RespValue.Error($"{Encoding.UTF8.GetString(error.Bytes.Span).TrimEnd('.')}. The transaction changed nothing."));
+            AbortWithout(error, "transaction");
     }
 
     /// <summary>Selects the database of the following commands, without changing the connection's.</summary>
@@ -160,8 +160,13 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
     /// </summary>
     private void AbortIfIncomplete()
     {
-        if (_hasEffects && !IsAborted && _unsupported is { } error)
-            Abort(RespValue.Error($"{Encoding.UTF8.GetString(error.Bytes.Span).TrimEnd('.')}. The script changed nothing."));
+        if (_hasEffects && !IsAborted && _unsupported is { } error) AbortWithout(error, "script");
+    }
+
+    private void AbortWithout(RespValue unsupported, string subject)
+    {
+        var cause = Encoding.UTF8.GetString(unsupported.Bytes.Span).TrimEnd('.');
+        Abort(RespValue.Error($"{cause}. The {subject} changed nothing.").WithLimit(unsupported.Limit));
     }
 
     private RespValue List(SessionCommand command, CommandArguments arguments)

@@ -41,7 +41,9 @@ internal static class KeyspaceCommands
                 : bytes > KeysReplyBytes ? $"return more than {KeysReplyBytes >> 20} MiB"
                 : !listing.IsComplete && listing.Elapsed > TimeLimit ? $"take more than {TimeLimit.Seconds} seconds"
                 : null;
-            if (excess is not null) return RespValue.Unsupported($"ERR KEYS would {excess}. Use SCAN, or a pattern with a longer prefix.");
+            if (excess is null) continue;
+            return RespValue.Unsupported($"ERR KEYS would {excess}. Use SCAN, or a pattern with a longer prefix.")
+                .WithLimit(RedisLimit.KeyListing);
         }
         while (listing.CanContinue);
 

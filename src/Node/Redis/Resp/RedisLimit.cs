@@ -12,6 +12,8 @@ internal enum RedisLimit : byte
     MultiCommands,
     MultiBytes,
     ReplyBytes,
+    CollectionRange,
+    KeyListing,
     ScriptCommands,
     ScriptDepth,
     ScriptMemory,

@@ -6,7 +6,6 @@ namespace AkkaKv.Node;
 internal readonly record struct TransactionSize
 {
     public const string ValueBytesLimitName = "transaction-value-bytes";
-    public const string PageBytesLimitName = "transaction-page-bytes";
 
     private const long MiB = 1024 * 1024;
 
@@ -81,7 +80,7 @@ internal readonly record struct TransactionSize
             return Refusal("transaction-changes", $"changes or deletes more than {limit.ChangedKeys} keys and pages of collections");
         if (ValueBytes > limit.ValueBytes) return Refusal(ValueBytesLimitName, $"writes more than {limit.ValueBytes / MiB} MiB of values");
         if (PageBytes > limit.PageBytes)
-            return Refusal(PageBytesLimitName, $"rewrites more than {limit.PageBytes / MiB} MiB of collections");
+            return Refusal("transaction-page-bytes", $"rewrites more than {limit.PageBytes / MiB} MiB of collections");
         return ReadBytes > limit.ReadBytes ? Refusal("transaction-read-bytes", $"reads more than {limit.ReadBytes / MiB} MiB") : null;
     }
 }

@@ -61,10 +61,6 @@ internal sealed class ScriptListings(RedisSession session)
         ? scan.Arguments
         : new([.. scan.Arguments.From(0), "COUNT"u8.ToArray(), CounterCommands.Format(FollowingCount)]);
 
-    private RespValue Refuse(string excess)
-    {
-        var message = $"The script {excess}. Nothing was changed. List the keys outside the script.";
-        session.Services.Transactions!.Environment.OnLimitExceeded("script-listings", message);
-        return RespValue.Error($"ERR {message}");
-    }
+    private static RespValue Refuse(string excess) =>
+        RespValue.Error($"ERR The script {excess}. Nothing was changed. List the keys outside it.").WithLimit(RedisLimit.KeyListing);
 }
