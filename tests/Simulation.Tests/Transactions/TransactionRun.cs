@@ -31,7 +31,7 @@ internal sealed class TransactionRun
         Simulation = Simulation.With(faults, seed, nodes: shape.Between(3, 4), isTraced: isTraced, spares: spares, isModelled: false);
         Simulation.Moves.MaximumPartitions = 16;
         Simulation.Ring = new Ring(Simulation.Ring.Document with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
-        if (workload.HasTinyLimits) UseTinyLimits(shape);
+        if (workload.HasTinyLimits) UseTinyLimits(shape, workload.HasCollections);
         foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
         if (isTraced) Simulation.Trace.Add($"{workload.Name}, {faults}");
         (Workload, Keys) = (workload, [.. Enumerable.Range(0, workload.Keys).Select(number => $"key{seed % 7}/{number}")]);
@@ -153,15 +153,15 @@ internal sealed class TransactionRun
         return reply;
     }
 
-    private void UseTinyLimits(Chance shape)
+    private void UseTinyLimits(Chance shape, bool hasPages)
     {
         Simulation.Ring = new Ring(Simulation.Ring.Document.Needing(NodeFeature.Version030));
         Simulation.TransactionSizes = new SizeRules
         {
-            Ordinary = TransactionSize.Ordinary with { UsedKeys = shape.Between(1, 4), ChangedKeys = shape.Between(1, Workload.HasCollections ? 8 : 2) },
+            Ordinary = TransactionSize.Ordinary with { UsedKeys = shape.Between(1, 4), ChangedKeys = shape.Between(1, hasPages ? 8 : 2) },
             OrdinaryWork = shape.OneOf([4_096, 65_536]),
-            SliceKeys = shape.Between(1, Workload.HasCollections ? 6 : 2),
-            KeyListBytes = Workload.HasCollections ? 400 : 10,
+            SliceKeys = shape.Between(1, hasPages ? 6 : 2),
+            KeyListBytes = hasPages ? 400 : 10,
             ResidentBytes = shape.OneOf([0, 500]),
         };
     }

@@ -26,7 +26,7 @@ internal static class ChangeBuffer
         KindOf(change) == ChangeKind.Remove ? default(ReadOnlyMemory<byte>?) : change.Value[1..];
 
     /// <summary>The effect of a change on the number of entries.</summary>
-    public static int DeltaOf(TreeEntry change) => KindOf(change) - ChangeKind.Replace;
+    public static int DeltaOf(TreeEntry change) => (int)KindOf(change) - (int)ChangeKind.Replace;
 
     /// <summary>The effect of two changes of one key; null if the second removes what the first has added.</summary>
     public static TreeEntry? Combine(TreeEntry older, TreeEntry newer)

@@ -34,6 +34,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("e87bdfb")]
     [InlineData("e99ae6e8")]
     [InlineData("eefd9e50")]
+    [InlineData("414b4482")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -97,6 +98,9 @@ public sealed class GoldenDirectoryTests
                 Assert.Equal("0.3.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
                 await CheckHeldJournalAsync(kv, port);
                 break;
+            case "414b4482":
+                await CheckBufferedCollectionsAsync(node);
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -115,6 +119,22 @@ public sealed class GoldenDirectoryTests
         User = user,
         Password = user is null ? null : $"golden-{user}",
     });
+
+    /// <summary>All three have buffered changes, and the sorted set has 1,000 stale members.</summary>
+    private static async Task CheckBufferedCollectionsAsync(TestNode node)
+    {
+        using var client = await node.ConnectRedisAsync();
+        var members = Enumerable.Range(1_000, 500).Where(number => number % 50 > 0).Select(number => $"member-{number}").ToList();
+        Assert.Equal(members, await ReadAsync("ZRANGE", "zset", "0", "-1"));
+        Assert.Equal(members, (await ReadAsync("SMEMBERS", "set")).Order(StringComparer.Ordinal));
+        Assert.Equal(members, await ReadAsync("HKEYS", "hash"));
+        Assert.Equal(["", "", "1001"], await ReadAsync("ZMSCORE", "zset", "member-999", "member-1000", "member-1001"));
+        Assert.Equal(1, (await client.CallAsync("ZADD", "zset", "1", "member-1")).Number);
+        Assert.Equal(members.Count + 1, (await client.CallAsync("ZCARD", "zset")).Number);
+
+        async Task<string[]> ReadAsync(params string[] command) =>
+            [.. (await client.CallAsync([.. command])).Items.ToArray().Select(item => Encoding.UTF8.GetString(item.Bytes.Span))];
+    }
 
     private static async Task CheckUsersAsync(TestNode node)
     {

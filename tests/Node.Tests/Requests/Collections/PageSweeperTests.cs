@@ -36,6 +36,27 @@ public sealed class PageSweeperTests(SmallPageCluster cluster)
         Assert.IsType<NotFound>(await SendAsync(new Get(page.Key) { IsFromNode = true }));
     }
 
+    [Fact]
+    public async Task Sweep_should_clean_the_index_of_a_trimmed_sorted_set_and_keep_its_members_and_expiry()
+    {
+        using var client = await cluster.ConnectAsync();
+        await client.CallAsync(["ZADD", "trimmed", .. Enumerable.Range(0, 300).SelectMany(number => new[] { $"{number}", $"m{number}" })]);
+        await client.CallAsync("EXPIREAT", "trimmed", "4000000000");
+        Assert.Equal(250, (await client.CallAsync("ZREMRANGEBYSCORE", "trimmed", "0", "249")).Number);
+        Assert.Equal(2, (await client.CallAsync("ZADD", "trimmed", "7", "m7", "1000", "m8")).Number);
+
+        var sweeper = new PageSweeper(Parts.Transactions.Engine, hasRestoreEnded: _ => false) { IntervalMilliseconds = 0 };
+        await Eventually.HoldsAsync(async () =>
+        {
+            await await Parts.Transactions.CallAsync(_ => Task.FromResult(sweeper.RunAsync()), CancellationToken.None);
+            var head = Assert.IsType<Found>(await SendAsync(new Get("redis/0/trimmed") { ReturnsHead = true }));
+            return CollectionHead.Decode(head.Value).Root.Measure().Entries == 2 * 52;
+        }, "the index has only live members");
+
+        Assert.Equal("Array [Bulk 7, Bulk 1000, Null, Bulk 250]", (await client.CallAsync("ZMSCORE", "trimmed", "m7", "m8", "m9", "m250")).ToString());
+        Assert.Equal(4_000_000_000, (await client.CallAsync("EXPIRETIME", "trimmed")).Number);
+    }
+
     private async Task<string?> InstallAsync(Put head) =>
         (await Parts.Transactions.InstallHeadAsync(head, overwrite: true, CancellationToken.None))?.Message;
 
