@@ -24,6 +24,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             SpillDirectory = node.Context.Settings.DataDirectory,
             Report = e => Report(e),
+            OnLimitExceeded = node.Context.Limits.Report,
             MayRestoreHaveUndoneAsync = MayRestoreHaveUndoneAsync,
         });
         _handler = new TransactHandler(Engine);
@@ -44,7 +45,11 @@ internal sealed class TransactionsHandle : IRestoreTransactions
     /// <summary>Runs a request from any thread, and responds on an event loop. The caller checks access rights.</summary>
     public void Run(Transact request, TimeSpan? remaining, Action<ClientReply> respond) =>
         Start(_node.Traffic.Loops[_handler.LoopOf(request)], async () =>
-            respond(await _handler.RunAsync(request, remaining).ConfigureAwait(false)));
+        {
+            var reply = await _handler.RunAsync(request, remaining).ConfigureAwait(false);
+            _node.Context.Limits.ReportIfValueTooLarge(reply as RequestFailure);
+            respond(reply);
+        });
 
     /// <summary>Starts to resolve an intent that blocks a request. Any thread may call it.</summary>
     public void Recover(ReadOnlyMemory<byte> key, AttemptId attempt) => Loop.Post(_ => Engine.Recovery.Begin(key, attempt), this);
