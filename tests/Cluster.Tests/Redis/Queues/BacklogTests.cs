@@ -72,9 +72,10 @@ public sealed class BacklogTests(ITestOutputHelper output)
             await run(ports[0], () => cluster.KillAsync(KilledNode), () => cluster.StartAsync(KilledNode));
             await cluster.UntilReadyAsync(0, 1, 2);
         }
-        finally
+        catch
         {
             for (var node = 0; node < ports.Length; node++) output.WriteLine($"Log of n{node}:\n{cluster[node].Log}");
+            throw;
         }
     }
 }
