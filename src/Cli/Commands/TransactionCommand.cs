@@ -19,7 +19,7 @@ internal static class TransactionCommand
         {
             using var connection = client.Connect(parsed, terminal);
             var body = await ReadAsync(parsed.GetRequiredValue(file), parsed.GetValue(encoding), terminal, cancellationToken);
-            var request = KvRequest.Transaction(body);
+            var request = KvRequest.Transaction(body) with { IsLongRunning = TransactionFile.IsLarge(body.Span) };
             var response = await SendAsync(connection, request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess)
                 throw response.ToException();

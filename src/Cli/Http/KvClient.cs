@@ -15,6 +15,9 @@ internal sealed class KvClient : IDisposable
 {
     private const string TimedOut = "timed out";
 
+    /// <summary>How many lost attempts of a long-running request do not count toward its timeout.</summary>
+    private const int ExtensionLimit = 2;
+
     /// <summary>Added to the timeout that the server enforces, so that its response has time to arrive.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
@@ -89,7 +92,9 @@ internal sealed class KvClient : IDisposable
     public async Task<KvResponse> SendAsync(KvRequest request, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var started = _time.GetTimestamp();
-        var tried = Begin(timeout);
+        // The notice would announce a timeout that does not apply to a long-running request.
+        var tried = request.IsLongRunning ? new TriedServers(notify: null, timeout, _time) : Begin(timeout);
+        var extensions = 0;
         KvResponse? lastError = null;
         var isUncertain = false;
         for (var attempts = 1; ; attempts++)
@@ -109,6 +114,12 @@ internal sealed class KvClient : IDisposable
                 request = request.Restamped(stamp);
                 if (_time.GetElapsedTime(started) < timeout)
                     continue;
+            }
+
+            if (request.IsLongRunning && attempt.Outcome == AttemptOutcome.Unknown && extensions < ExtensionLimit)
+            {
+                extensions++;
+                timeout = _time.GetElapsedTime(started) + left;
             }
 
             isUncertain |= request.WriteId is not null && attempt.Outcome == AttemptOutcome.Unknown;
@@ -198,7 +209,7 @@ internal sealed class KvClient : IDisposable
 
     private async Task<Attempt> TryAsync(KvRequest request, Uri server, TimeSpan limit, bool isRetry, CancellationToken cancellationToken)
     {
-        using var timer = new CancellationTokenSource(limit + Grace, _time);
+        using var timer = new CancellationTokenSource(limit + (request.IsLongRunning ? Transact.RetryWindow : Grace), _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         try
         {

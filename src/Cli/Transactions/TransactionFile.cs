@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
@@ -9,7 +10,11 @@ namespace AkkaKv.Cli;
 internal static class TransactionFile
 {
     /// <summary>The node's limit for a JSON body.</summary>
-    private const int LimitBytes = 2 * Transact.MaximumBytes;
+    private const int LimitBytes = 4 * Transact.MaximumBytes;
+
+    /// <summary>A node treats no body with fewer entries and bytes as large.</summary>
+    private const int SmallEntries = 1000;
+    private const int SmallBytes = 3 * 1024 * 1024;
 
     /// <summary>Returns the body of the request.</summary>
     /// <param name="file">The bytes of the file. The method disposes the stream.</param>
@@ -43,14 +48,32 @@ internal static class TransactionFile
         }
     }
 
+    /// <summary>True if a node may work on a body from <see cref="ReadAsync"/> for longer than its timeout.</summary>
+    public static bool IsLarge(ReadOnlySpan<byte> body)
+    {
+        if (body.Length > SmallBytes) return true;
+        var reader = new Utf8JsonReader(body, isFinalBlock: false, new JsonReaderState(new JsonReaderOptions { MaxDepth = int.MaxValue }));
+        var entries = 0;
+        while (reader.Read())
+        {
+            if (reader is { CurrentDepth: 2, TokenType: JsonTokenType.StartObject }) entries++;
+        }
+
+        return entries > SmallEntries;
+    }
+
     private static async Task<ReadOnlyMemory<byte>> ReadTextAsync(
         Stream file, string name, Encoding? encoding, CancellationToken cancellationToken)
     {
         await using var input = await InputText.OpenAsync(file, name, encoding, isExact: false, isLive: false, cancellationToken);
-        var buffer = new byte[LimitBytes + 1];
-        var length = await input.Text.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken);
-        return length <= LimitBytes
-            ? buffer.AsMemory(0, length)
-            : throw CliException.Usage($"The transaction is larger than {LimitBytes:N0} bytes.", "Split it into smaller ones.");
+        var text = new ArrayBufferWriter<byte>();
+        while (text.WrittenCount <= LimitBytes)
+        {
+            var count = await input.Text.ReadAsync(text.GetMemory(), cancellationToken);
+            if (count == 0) return text.WrittenMemory;
+            text.Advance(count);
+        }
+
+        throw CliException.Usage($"The transaction is larger than {LimitBytes:N0} bytes.", "Split it into smaller ones.");
     }
 }

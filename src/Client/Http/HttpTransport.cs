@@ -81,11 +81,12 @@ internal sealed class HttpTransport : IDisposable
         try
         {
             using var response = await SendAsync(address, batch, timeout.Token).ConfigureAwait(false);
-            if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge) return new BatchResult.TooLarge();
             if (response.IsSuccessStatusCode)
                 return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
 
             var error = await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false);
+            if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge)
+                return new BatchResult.TooLarge { IsFromNode = error is not null };
             if (DenialOf(response, error) is { } denial) return new BatchResult.Denied(denial);
 
             // A node sends 503 only before it starts a batch. A proxy may send any 5xx status after it has forwarded one.
@@ -214,7 +215,7 @@ internal sealed class HttpTransport : IDisposable
             using var json = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
             var code = json.RootElement.GetProperty("error").GetString();
             return code is nameof(NotReady) or nameof(Overloaded) or nameof(BadRequest) or "TooManyConnections" or "UnknownHost"
-                or nameof(Unauthorized) or nameof(Forbidden) or nameof(TooManyLogins)
+                or nameof(Unauthorized) or nameof(Forbidden) or nameof(TooManyLogins) or nameof(RequestTooLarge)
                 ? new NodeError(code, json.RootElement.GetProperty("message").GetString() ?? "")
                 : null;
         }

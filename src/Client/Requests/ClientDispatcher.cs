@@ -15,6 +15,7 @@ namespace AkkaKv.Protocol;
 /// next node in the same way, and new requests avoid the node. The caller gets the hedge's response even if the first one arrives sooner,
 /// because a retry that is still in flight could overwrite the caller's next write. If the hedge is rejected, the request goes back to
 /// waiting for the silent node.</para>
+/// <para>A large transaction can run for much longer than its timeout. It is resent only after a rejection or the loss of its link.</para>
 /// <para>Only a tick or the loss of a link iterates over all requests. If sending or receiving did, a client that falls behind would never
 /// catch up.</para>
 /// <para>Single-threaded code without a network: time and randomness are passed in, so that tests control them. Bounds:
@@ -29,6 +30,9 @@ internal sealed class ClientDispatcher
     /// <summary>Keeps retries from multiplying the load on an overloaded cluster. Successful requests also refill it.</summary>
     public static readonly TokenBucket RetryBudget = new(Burst: 1_000, IntervalMilliseconds: 100);
     private static readonly Backoff RetryBackoff = new(30, 750, Jitter: 2.0 / 3);
+    private static readonly BadRequest LargeTransactionsUnsupported = new(
+        "The node that the request was routed to runs an earlier release, which limits a transaction to 1,000 keys or operations and "
+        + "4 MiB. Nothing was changed. Upgrade every node, or split the transaction.");
 
     private readonly ClientSettings _settings;
     private readonly IClientPort _port;
@@ -149,6 +153,7 @@ internal sealed class ClientDispatcher
                 case BatchResult.Failed failed:
                     (link.AvoidUntil, request.TransportError) = (now + AvoidMilliseconds, failed.Reason);
                     if (failed.MayHaveExecuted) Abandon(request);
+                    request.DiscountLostAttempt(now);
                     RetryAt(request, now + BackOffOf(request));
                     break;
                 case BatchResult.Denied denied:
@@ -156,6 +161,9 @@ internal sealed class ClientDispatcher
                     break;
                 case BatchResult.TooLarge when batch.Count > 1:
                     SendAgain(request, isCertain: true);
+                    break;
+                case BatchResult.TooLarge { IsFromNode: true }:
+                    HandleReply(link, request, LargeTransactionsUnsupported);
                     break;
                 case BatchResult.TooLarge:
                     HandleReply(link, request, new BadRequest(
@@ -286,7 +294,10 @@ internal sealed class ClientDispatcher
             foreach (var request in _hedged.Values.Where(request => request.Hedged!.Link == link).ToList()) ForgetHedged(request);
             var unsent = dropped.ToHashSet();
             foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == link).ToList())
+            {
+                request.DiscountLostAttempt(Now);
                 SendAgain(request, isCertain: unsent.Contains(request.Number));
+            }
         }
 
         while (link.Waiting.TryDequeue(out var waiting)) _waiting.Enqueue(waiting);
@@ -312,9 +323,12 @@ internal sealed class ClientDispatcher
     }
 
     /// <summary>The response limit doubles with each attempt, so that an overloaded cluster does not get even more requests.</summary>
-    private long CheckTimeOf(PendingRequest request) => request.IsSent
-        ? Math.Min(request.Deadline, request.SentAt + (_responseLimit << Math.Clamp(request.Attempts - 1, 0, 6)) + 1)
-        : request.Deadline;
+    private long CheckTimeOf(PendingRequest request)
+    {
+        if (!request.IsSent) return request.Deadline;
+        if (request.IsLargeTransaction) return request.DeadlineOfAttempt(request.SentAt);
+        return Math.Min(request.Deadline, request.SentAt + (_responseLimit << Math.Clamp(request.Attempts - 1, 0, 6)) + 1);
+    }
 
     /// <summary>Names the connection problem if the request has certainly had no effect.</summary>
     private RequestFailure DeadlineFailure(PendingRequest request) =>
@@ -394,7 +408,13 @@ internal sealed class ClientDispatcher
 
     private bool TrySend(PendingRequest request, NodeLink link, long now)
     {
-        if (!link.TryEnqueue(request.Number, request.Kind, request.Body, request.Deadline, now)) return false;
+        if (request.IsLargeTransaction && link is LaneLink { AcceptsLargeTransactions: false })
+        {
+            End(request, WriteRetries.Report(LargeTransactionsUnsupported, request.IsUncertain));
+            return true;
+        }
+
+        if (!link.TryEnqueue(request.Number, request.Kind, request.Body, request.DeadlineOfAttempt(now), now)) return false;
         request.Attempts++;
         MarkSent(request, link, now);
         return true;
@@ -413,6 +433,7 @@ internal sealed class ClientDispatcher
     {
         Remove(request);
         AssignNumber(request);
+        _nextCheckAt = Math.Min(_nextCheckAt, request.Deadline);
     }
 
     private void End(PendingRequest request, ClientReply reply)

@@ -95,10 +95,25 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             FailsFast = failsFast,
             Writer = writer,
         };
-        request.CancelWith(_cancel, cancellationToken);
-        // The caller does not have the task yet, so completing it here runs no continuation.
-        if ((request.IsCanceled ? new RequestTimeout(0, 0) : Admit(body)) is { } failure) request.Complete(failure);
-        else Submit(request);
+        Start(request, cancellationToken);
+        return request.Task;
+    }
+
+    /// <summary>Sends a valid transaction. Failures are returned as replies.</summary>
+    public Task<ClientReply?> SendAsync(Transact transaction, Token token, Activity? span, CancellationToken cancellationToken)
+    {
+        var timeout = transaction.Timeout ?? _settings.Timeout;
+        var isLarge = TransactionLimits.IsLarge(transaction);
+        // The node enforces the timeout of a large transaction, as a limit on the time without progress.
+        var nodeTimeout = Math.Clamp(timeout.TotalMilliseconds, 1, RequestLimits.MaximumTimeout.TotalMilliseconds);
+        var body = ProtocolCodec.Encode(isLarge ? transaction with { Timeout = TimeSpan.FromMilliseconds(nodeTimeout) } : transaction);
+        var deadline = _dispatcher.Now + (long)timeout.TotalMilliseconds;
+        var request = new PendingRequest<ClientReply>(MessageKind.Transact, body, token, deadline, throws: false)
+        {
+            Span = span,
+            IsLargeTransaction = isLarge,
+        };
+        Start(request, cancellationToken);
         return request.Task;
     }
 
@@ -152,11 +167,20 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         _finished.Add(new FinishedRequest(request, reply));
     }
 
+    private void Start(PendingRequest request, CancellationToken cancellationToken)
+    {
+        request.CancelWith(_cancel, cancellationToken);
+        // The caller does not have the task yet, so completing it here runs no continuation.
+        if ((request.IsCanceled ? new RequestTimeout(0, 0) : Admit(request)) is { } failure) request.Complete(failure);
+        else Submit(request);
+    }
+
     /// <summary>Counts a request as pending, or returns why it is rejected.</summary>
-    private RequestFailure? Admit(byte[] body)
+    private RequestFailure? Admit(PendingRequest request)
     {
         if (_isClosed) return NotReady.ClientDisposed;
-        if (body.Length > LaneInbox.MaximumMessageBytes) return new RequestTooLarge(body.Length, LaneInbox.MaximumMessageBytes);
+        var limit = request.IsLargeTransaction ? TransactionLimits.MaximumRequestBytes : LaneInbox.MaximumMessageBytes;
+        if (request.Body.Length > limit) return new RequestTooLarge(request.Body.Length, limit);
         if (Interlocked.Increment(ref _requests) <= _settings.RequestsInFlight + _settings.RequestsWaiting) return null;
         Interlocked.Decrement(ref _requests);
         return new Overloaded(TimeSpan.FromMilliseconds(100));

@@ -215,6 +215,7 @@ internal sealed class ClusterLinks
             if (lane.Error is null)
             {
                 lane.Open(now, connection);
+                lane.AcceptsLargeTransactions = node.Features.Contains(NodeFeature.Version030);
                 if (credentials is not null) _port.Send(lane, HelloOf(lane) with { Credentials = credentials.Pair });
                 if (_owners is null || node.RingEpoch > RingEpoch) QueryRing(lane, now);
                 return;

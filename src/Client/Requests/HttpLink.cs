@@ -47,7 +47,8 @@ internal sealed class HttpLink(string address) : NodeLink(address)
         var bytes = BatchFormat.HeaderBytes + body.Length;
         if (_batch.Count == BatchFormat.MaximumItems || _batchBytes + bytes > _batchLimitBytes) Seal();
         if (!_isOpen || RequestsInFlight >= _window || _batchesInFlight + _sealed.Count >= MaximumBatches) return false;
-        var remaining = Math.Clamp(deadline - now, 1, RequestLimits.MaximumTimeout.TotalMilliseconds);
+        var longest = kind == MessageKind.Transact ? TransactionLimits.LongestRun : RequestLimits.MaximumTimeout;
+        var remaining = Math.Clamp(deadline - now, 1, longest.TotalMilliseconds);
         _batch.Add(new LaneItem(number, kind, TimeSpan.FromMilliseconds(remaining), body));
         _batchBytes += bytes;
         return true;

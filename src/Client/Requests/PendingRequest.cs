@@ -9,6 +9,9 @@ namespace AkkaKv.Protocol;
 /// </remarks>
 internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline)
 {
+    private const int ExtensionLimit = 2;
+
+    private int _extensions;
     private CancellationTokenRegistration _cancellation;
     private Action<PendingRequest>? _cancelled;
     private CancellationToken _cancellationToken;
@@ -26,7 +29,10 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     public (WriterPool Pool, WriteId Id)? Writer { get; set; }
 
     /// <summary>Monotonic milliseconds.</summary>
-    public long Deadline { get; } = deadline;
+    public long Deadline { get; private set; } = deadline;
+
+    /// <summary>True if <see cref="Deadline"/> does not apply while a node has the request, because the node tracks its progress.</summary>
+    public bool IsLargeTransaction { get; init; }
 
     /// <summary>The link of the <see cref="SubmissionQueue"/>.</summary>
     public PendingRequest? Next { get; set; }
@@ -60,9 +66,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     /// <summary>
     /// False for a write that is already a retry. A silent node may run it much later, when it could overwrite a newer write.
+    /// Also false for a large transaction, whose copies would compete for its keys.
     /// </summary>
-    public bool CanBeHedged =>
-        !IsWrite || ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false } or Transact { WriteId.IsRetry: false };
+    public bool CanBeHedged => !IsLargeTransaction && (!IsWrite || IsFirstAttempt);
 
     public int BackoffCount { get; set; }
 
@@ -71,10 +77,25 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>True if the caller is no longer waiting.</summary>
     public bool IsCanceled => _cancellationToken.IsCancellationRequested;
 
+    private bool IsFirstAttempt =>
+        ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false } or Transact { WriteId.IsRetry: false };
+
     private bool IsWrite =>
         Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
             or MessageKind.Acquire or MessageKind.Release
         || (Kind == MessageKind.Transact && ProtocolCodec.Decode(Kind, Body) is Transact { IsReadOnly: false });
+
+    /// <summary>When the client stops waiting for an attempt that is sent at this time.</summary>
+    public long DeadlineOfAttempt(long sentAt) =>
+        IsLargeTransaction ? sentAt + (long)TransactionLimits.LongestRun.TotalMilliseconds : Deadline;
+
+    /// <summary>Gives a large transaction back the time of an attempt whose connection was lost, so that it can be retried.</summary>
+    public void DiscountLostAttempt(long now)
+    {
+        if (!IsLargeTransaction || _extensions == ExtensionLimit) return;
+        _extensions++;
+        Deadline += now - SentAt;
+    }
 
     /// <summary>Lets the caller stop waiting. A node may still execute the request.</summary>
     /// <param name="cancelled">Called on cancellation, on any thread. It must end the request.</param>

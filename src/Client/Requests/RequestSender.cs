@@ -94,9 +94,7 @@ internal sealed class RequestSender(ClientLoop loop)
         if (TransactionLimits.Validate(request, Transact.MaximumBytes) is { } invalid) return invalid;
         // Both requests of a reservation must reach the same node.
         var token = Token.Of(request.Reservation == Guid.Empty ? request.Keys.FirstOrDefault().Span : request.Reservation.ToByteArray());
-        var reply = await loop.SendAsync<ClientReply>(
-            MessageKind.Transact, ProtocolCodec.Encode(request), token, request.Timeout, throws: false, cancellationToken, span)
-            .ConfigureAwait(false);
+        var reply = await loop.SendAsync(request, token, span, cancellationToken).ConfigureAwait(false);
         return reply is BadRequest rejected && rejected.Reason.Contains($"kind {(int)MessageKind.Transact}", StringComparison.Ordinal)
             ? new BadRequest("The node that received the request runs a release without transactions. Upgrade every node.")
             : reply!;

@@ -7,10 +7,10 @@ namespace AkkaKv.Protocol;
 /// <param name="reserves">True to keep the keys locked from the read until the commit, so that other writers cannot interfere.</param>
 internal sealed class TransactionBatch(IAkkaKvClient client, IReadOnlyList<QueuedTransaction> calls, bool reserves)
 {
-    /// <summary>A batch takes no further calls at this number of keys or entries, which leaves room within a transaction's limit.</summary>
-    public const int EntryLimit = Transact.MaximumKeys / 2;
+    /// <summary>A batch takes no further calls at this number of entries, because only a small transaction can reserve keys.</summary>
+    public const int EntryLimit = TransactionLimits.SmallEntries / 2;
 
-    private const int WrittenBytesLimit = Transact.MaximumBytes / 4;
+    private const int WrittenBytesLimit = TransactionLimits.SmallBytes / 4;
 
     /// <summary>A batch starts no further callbacks after this time, so that it can commit within its reservation.</summary>
     private static readonly TimeSpan TimeLimit = Reserve.MaximumDuration / 4;

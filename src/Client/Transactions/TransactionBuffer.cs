@@ -48,6 +48,9 @@ internal sealed class TransactionBuffer(Func<ReadOnlyMemory<byte>, Task<Transact
     private readonly Lock _gate = new();
     private readonly Dictionary<ReadOnlyMemory<byte>, Task<TransactionRead>> _reads = new(KeyComparer.Instance);
     private readonly List<ClientRequest> _writes = [];
+
+    /// <summary>Each key's last put or delete, and the adds since.</summary>
+    private readonly Dictionary<ReadOnlyMemory<byte>, List<ClientRequest>> _writesByKey = new(KeyComparer.Instance);
     private readonly List<TransactionCondition> _required = [];
     private bool _hasEnded;
 
@@ -76,13 +79,21 @@ internal sealed class TransactionBuffer(Func<ReadOnlyMemory<byte>, Task<Transact
         lock (_gate) Write(change(WritesOf(key).Aggregate(stored?.Value, Apply)));
     }
 
-    public void Write(ClientRequest write) => Append(_writes, write);
+    public void Write(ClientRequest write)
+    {
+        lock (_gate)
+        {
+            Append(_writes, write);
+            if (write is Add && _writesByKey.TryGetValue(write.Key, out var earlier)) earlier.Add(write);
+            else _writesByKey[write.Key] = [write];
+        }
+    }
 
     public void Require(TransactionCondition condition) => Append(_required, condition);
 
     public bool HasWritten(ReadOnlyMemory<byte> key)
     {
-        lock (_gate) return WritesOf(key).Count > 0;
+        lock (_gate) return _writesByKey.ContainsKey(key);
     }
 
     /// <param name="commits">False to keep only the reads.</param>
@@ -119,7 +130,7 @@ internal sealed class TransactionBuffer(Func<ReadOnlyMemory<byte>, Task<Transact
         }
     }
 
-    private List<ClientRequest> WritesOf(ReadOnlyMemory<byte> key) => _writes.FindAll(write => write.Key.Span.SequenceEqual(key.Span));
+    private List<ClientRequest> WritesOf(ReadOnlyMemory<byte> key) => _writesByKey.TryGetValue(key, out var writes) ? [.. writes] : [];
 
     private void Append<T>(List<T> list, T entry)
     {

@@ -160,7 +160,7 @@ public static class ProtocolCodec
                 MessageKind.Add or MessageKind.AddWithExpiry => ClientCodec.FromWire(Wire.Add.Parser.ParseFrom(span)),
                 MessageKind.Acquire => ClientCodec.FromWire(Wire.Acquire.Parser.ParseFrom(span)),
                 MessageKind.Release => ClientCodec.FromWire(Wire.Release.Parser.ParseFrom(span)),
-                MessageKind.Transact => TransactionCodec.FromWire(Wire.Transact.Parser.ParseFrom(span)),
+                MessageKind.Transact => TransactionCodec.Decode(bytes),
                 MessageKind.Transacted => TransactionCodec.FromWire(Wire.Transacted.Parser.ParseFrom(span)),
                 MessageKind.ReadKey => IntentCodec.FromWire(Wire.ReadKey.Parser.ParseFrom(span)),
                 MessageKind.StageIntent => IntentWire.ReadStage(new WireReader(bytes)),

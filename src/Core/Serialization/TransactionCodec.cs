@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Operation = AkkaKv.Protocol.Wire.Transact.Types.Operation;
 
@@ -28,9 +30,67 @@ internal static class TransactionCodec
         ReservesFor = TimeSpan.FromMilliseconds(wire.ReservesForMilliseconds),
     };
 
+    public static Transact Decode(ReadOnlyMemory<byte> bytes) =>
+        bytes.Length > TransactionLimits.SmallBytes ? DecodeInPlace(bytes) : FromWire(Wire.Transact.Parser.ParseFrom(bytes.Span));
+
+    /// <summary>The SHA-256 of the encoded conditions and operations. A large request is encoded one entry at a time.</summary>
+    public static byte[] HashOf(Transact request)
+    {
+        if (!TransactionLimits.IsLarge(request))
+            return SHA256.HashData(ToWire(new Transact(request.Conditions, request.Operations)).ToByteArray());
+        using var hash = SHA256.Create();
+        using var stream = new CryptoStream(Stream.Null, hash, CryptoStreamMode.Write);
+        using var output = new CodedOutputStream(stream, leaveOpen: true);
+        foreach (var condition in request.Conditions) Write(Wire.Transact.ConditionsFieldNumber, ToWire(condition));
+        foreach (var operation in request.Operations) Write(Wire.Transact.OperationsFieldNumber, ToWire(operation));
+        output.Flush();
+        stream.FlushFinalBlock();
+        return hash.Hash!;
+
+        void Write(int field, IMessage entry)
+        {
+            output.WriteTag(field, WireFormat.WireType.LengthDelimited);
+            output.WriteMessage(entry);
+        }
+    }
+
     public static Wire.Transacted ToWire(Transacted reply) => new() { Results = { reply.Results.Select(ToWire) } };
 
     public static Transacted FromWire(Wire.Transacted wire) => new([.. wire.Results.Select(FromWire)]);
+
+    /// <summary>Decodes without copying the values, and stops at the limit on entries, because a message can hold millions.</summary>
+    private static Transact DecodeInPlace(ReadOnlyMemory<byte> bytes)
+    {
+        var operations = ImmutableArray.CreateBuilder<ClientRequest>();
+        var otherFields = new Wire.Transact();
+        var reader = new WireReader(bytes);
+        for (var start = 0; reader.Next(); start = reader.Position)
+        {
+            if (reader is { Field: Wire.Transact.OperationsFieldNumber, Type: WireType.Bytes })
+            {
+                operations.Add(ReadOperation(reader.Part()));
+            }
+            else
+            {
+                reader.Skip();
+                otherFields.MergeFrom(bytes.Span[start..reader.Position]);
+            }
+
+            if (TransactionLimits.ValidateCounts(otherFields.Conditions.Count, operations.Count) is { } tooMany)
+                throw new InvalidDataException($"it has more than {tooMany.Limit} {tooMany.Unit}");
+        }
+
+        return FromWire(otherFields) with { Operations = operations.DrainToImmutable() };
+    }
+
+    private static ClientRequest ReadOperation(WireReader reader)
+    {
+        if (!reader.Next() || reader is not { Field: Operation.PutFieldNumber, Type: WireType.Bytes })
+            return FromWire(Operation.Parser.ParseFrom(reader.Message.Span));
+        var put = RequestWire.ReadPut(reader.Part());
+        // A cached key must not keep the whole message in memory.
+        return put with { Key = put.Key.ToArray() };
+    }
 
     private static Wire.Transact.Types.Condition ToWire(TransactionCondition condition) => new()
     {

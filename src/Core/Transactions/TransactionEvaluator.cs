@@ -35,7 +35,8 @@ internal static class TransactionEvaluator
         }
 
         var results = ImmutableArray.CreateBuilder<OperationResult>(request.Operations.Length);
-        var (bytes, limit) = (0L, request.IsReadOnly ? Transact.MaximumBytes : Transact.MaximumStoredResultBytes);
+        var limit = request.IsReadOnly ? Transact.MaximumResultBytes : Transact.MaximumStoredResultBytes;
+        var bytes = 0L;
         foreach (var operation in request.Operations)
         {
             if (Apply(operation, keys) is { } failure) return failure;
@@ -43,7 +44,8 @@ internal static class TransactionEvaluator
             if (operation is Get && read.Value is { } stored && present is not null) read = read with { Value = present(stored) };
             var result = ResultOf(operation, read);
             results.Add(result);
-            if ((bytes += result.Value.Length) <= limit) continue;
+            if (operation is Get) bytes += result.Value.Length;
+            if (bytes <= limit) continue;
             return new BadRequest($"The transaction returns more than {limit >> 20} MiB of values. Nothing was changed. Read fewer keys.");
         }
 

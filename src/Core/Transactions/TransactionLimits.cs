@@ -3,13 +3,28 @@ namespace AkkaKv.Protocol;
 /// <summary>Validates a <see cref="Transact"/> request without knowing the cluster.</summary>
 internal static class TransactionLimits
 {
+    /// <summary>The limit on <see cref="BytesOf(Transact)"/>, and on the encoded message, which is smaller.</summary>
+    public const int MaximumRequestBytes = 96 * 1024 * 1024;
+
+    /// <summary>A request with more keys, conditions or operations is large.</summary>
+    public const int SmallEntries = 1000;
+
+    /// <summary>A request with more bytes is large.</summary>
+    public const int SmallBytes = 4 * 1024 * 1024;
+
+    /// <summary>How long a caller waits for a node that runs a large request. The node fails it sooner if it makes no progress.</summary>
+    public static TimeSpan LongestRun => Transact.RetryWindow;
+
+    /// <summary>True if the request may outlast its timeout. Releases before 0.3.0 reject exactly these requests.</summary>
+    public static bool IsLarge(Transact request) =>
+        request.Conditions.Length > SmallEntries || request.Operations.Length > SmallEntries
+        || BytesOf(request) > SmallBytes || KeyCountAbove(request, SmallEntries) is not null;
+
     /// <summary>Returns the failure, or null if the request is valid.</summary>
     public static RequestFailure? Validate(Transact request, int valueBytesLimit)
     {
-        var entries = Math.Max(request.Conditions.Length, request.Operations.Length);
-        if (entries <= Transact.MaximumKeys && request.Conditions.Length + request.Operations.Length > Transact.MaximumKeys)
-            entries = request.Keys.Distinct(KeyComparer.Instance).Count();
-        if (entries > Transact.MaximumKeys) return new TooManyEntries(entries, Transact.MaximumKeys);
+        if (ValidateCounts(request.Conditions.Length, request.Operations.Length) is { } tooMany) return tooMany;
+        if (KeyCountAbove(request, Transact.MaximumKeys) is { } keys) return new TooManyEntries(keys, Transact.MaximumKeys);
         foreach (var condition in request.Conditions)
         {
             if (Validate(condition) is { } failure) return failure;
@@ -20,14 +35,42 @@ internal static class TransactionLimits
             if ((Validate(operation) ?? RequestLimits.Validate(operation, valueBytesLimit)) is { } failure) return failure;
         }
 
-        return BytesOf(request) is > Transact.MaximumBytes and var bytes
-            ? new RequestTooLarge(bytes, Transact.MaximumBytes)
-            : RequestLimits.Validate(request, valueBytesLimit);
+        return ValidateSize(request.Operations.Sum(ValueBytesOf), BytesOf(request)) ?? RequestLimits.Validate(request, valueBytesLimit);
     }
 
-    /// <summary>The size of a request as counted toward <see cref="Transact.MaximumBytes"/>.</summary>
-    public static long BytesOf(Transact request) => request.Operations.Sum(MultiRequest.BytesOf)
-        + request.Conditions.Sum(condition => (long)MultiRequest.EntryBytes + condition.Key.Length + condition.Version.Length);
+    public static TooManyEntries? ValidateCounts(int conditions, int operations)
+    {
+        if (conditions > Transact.MaximumOperations) return new(conditions, Transact.MaximumOperations) { Unit = "conditions" };
+        return operations > Transact.MaximumOperations ? new(operations, Transact.MaximumOperations) { Unit = "operations" } : null;
+    }
+
+    public static RequestTooLarge? ValidateSize(long valueBytes, long requestBytes)
+    {
+        if (valueBytes > Transact.MaximumBytes) return new(valueBytes, Transact.MaximumBytes) { Content = "values" };
+        return requestBytes > MaximumRequestBytes ? new(requestBytes, MaximumRequestBytes) : null;
+    }
+
+    /// <summary>The size of a request's keys, values and strings, plus a fixed overhead for each entry.</summary>
+    public static long BytesOf(Transact request)
+    {
+        var bytes = 0L;
+        foreach (var condition in request.Conditions) bytes += BytesOf(condition);
+        foreach (var operation in request.Operations) bytes += MultiRequest.BytesOf(operation);
+        return bytes;
+    }
+
+    public static long BytesOf(TransactionCondition condition) =>
+        (long)MultiRequest.EntryBytes + condition.Key.Length + condition.Version.Length;
+
+    public static long ValueBytesOf(ClientRequest operation) => operation is Put put ? put.Value.Length : 0;
+
+    /// <summary>The number of distinct keys; null if it is within the limit.</summary>
+    private static int? KeyCountAbove(Transact request, int limit)
+    {
+        if (request.Conditions.Length + request.Operations.Length <= limit) return null;
+        var count = request.Keys.Distinct(KeyComparer.Instance).Count();
+        return count > limit ? count : null;
+    }
 
     private static RequestFailure? Validate(TransactionCondition condition) => condition switch
     {

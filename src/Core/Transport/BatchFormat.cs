@@ -18,6 +18,8 @@ internal static class BatchFormat
     public const string KeepAliveHeader = "X-AkkaKv-Keep-Alive";
     public const int HeaderBytes = 18;
     public const int MaximumItems = 64;
+
+    /// <summary>Only a <see cref="Transact"/> that is alone in its batch may exceed this size.</summary>
     public const int MaximumRequestBytes = HeaderBytes + LaneInbox.MaximumMessageBytes;
 
     public static void WriteHeader(IBufferWriter<byte> output, LaneItem item)
@@ -76,10 +78,13 @@ internal static class BatchFormat
     }
 
     /// <exception cref="InvalidDataException">The length is invalid.</exception>
-    public static int BodyLength(ReadOnlySpan<byte> header) =>
-        BinaryPrimitives.ReadInt32LittleEndian(header) is >= 0 and <= LaneInbox.MaximumMergedBytes and var length
+    public static int BodyLength(ReadOnlySpan<byte> header, int limit = LaneInbox.MaximumMergedBytes)
+    {
+        var length = BinaryPrimitives.ReadInt32LittleEndian(header);
+        return length >= 0 && length <= limit
             ? length
             : throw new InvalidDataException("The batch contains an item with an invalid length.");
+    }
 
     public static LaneItem ReadItem(ReadOnlySpan<byte> header, ReadOnlyMemory<byte> body) => new(
         BinaryPrimitives.ReadUInt64LittleEndian(header[6..]),

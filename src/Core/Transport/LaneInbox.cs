@@ -28,6 +28,12 @@ public sealed class LaneInbox
     private (ulong Number, MessageKind Kind, int TotalBytes) _partialOf;
     private int _partialLength;
 
+    /// <summary>Decides from its first chunk whether to reassemble a transaction above <see cref="MaximumMessageBytes"/>.</summary>
+    internal Func<LaneItem, bool>? AdmitsTransaction { get; init; }
+
+    /// <summary>The number of the incomplete message; null if there is none.</summary>
+    internal ulong? PartialNumber => _partial is null ? null : _partialOf.Number;
+
     /// <summary>Starts a session and drops an incomplete message.</summary>
     public void Open(ulong session)
     {
@@ -75,12 +81,18 @@ public sealed class LaneInbox
         return whole.DrainToImmutable();
     }
 
+    private bool Admits(LaneItem first) =>
+        first is { Kind: MessageKind.Transact, TotalBytes: > MaximumMessageBytes and <= TransactionLimits.MaximumRequestBytes }
+        && AdmitsTransaction is { } admits
+            ? admits(first)
+            : first.TotalBytes is >= 0 and <= MaximumMergedBytes;
+
     /// <summary>Adds a chunk of a large message. Returns the whole message after its last chunk.</summary>
     private LaneItem? Append(LaneItem chunk)
     {
         if (chunk.Offset == 0)
         {
-            if (chunk.TotalBytes is < 0 or > MaximumMergedBytes) return null;
+            if (!Admits(chunk)) return null;
             _partial = [];
             _partialOf = (chunk.Number, chunk.Kind, chunk.TotalBytes);
             _partialLength = 0;

@@ -150,7 +150,8 @@ public sealed class LaneOutbox
     internal bool TryEnqueue(ulong number, in MessageBody body, long deadline, long ringEpoch = long.MaxValue)
     {
         var bytes = QueuedSizeOf(body.MaximumBytes);
-        if (!IsOpen || body.MaximumBytes > MessageLimitBytes || bytes > _settings.QueueBytes - QueuedBytes) return false;
+        var limit = body.Kind == MessageKind.Transact ? TransactionLimits.MaximumRequestBytes : MessageLimitBytes;
+        if (!IsOpen || body.MaximumBytes > limit || bytes > _settings.QueueBytes - QueuedBytes) return false;
         // A withdrawal must not affect a later write with the same number.
         if (_isWithdrawn is not null && IsWrite(body.Kind) && !_isWithdrawn.TryAdd(number, false)) ExpireWithdrawn();
         if (bytes > _settings.FrameBytes / 4 || IsBulk(body.Kind))

@@ -68,6 +68,9 @@ public sealed partial class PublicSurfaceTests
         // The web SDK exported the node's empty Program class, which conflicted with the one of an embedding application.
         var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))))
             .Except([" class Program", " class Program: public Program()"])
+            // These limits were raised. A program that was compiled with the old values stays within the new ones.
+            .Except([" namespace AkkaKv.Protocol class Transact: public const int MaximumBytes = 4194304;"])
+            .Except([" namespace AkkaKv.Protocol class Transact: public const int MaximumKeys = 1000;"])
             // Removing a constraint breaks no caller.
             .Except([" namespace AkkaKv class AkkaKvUpdateExtensions: where T : AkkaKv.IMergeable<T>"]);
         Assert.True(!gone.Any(), string.Join('\n', gone));

@@ -113,6 +113,18 @@ internal sealed class FakeNodes : IClientPort
         return inFlight.Task;
     }
 
+    public Task<ClientReply?> SendLargeTransaction()
+    {
+        var transaction = new Transact([], [new Add("n", 1)]) { WriteId = new WriteIdSource().NextStamp() };
+        var deadline = Dispatcher.Now + (long)Options.Timeout.TotalMilliseconds;
+        var request = new PendingRequest<ClientReply>(MessageKind.Transact, ProtocolCodec.Encode(transaction), default, deadline, throws: false)
+        {
+            IsLargeTransaction = true,
+        };
+        Do(() => Dispatcher.Accept(request, Dispatcher.Now));
+        return request.Task;
+    }
+
     /// <summary>The only message sent since the last call. Fails unless there is exactly one and it has this type.</summary>
     public SentRequest Next<T>()
     {

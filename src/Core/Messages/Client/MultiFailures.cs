@@ -6,7 +6,10 @@ namespace AkkaKv.Protocol;
 public sealed record TooManyEntries(int Entries, int Limit) : RequestFailure
 {
     /// <inheritdoc/>
-    public override string Message => Text($"The request has {Entries} keys, but the limit is {Limit}. Split it into several requests.");
+    public override string Message => Text($"The request has {Entries} {Unit}, but the limit is {Limit}. Split it into several requests.");
+
+    /// <summary>What was counted. It is not serialized.</summary>
+    internal string Unit { get; init; } = "keys";
 }
 
 /// <summary>A multi-key request exceeds the total size limit. Nothing was written.</summary>
@@ -16,7 +19,10 @@ public sealed record RequestTooLarge(long Bytes, long Limit) : RequestFailure
 {
     /// <inheritdoc/>
     public override string Message =>
-        Text($"The request has {Bytes} bytes of keys and values, but the limit is {Limit}. Split it into several requests.");
+        Text($"The request has {Bytes} bytes of {Content}, but the limit is {Limit}. Split it into several requests.");
+
+    /// <summary>What was measured. It is not serialized.</summary>
+    internal string Content { get; init; } = "keys and values";
 }
 
 /// <summary>A value did not fit in the space left in a multi-key response. Applies only to that value's key.</summary>

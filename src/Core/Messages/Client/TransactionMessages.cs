@@ -14,13 +14,19 @@ namespace AkkaKv.Protocol;
 /// </param>
 public sealed record Transact(ImmutableArray<TransactionCondition> Conditions, ImmutableArray<ClientRequest> Operations) : IClientRequest
 {
-    /// <summary>The maximum number of distinct keys, and also of conditions and of operations.</summary>
-    public const int MaximumKeys = 1000;
+    /// <summary>The maximum number of distinct keys.</summary>
+    public const int MaximumKeys = 32_768;
 
-    /// <summary>The maximum size of the request, and of the values that a read-only transaction returns.</summary>
-    public const int MaximumBytes = MultiRequest.MaximumBytes;
+    /// <summary>The maximum number of operations, and also of conditions.</summary>
+    public const int MaximumOperations = 100_000;
 
-    /// <summary>The maximum size of the values that a writing transaction returns, which the cluster stores for retries.</summary>
+    /// <summary>The maximum total size of the values of the puts.</summary>
+    public const int MaximumBytes = 64 * 1024 * 1024;
+
+    /// <summary>The maximum size of the values that a read-only transaction returns.</summary>
+    public const int MaximumResultBytes = 4 * 1024 * 1024;
+
+    /// <summary>The maximum size of the values that the gets of a writing transaction return, which are stored for retries.</summary>
     public const int MaximumStoredResultBytes = 1024 * 1024;
 
     /// <summary>How long after its ID was created a transaction can still take effect.</summary>
@@ -33,6 +39,7 @@ public sealed record Transact(ImmutableArray<TransactionCondition> Conditions, I
     public WriteId? WriteId { get; init; }
 
     /// <summary>How long the transaction may take, at most 60 s; null for the node's default.</summary>
+    /// <remarks>Above 1,000 keys, conditions or operations, or 4 MiB, it limits only the time without progress.</remarks>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>True if no operation writes.</summary>
@@ -47,6 +54,9 @@ public sealed record Transact(ImmutableArray<TransactionCondition> Conditions, I
     /// conditions prove that the values were consistent.
     /// </summary>
     internal TimeSpan ReservesFor { get; init; }
+
+    /// <summary>The memory that a node reserved before it received the request, if any. It is not serialized.</summary>
+    internal IDisposable? Memory { get; init; }
 
     /// <summary>The keys of the conditions and operations, with duplicates.</summary>
     internal IEnumerable<ReadOnlyMemory<byte>> Keys =>

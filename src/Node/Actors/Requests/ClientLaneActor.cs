@@ -43,7 +43,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly IActorRef _client;
     private readonly ulong _session;
     private readonly LaneOutbox _outbox;
-    private readonly LaneInbox _inbox = new();
+    private readonly LaneInbox _inbox;
+    private readonly LaneUploads _uploads;
     private readonly FrameDelay _delay = new();
     private readonly LaneWatches _watches;
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
@@ -106,6 +107,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         _session = hello.Session;
         _outbox = new LaneOutbox(node.Settings.Lanes);
         _outbox.Open(_session, hello.Features);
+        _uploads = new LaneUploads(traffic.Memory);
+        _inbox = new LaneInbox { AdmitsTransaction = TryBeginUpload };
         _inbox.Open(_session);
         _watches = new LaneWatches(watches, traffic.Unread, node.Settings.UntakenBytes, Self);
         var source = IPAddress.TryParse(client.Path.Address.Host, out var address) ? address : null;
@@ -123,7 +126,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, _session, RingEpoch, _disk.Directory.Starts)
         {
             LanePort = _peers.Addresses.LanePortOf(_node.Self),
-            Features = [NodeFeature.AccessControl],
+            Features = [NodeFeature.AccessControl, NodeFeature.Version030],
         });
 
     private long Now => Monotonic.Milliseconds(_node.Time);
@@ -194,6 +197,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         _connection?.Dispose();
         _watches.CancelAll();
+        _uploads.ReleaseAll();
         _traffic.Admission.Leave(_inFlight);
         foreach (var (bytes, _) in _large.Values) _traffic.Admission.Return(bytes);
         _traffic.Unread.Add(-_unread);
@@ -263,7 +267,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                 continue;
             }
 
-            if (item.Body.Length >= Admission.LargeBytes && !_large.ContainsKey(item.Number))
+            var upload = item is { Kind: MessageKind.Transact, Body.Length: > LaneInbox.MaximumMessageBytes }
+                ? _uploads.Complete(item.Number)
+                : null;
+            if (upload is null && item.Body.Length >= Admission.LargeBytes && !_large.ContainsKey(item.Number))
             {
                 if (!_traffic.Admission.TryTake(item.Body.Length))
                 {
@@ -278,7 +285,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
             try
             {
-                OnRequest(item, ProtocolCodec.Decode(item.Kind, item.Body));
+                OnRequest(item, Decode(item, upload));
             }
             catch (InvalidDataException e)
             {
@@ -286,9 +293,27 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             }
         }
 
+        _uploads.ReleaseAbandoned(_inbox.PartialNumber);
         _toCoordinators.Flush(Self);
         _toRouter.Flush(Self);
         Acknowledge();
+    }
+
+    private bool TryBeginUpload(LaneItem firstChunk)
+    {
+        if (_uploads.TryBegin(firstChunk.Number, firstChunk.TotalBytes, Now)) return true;
+        _node.Meters.Overloads.Add(1);
+        SendResponse(firstChunk.Number, TransactMemory.Scarce);
+        return false;
+    }
+
+    /// <summary>A large transaction leaves admission control, which would mistake its duration for overload.</summary>
+    private IProtocolMessage Decode(in LaneItem item, TransactMemory? upload)
+    {
+        var request = ProtocolCodec.Decode(item.Kind, item.Body);
+        if (request is not Transact transaction || !TransactionLimits.IsLarge(transaction)) return request;
+        if (_large.Remove(item.Number, out var admitted)) _traffic.Admission.Return(admitted.Bytes);
+        return transaction with { Memory = upload };
     }
 
     private void OnRequest(in LaneItem item, IProtocolMessage request)
@@ -402,6 +427,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private void SendResponse(ulong number, in MessageBody reply)
     {
         if (_large.Count > 0 && _large.Remove(number, out var large)) _traffic.Admission.Return(large.Bytes, Now - large.AdmittedAt);
+        _uploads.Release(number);
         var isFull = _outbox.QueuedBytes > Admission.LargeBytes
             && !_traffic.Unread.Memory.HasRoomFor(reply.MaximumBytes, _unread);
         if (isFull && Now - _lastAckAt >= UnreadResponses.Patience.TotalMilliseconds)
@@ -468,7 +494,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     {
         // If this lane has no requests in flight, nothing else notices that the node has capacity again.
         Acknowledge();
-        if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds) Context.Stop(Self);
+        if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds || _uploads.IsStalled(Now)) Context.Stop(Self);
         else StopIfUnverifiable();
     }
 

@@ -28,6 +28,10 @@ internal static class BatchEndpoint
         var ring = node.Context.Ring?.Document ?? throw new BadHttpInput(new NotReady($"it is waiting for {node.Lifecycle.WaitingFor}"));
         var items = await ReadAsync(http.Request).ConfigureAwait(false);
         var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
+        var memory = http.Features.Get<TransactMemory>();
+        // The client marks a large transaction by this timeout.
+        if (items.Exists(item => item.Kind == MessageKind.Transact && item.Remaining >= TransactionLimits.LongestRun))
+            RequestBody.LeaveAdmission(http);
         var started = node.Context.Time.GetTimestamp();
         http.Response.Headers[BatchFormat.ClusterIdHeader] = ring.ClusterId.ToString();
         http.Response.Headers[BatchFormat.RingEpochHeader] = ring.Epoch.ToString(CultureInfo.InvariantCulture);
@@ -46,7 +50,7 @@ internal static class BatchEndpoint
             try
             {
                 var waited = node.Context.Time.GetElapsedTime(started);
-                var reply = await ExecuteAsync(node, ring, item, waited, caller, source).ConfigureAwait(false);
+                var reply = await ExecuteAsync(node, ring, item, waited, caller, source, memory).ConfigureAwait(false);
                 await response.SendAsync(item.Number, reply, isRead).ConfigureAwait(false);
             }
             finally
@@ -61,15 +65,34 @@ internal static class BatchEndpoint
         const int limit = BatchFormat.MaximumRequestBytes;
         if (request.ContentType != BatchFormat.ContentType)
             throw new BadHttpInput($"This route requires the content type {BatchFormat.ContentType}. For JSON, use /kv:get or /kv:put.");
-        var body = await RequestBody.ReadAsync(request, limit, (bytes, most) => new RequestTooLarge(bytes, most)).ConfigureAwait(false);
         try
         {
+            if (request.ContentLength is > limit and var length)
+                return [await ReadTransactionAsync(request, length).ConfigureAwait(false)];
+            var body = await RequestBody.ReadAsync(request, limit, (bytes, most) => new RequestTooLarge(bytes, most)).ConfigureAwait(false);
             return BatchFormat.Decode(body);
         }
         catch (InvalidDataException e)
         {
             throw new BadHttpInput(e.Message);
         }
+    }
+
+    /// <summary>Reads a batch above the usual size limit, which must consist of one transaction.</summary>
+    private static async Task<LaneItem> ReadTransactionAsync(HttpRequest request, long contentLength)
+    {
+        if (UnsupportedContentEncoding.Of(request) is { } encoded) throw new BadHttpInput(encoded);
+        var header = new byte[BatchFormat.HeaderBytes];
+        await request.Body.ReadExactlyAsync(header, request.HttpContext.RequestAborted).ConfigureAwait(false);
+        var item = BatchFormat.ReadItem(header, default);
+        var length = contentLength - header.Length;
+        if (item.Kind != MessageKind.Transact || BatchFormat.BodyLength(header, TransactionLimits.MaximumRequestBytes) != length)
+            throw new BadHttpInput(new RequestTooLarge(contentLength, BatchFormat.MaximumRequestBytes));
+
+        RequestBody.ReserveForTransaction(request.HttpContext, length);
+        var body = new byte[length];
+        await request.Body.ReadExactlyAsync(body, request.HttpContext.RequestAborted).ConfigureAwait(false);
+        return item with { Body = body };
     }
 
     private static WatchKeys ReadWatch(LaneItem item)
@@ -85,7 +108,7 @@ internal static class BatchEndpoint
     }
 
     private static async Task<ClientReply> ExecuteAsync(
-        NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited, Caller caller, IPAddress? source)
+        NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited, Caller caller, IPAddress? source, TransactMemory? memory)
     {
         IProtocolMessage message;
         try
@@ -113,6 +136,8 @@ internal static class BatchEndpoint
             ClientRequest request => await node.Traffic.Router.AskAsync(request with { Timeout = timeout }, timeout).ConfigureAwait(false),
             ListKeys list => await node.Traffic.Router.AskAsync(list with { Timeout = timeout }, timeout).ConfigureAwait(false),
             Scan scan => await node.Traffic.Router.AskAsync(scan with { Timeout = timeout }, timeout).ConfigureAwait(false),
+            Transact large when TransactionLimits.IsLarge(large) =>
+                await node.Traffic.Router.AskAsync(large with { Memory = memory }, large.Timeout ?? timeout).ConfigureAwait(false),
             Transact transact => await node.Traffic.Router.AskAsync(transact with { Timeout = timeout }, timeout).ConfigureAwait(false),
             ClientRingQuery => ClientRing.Of(ring, node.Peers.Addresses.LanePortOf),
             WatchKeys => new BadRequest("A watch must be the only request in its batch."),

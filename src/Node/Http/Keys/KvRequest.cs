@@ -290,8 +290,8 @@ internal sealed class KvRequest
     {
         if (Condition().Kind != WriteConditionKind.None || HeaderOf(ContextHeader) is not null)
             throw new BadHttpInput("A transaction accepts no condition or context header. Put its conditions in the list 'if'.");
-        using var document = await JsonBody.ParseAsync(_http).ConfigureAwait(false);
-        return TransactionReader.Read(document.RootElement) with { Timeout = Timeout, WriteId = WriteIdOf() };
+        var transaction = await TransactionUpload.ReadAsync(_http).ConfigureAwait(false);
+        return transaction with { Timeout = Timeout, WriteId = WriteIdOf() };
     }
 
     private void RejectBody()

@@ -22,11 +22,32 @@ internal static class RequestBody
             return await ReadAnnouncedAsync(request, (int)small, null).ConfigureAwait(false);
         var reservation = new Reservation(request.HttpContext.RequestServices.GetRequiredService<NodeParts>());
         request.HttpContext.Response.RegisterForDispose(reservation);
+        request.HttpContext.Features.Set(reservation);
         var body = request.ContentLength is { } announced
             ? await ReadAnnouncedAsync(request, (int)announced, reservation).ConfigureAwait(false)
             : await ReadToEndAsync(request, limit, tooLarge, reservation).ConfigureAwait(false);
         reservation.Complete();
         return body;
+    }
+
+    /// <summary>Stops counting the body of a large transaction, whose duration admission control would mistake for overload.</summary>
+    public static void LeaveAdmission(HttpContext http) => http.Features.Get<Reservation>()?.Cancel();
+
+    /// <summary>Reserves or grows the memory of a transaction that bypasses admission control, until its response has been sent.</summary>
+    /// <exception cref="BadHttpInput">The node has no room.</exception>
+    public static TransactMemory ReserveForTransaction(HttpContext http, long bytes, int entries = 0)
+    {
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        if (http.Features.Get<TransactMemory>() is not { } memory)
+        {
+            memory = new TransactMemory(node.Memory);
+            http.Response.RegisterForDispose(memory);
+            http.Features.Set(memory);
+        }
+
+        if (memory.TryCover(bytes, entries)) return memory;
+        node.Context.Meters.Overloads.Add(1);
+        throw new BadHttpInput(TransactMemory.Scarce);
     }
 
     /// <summary>Reads a body of known length. The server delivers exactly as many bytes as <c>Content-Length</c> announces.</summary>
@@ -79,6 +100,12 @@ internal static class RequestBody
         /// Marks the body as received. Only the time after this point reflects the node's load rather than the client's speed.
         /// </summary>
         public void Complete() => _completeAt = Now;
+
+        public void Cancel()
+        {
+            node.Traffic.Admission.Return(Bytes);
+            Bytes = 0;
+        }
 
         public void Dispose() => node.Traffic.Admission.Return(Bytes, Now - _completeAt);
     }

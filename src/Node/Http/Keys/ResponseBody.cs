@@ -11,9 +11,10 @@ internal static class ResponseBody
 
     /// <summary>
     /// Sends a body, or only its length for HEAD. A large body is sent in parts as the client reads it. If too many response bytes are
-    /// already waiting to be read, the client gets <see cref="Overloaded"/> instead.
+    /// already waiting to be read, the client gets <see cref="Overloaded"/> instead. After a write, that would claim that nothing was
+    /// changed, so the client gets <see cref="RequestTimeout"/>.
     /// </summary>
-    public static async Task SendAsync(HttpContext http, ReadOnlyMemory<byte> body)
+    public static async Task SendAsync(HttpContext http, ReadOnlyMemory<byte> body, bool followsWrite = false)
     {
         if (body.Length < Admission.LargeBytes || HttpMethods.IsHead(http.Request.Method))
         {
@@ -28,7 +29,8 @@ internal static class ResponseBody
         if (reservation is null)
         {
             http.Response.Clear();
-            await HttpDoor.FailAsync(http, new Overloaded(TimeSpan.FromSeconds(1))).ConfigureAwait(false);
+            RequestFailure failure = followsWrite ? new RequestTimeout(0, 0) : new Overloaded(TimeSpan.FromSeconds(1));
+            await HttpDoor.FailAsync(http, failure).ConfigureAwait(false);
             return;
         }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text.Json;
 using AkkaKv.Protocol;
 using static AkkaKv.Node.KeyDocumentation;
@@ -27,23 +28,38 @@ internal static class TransactionEndpoint
         }
 
         PageGate.SandboxValue(http.Response);
-        await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, RowJson.Object(json =>
+        await RespondAsync(http, request, done).ConfigureAwait(false);
+    }
+
+    private static async Task RespondAsync(HttpContext http, Transact request, Transacted done)
+    {
+        // The results repeat the keys, so those of a large request are sent in parts.
+        var partBytes = TransactionLimits.IsLarge(request) ? ResponseBody.PartBytes : int.MaxValue;
+        var part = new ArrayBufferWriter<byte>();
+        part.Write("{\"results\":["u8);
+        CacheHeaders.Add(http);
+        http.Response.ContentType = HttpDoor.JsonType;
+        for (var index = 0; index < done.Results.Length; index++)
         {
-            json.WriteStartArray("results");
-            foreach (var (operation, result) in request.Operations.Zip(done.Results)) Write(json, operation, result);
-            json.WriteEndArray();
-        })).ConfigureAwait(false);
+            if (index > 0) part.Write(","u8);
+            part.Write(RowJson.Object(json => Write(json, request.Operations[index], done.Results[index])));
+            if (part.WrittenCount < partBytes) continue;
+            await http.Response.Body.WriteAsync(part.WrittenMemory, http.RequestAborted).ConfigureAwait(false);
+            part.ResetWrittenCount();
+        }
+
+        part.Write("]}"u8);
+        if (http.Response.HasStarted) await http.Response.Body.WriteAsync(part.WrittenMemory, http.RequestAborted).ConfigureAwait(false);
+        else await ResponseBody.SendAsync(http, part.WrittenMemory, followsWrite: !request.IsReadOnly).ConfigureAwait(false);
     }
 
     private static void Write(Utf8JsonWriter json, ClientRequest operation, OperationResult result)
     {
-        json.WriteStartObject();
         ApiJson.WriteBytes(json, "key", operation.Key.Span);
         json.WriteBoolean("exists", result.Exists);
         if (result.Exists) json.WriteString("version", result.Version);
         if (result.Exists && operation is Get or Add) ApiJson.WriteBytes(json, "value", result.Value.Span);
         if (result.ContentType.Length > 0) json.WriteString("contentType", result.ContentType);
         if (result.ExpiresAtUnixMilliseconds is { } end) json.WriteString("expiresAt", ApiJson.FormatTime(end));
-        json.WriteEndObject();
     }
 }

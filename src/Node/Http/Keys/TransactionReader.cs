@@ -5,7 +5,7 @@ using static AkkaKv.Node.JsonBody;
 
 namespace AkkaKv.Node;
 
-/// <summary>Parses a <see cref="TransactionBody"/>. It ignores no property, because that could drop a condition.</summary>
+/// <summary>Parses the entries of a <see cref="TransactionBody"/>. It ignores no property, which could drop a condition.</summary>
 internal static class TransactionReader
 {
     private static readonly string[] ConditionNames = ["key", "key64", "exists", "version", "token"];
@@ -14,16 +14,7 @@ internal static class TransactionReader
     private static readonly string[] AddNames = [.. KeyNames, "by", "ttl"];
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
 
-    public static Transact Read(JsonElement root)
-    {
-        if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty("then", out var operations))
-            throw new BadHttpInput("The body must be a JSON object with a list 'then', and optionally a list 'if'.");
-        var hasConditions = root.TryGetProperty("if", out var conditions);
-        if (root.GetPropertyCount() > (hasConditions ? 2 : 1)) throw new BadHttpInput("The body must contain only 'if' and 'then'.");
-        return new Transact(hasConditions ? ReadList(conditions, "if", ConditionOf) : [], ReadList(operations, "then", OperationOf));
-    }
-
-    private static TransactionCondition ConditionOf(JsonElement entry)
+    public static TransactionCondition ConditionOf(JsonElement entry)
     {
         var key = BytesOf(Checked(entry, ConditionNames), "key");
         if (entry.GetPropertyCount() != 2) throw new BadHttpInput("exactly one of exists, version and token is required.");
@@ -37,7 +28,7 @@ internal static class TransactionReader
         };
     }
 
-    private static ClientRequest OperationOf(JsonElement entry) =>
+    public static ClientRequest OperationOf(JsonElement entry) =>
         (entry.ValueKind == JsonValueKind.Object ? TextOf(entry, "op") : null) switch
         {
             "get" => new Get(BytesOf(Checked(entry, KeyNames), "key")),

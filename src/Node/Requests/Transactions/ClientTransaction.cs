@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using AkkaKv.Protocol;
 using Google.Protobuf;
 using Wire = AkkaKv.Protocol.Wire;
@@ -16,6 +15,9 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
 
     private readonly byte[]? _receiptKey =
         request is { IsReadOnly: false, WriteId: { } id } ? TransactionKeys.Receipt(id.StoredForm.Source) : null;
+
+    private readonly bool _isLarge = TransactionLimits.IsLarge(request);
+    private ByteString? _hash;
 
     /// <summary>The response of the last run.</summary>
     public ClientReply? Reply { get; private set; }
@@ -38,8 +40,8 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         return new Transaction(RunAsync)
         {
             Reads = [.. request.Keys.Distinct(KeyComparer.Instance), .. receipt],
-            Writes = [.. request.Operations.OfType<WriteRequest>().Select(write => write.Key), .. receipt],
-            IsBrief = true,
+            Writes = [.. request.Operations.OfType<WriteRequest>().Select(write => write.Key).Distinct(KeyComparer.Instance), .. receipt],
+            IsBrief = !_isLarge,
         };
     }
 
@@ -74,17 +76,18 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
 
         // A retry leaves a receipt even if it changes nothing, because an earlier attempt must not succeed later.
         var reply = Evaluate(view);
-        if (reply is RequestFailure && !id.IsRetry) return reply;
-        var receipt = new Wire.Receipt { Stamp = id.Number, RequestHash = Hash() };
-        if (reply is Transacted done) receipt.Transacted = TransactionCodec.ToWire(done);
-        else receipt.Failure = FailureCodec.ToWire((RequestFailure)reply);
+        if (view.Failure is not null || (reply is RequestFailure && !id.IsRetry)) return reply;
+        var receipt = TransactReceipt.Of(reply, _isLarge);
+        receipt.Stamp = id.Number;
+        receipt.RequestHash = Hash();
+        if (receipt.Failure is not null) view.DiscardWrites();
         view.Set(receiptKey, new StoredValue(receipt.ToByteArray(), "", ReceiptExpiryOf(id, view.Now)));
-        return reply is Transacted ? reply : ReplyOf(receipt);
+        return receipt.Failure is null ? reply : TransactReceipt.ReplyOf(receipt);
     }
 
     private ClientReply Replay(TransactionView view, Wire.Receipt receipt, KeyRead read)
     {
-        var reply = ReplyOf(receipt);
+        var reply = TransactReceipt.ReplyOf(receipt);
         var ring = engine.Environment.Cluster.Ring!.Document;
         if (reply is not Transacted result || !ring.Features.Contains(NodeFeature.Restore)) return reply;
         var keys = ReplacedWrites.FindKeys(request, result, view);
@@ -98,17 +101,9 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         return reply;
     }
 
-    private static ClientReply ReplyOf(Wire.Receipt receipt)
-    {
-        if (receipt.Transacted is { } done) return TransactionCodec.FromWire(done);
-        var failure = FailureCodec.FromWire(receipt.Failure) with { IsRecorded = true };
-        return failure;
-    }
-
     private static BadRequest Reused() =>
         new("The write ID belongs to a different transaction. Nothing was changed. Use a new write ID for each transaction.");
 
     /// <summary>Ties a receipt to its request, so that it reveals nothing to a caller without the rights to that request's keys.</summary>
-    private ByteString Hash() => ByteString.CopyFrom(
-        SHA256.HashData(TransactionCodec.ToWire(new Transact(request.Conditions, request.Operations)).ToByteArray()), 0, 16);
+    private ByteString Hash() => _hash ??= ByteString.CopyFrom(TransactionCodec.HashOf(request), 0, 16);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -9,6 +10,9 @@ internal sealed class TransactHandler(TransactionEngine engine)
 
     private readonly TransactionReservations _reservations = new(engine);
     private readonly MemoryAccount _memory = engine.Environment.Memory.Open("transaction-requests", BytesLimit);
+
+    /// <summary>The large requests in progress. An entry is used only on its own loop.</summary>
+    private readonly ConcurrentDictionary<(int Loop, WriteId Id), TaskCompletionSource> _running = new();
 
     private IClusterClient Cluster => engine.Environment.Cluster;
 
@@ -22,20 +26,29 @@ internal sealed class TransactHandler(TransactionEngine engine)
 
     /// <param name="request">The request.</param>
     /// <param name="remaining">The time until the client's deadline; null for the request's timeout, or else the node's default.</param>
-    public async Task<ClientReply> RunAsync(Transact request, TimeSpan? remaining = null)
+    public Task<ClientReply> RunAsync(Transact request, TimeSpan? remaining = null)
     {
-        if (Validate(request) is { } invalid) return invalid;
-        var (bytes, timeout) = (TransactionLimits.BytesOf(request), remaining ?? request.Timeout ?? Cluster.RequestTimeout);
+        if (Validate(request) is { } invalid) return Task.FromResult<ClientReply>(invalid);
+        var timeout = request.Timeout ?? Cluster.RequestTimeout;
+        return TransactionLimits.IsLarge(request) ? RunLargeAsync(request, timeout) : RunSmallAsync(request, remaining ?? timeout);
+    }
+
+    private async Task<ClientReply> RunSmallAsync(Transact request, TimeSpan timeout)
+    {
+        var bytes = TransactionLimits.BytesOf(request);
         if (!_memory.TryTake(bytes)) return new Overloaded(TimeSpan.FromMilliseconds(100));
         try
         {
             var body = new ClientTransaction(request, engine);
-            if (await CommitAsync(request, body, timeout).ConfigureAwait(false) is { } failure) return failure;
+            if (TryRunReserved(request, body, timeout) is { } reserved)
+            {
+                // A transaction that locks its keys has lower limits. Beyond them, it runs without its reservation.
+                var failure = await reserved.ConfigureAwait(false);
+                if (failure is not (TooManyEntries or RequestTooLarge)) return failure ?? await ReplyOfAsync(body).ConfigureAwait(false);
+            }
 
-            // The restore may or may not have kept the transaction's effects, so neither success nor running it again would be safe.
-            if (body.Replaced is { } replaced && await engine.Environment.MayRestoreHaveUndoneAsync(replaced).ConfigureAwait(false))
-                return new RequestTimeout(0, 0) { Cause = RequestTimeout.RestoredKeys };
-            return body.Reply!;
+            return await engine.RunAsync(body.ToTransaction(), timeout).ConfigureAwait(false)
+                ?? await ReplyOfAsync(body).ConfigureAwait(false);
         }
         finally
         {
@@ -43,11 +56,50 @@ internal sealed class TransactHandler(TransactionEngine engine)
         }
     }
 
-    private Task<RequestFailure?> CommitAsync(Transact request, ClientTransaction body, TimeSpan timeout)
+    private Task<RequestFailure?>? TryRunReserved(Transact request, ClientTransaction body, TimeSpan timeout)
     {
         if (request is { ReservesFor.Ticks: > 0, IsReadOnly: true }) return _reservations.ReserveAsync(request, body, timeout);
-        if (request.Reservation != Guid.Empty && _reservations.TryContinue(request.Reservation, body) is { } reserved) return reserved;
-        return engine.RunAsync(body.ToTransaction(), timeout);
+        return request.Reservation == Guid.Empty ? null : _reservations.TryContinue(request.Reservation, body);
+    }
+
+    private async Task<ClientReply> RunLargeAsync(Transact request, TimeSpan timeout)
+    {
+        if (request.Reservation != Guid.Empty) _reservations.Release(request.Reservation);
+        using var memory = (request.Memory as TransactMemory)?.Retain() ?? new TransactMemory(engine.Environment.Memory);
+        var entries = request.Conditions.Length + request.Operations.Length;
+        if (!memory.TryCover(TransactionLimits.BytesOf(request), entries)) return TransactMemory.Scarce;
+        var body = new ClientTransaction(request, engine);
+        var committing = request.WriteId is { } id
+            ? RunAfterEarlierAttemptsAsync((LoopOf(request), id.AsFirst()), body, timeout)
+            : engine.RunAsync(body.ToTransaction(), timeout);
+        return await committing.ConfigureAwait(false) ?? await ReplyOfAsync(body).ConfigureAwait(false);
+    }
+
+    /// <summary>A retry waits for the attempt that is still running, and then finds its receipt.</summary>
+    private async Task<RequestFailure?> RunAfterEarlierAttemptsAsync((int Loop, WriteId Id) key, ClientTransaction body, TimeSpan timeout)
+    {
+        // A task resumes only its first waiter on the completing thread, so each attempt waits for its direct predecessor.
+        var previous = _running.GetValueOrDefault(key);
+        var ended = new TaskCompletionSource();
+        _running[key] = ended;
+        try
+        {
+            if (previous is not null) await previous.Task.ConfigureAwait(false);
+            return await engine.RunAsync(body.ToTransaction(), timeout).ConfigureAwait(false);
+        }
+        finally
+        {
+            _running.TryRemove(KeyValuePair.Create(key, ended));
+            ended.SetResult();
+        }
+    }
+
+    private async ValueTask<ClientReply> ReplyOfAsync(ClientTransaction committed)
+    {
+        // The restore may or may not have kept the transaction's effects, so neither success nor running it again would be safe.
+        if (committed.Replaced is { } replaced && await engine.Environment.MayRestoreHaveUndoneAsync(replaced).ConfigureAwait(false))
+            return new RequestTimeout(0, 0) { Cause = RequestTimeout.RestoredKeys };
+        return committed.Reply!;
     }
 
     private RequestFailure? Validate(Transact request)

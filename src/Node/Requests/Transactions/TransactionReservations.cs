@@ -26,6 +26,12 @@ internal sealed class TransactionReservations(TransactionEngine engine)
         return reservation.Committed.Task;
     }
 
+    /// <summary>Unlocks the keys of a reservation, if it exists.</summary>
+    public void Release(Guid id)
+    {
+        if (_waiting.Remove(id, out var reservation)) reservation.Next.SetResult(null);
+    }
+
     private async Task RunAsync(Transact request, ClientTransaction read, Reservation reservation, TimeSpan timeout)
     {
         var duration = TimeSpan.FromTicks(Math.Min(request.ReservesFor.Ticks, Reserve.MaximumDuration.Ticks));
@@ -53,9 +59,7 @@ internal sealed class TransactionReservations(TransactionEngine engine)
     private async Task ExpireAsync(Guid id, Reservation reservation, TimeSpan duration)
     {
         await engine.Environment.Cluster.DelayAsync((int)duration.TotalMilliseconds).ConfigureAwait(false);
-        if (reservation.Next.Task.IsCompleted) return;
-        _waiting.Remove(id);
-        reservation.Next.SetResult(null);
+        if (!reservation.Next.Task.IsCompleted) Release(id);
     }
 
     private sealed class Reservation

@@ -84,6 +84,8 @@ internal sealed class RouterHandle
         try
         {
             var deadline = Environment.TickCount64 + (long)(timeout + _grace).TotalMilliseconds;
+            var isLarge = request is Transact transaction && TransactionLimits.IsLarge(transaction);
+            var replyDeadline = isLarge ? deadline + (long)TransactionLimits.LongestRun.TotalMilliseconds : deadline;
             while (true)
             {
                 if (_isClosed) return new NotReady("it is stopping");
@@ -97,7 +99,7 @@ internal sealed class RouterHandle
                 var routers = await tenure.Router.Task.ConfigureAwait(false);
                 var router = routers.Of(request);
                 var call = new HttpCall(router.Path, reads, resumeOn);
-                if (tenure.Calls.TryAdd(call, deadline) is not { } entry) continue;
+                if (tenure.Calls.TryAdd(call, replyDeadline) is not { } entry) continue;
                 if (resumeOn is { IsHere: true } && request is ClientRequest single) AddToBatch(resumeOn, router, single, call);
                 else router.Tell(NeedsEnvelope(request) ? new RouterRequest(0, request, timeout, call) : request, call);
                 var reply = await call.Reply.ConfigureAwait(false);

@@ -29,6 +29,7 @@ internal sealed class Traffic : IEventLoops, IDisposable
         Admission = new Admission(settings.RequestsInFlight, settings.QueueTime, time, settings.BytesInFlight);
         Unread = new UnreadResponses(memory.Open("unread-responses", settings.UntakenBytes, settings.IsUntakenAutomatic), time);
         Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadLimiter(Unread.Memory.ReadWindowBytes));
+        Memory = memory;
         Load = new RecentLoad(time);
         HotKeys = new HotKeys(time);
     }
@@ -47,6 +48,9 @@ internal sealed class Traffic : IEventLoops, IDisposable
 
     /// <summary>Limits in-flight client requests.</summary>
     public Admission Admission { get; }
+
+    /// <summary>The memory that requests hold.</summary>
+    public MemoryAccountant Memory { get; }
 
     /// <summary>The responses that clients have not read yet.</summary>
     public UnreadResponses Unread { get; }
