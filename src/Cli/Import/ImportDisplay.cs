@@ -19,7 +19,8 @@ internal sealed class ImportDisplay
         _source = source;
     }
 
-    private string Counts => $"{_importer.Acknowledged:N0} acknowledged, {_importer.Failures.Count:N0} failed";
+    private string Counts => $"{_importer.Acknowledged:N0} acknowledged, {_importer.Failures.Count:N0} failed"
+        + (_importer.Elements.IsEmpty ? "" : $"; {_importer.Elements}");
 
     /// <summary>Updates the display until the import has ended, successfully or not.</summary>
     public async Task FollowAsync(Task import)

@@ -13,11 +13,15 @@ internal sealed class Importer : IDisposable
     /// <summary>The queue capacity per writer. With 1 MiB values and 32 writers, an import holds at most 160 MiB.</summary>
     private const int QueueLength = 4;
 
+    /// <summary>The number of collections that are sorted and written at a time. Each takes up to about 100 MiB.</summary>
+    private const int SortLimit = 4;
+
     private readonly RecordWriter _writer;
     private readonly ImportPosition _start;
     private readonly ImportProgress _progress;
     private readonly Channel<Entry>[] _queues;
     private readonly CancellationTokenSource _abort = new();
+    private readonly SemaphoreSlim _sorts = new(SortLimit);
     private CliException? _outage;
 
     /// <summary>The last part that was read, while more must follow. Only the reader uses it.</summary>
@@ -58,6 +62,8 @@ internal sealed class Importer : IDisposable
     public long Skipped => Interlocked.Read(ref _skipped);
 
     public long LinesRead => Interlocked.Read(ref _linesRead);
+
+    public ElementProgress Elements { get; } = new();
 
     public DuplicateKeys Duplicates { get; } = new();
 
@@ -101,7 +107,11 @@ internal sealed class Importer : IDisposable
         await writers;
     }
 
-    public void Dispose() => _abort.Dispose();
+    public void Dispose()
+    {
+        _abort.Dispose();
+        _sorts.Dispose();
+    }
 
     private async Task ReadAllAsync(IRecordSource source, CancellationToken cancellationToken)
     {
@@ -210,7 +220,7 @@ internal sealed class Importer : IDisposable
         if (part is { Offset: 0, HasMore: true })
             OnPartialWrite?.Invoke();
         var collection = _openPart?.Collection ?? new ImportedCollection(entry.Row.Key, start);
-        entry = entry with { Collection = collection, HasMore = part.HasMore, End = part.HasMore ? collection.Start : entry.End };
+        entry = entry with { Collection = collection, Part = part, End = part.HasMore ? collection.Start : entry.End };
         _openPart = part.HasMore ? entry : null;
         if (!collection.TryAdd(part))
             Fail(entry, collection.MissingParts);
@@ -233,29 +243,34 @@ internal sealed class Importer : IDisposable
 
     private async Task WriteAllAsync(ChannelReader<Entry> queue, CancellationToken cancellationToken)
     {
+        using var collections = new CollectionWriter(_sorts, Elements);
         await foreach (var entry in queue.ReadAllAsync(cancellationToken))
-            await WriteAsync(entry, cancellationToken);
+            await WriteAsync(entry, collections, cancellationToken);
     }
 
-    private async Task WriteAsync(Entry entry, CancellationToken cancellationToken)
+    private async Task WriteAsync(Entry entry, CollectionWriter collections, CancellationToken cancellationToken)
     {
         if (entry.Collection is { HasFailed: true })
             return;
         var writesBefore = Interlocked.Read(ref _writes);
         try
         {
-            var response = await _writer.WriteAsync(entry.Row, loss => Remarks.Add(entry.Line, loss), cancellationToken);
+            var response = entry.Part is { } part
+                ? await collections.WriteAsync(entry.Row, part, SendAsync, cancellationToken)
+                : await SendAsync(entry.Row);
             if (response is { IsSuccess: false })
             {
                 Fail(entry, response.ToException().Message);
                 return;
             }
 
-            if (response is not null)
-                Interlocked.Increment(ref _writes);
-            if (!entry.HasMore)
+            if (entry.Part is not { HasMore: true })
                 Interlocked.Increment(ref response is null ? ref _expired : ref _acknowledged);
             _progress.Done(entry.Number, entry.End);
+        }
+        catch (Exception exception) when (exception is FormatException or IOException)
+        {
+            Fail(entry, exception.Message);
         }
         catch (CliException exception)
         {
@@ -267,6 +282,15 @@ internal sealed class Importer : IDisposable
                 Interlocked.CompareExchange(ref _outage, exception, null);
                 await _abort.CancelAsync();
             }
+        }
+
+        async Task<KvResponse?> SendAsync(KvRow row)
+        {
+            writesBefore = Interlocked.Read(ref _writes);
+            var response = await _writer.WriteAsync(row, loss => Remarks.Add(entry.Line, loss), cancellationToken);
+            if (response is { IsSuccess: true })
+                Interlocked.Increment(ref _writes);
+            return response;
         }
     }
 
@@ -288,6 +312,6 @@ internal sealed class Importer : IDisposable
         /// <summary>Null unless the row is a part.</summary>
         public ImportedCollection? Collection { get; init; }
 
-        public bool HasMore { get; init; }
+        public CollectionPart? Part { get; init; }
     }
 }

@@ -10,26 +10,37 @@ namespace AkkaKv.Node;
 /// <param name="Elements">Each element is a few strings, such as a member and its score.</param>
 internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<byte>[]> Elements)
 {
-    /// <summary>Each element can change other pages, and all of them must fit in one transaction.</summary>
+    /// <summary>The limit in exports, and of nodes before 0.3.0.</summary>
     public const int MaximumElements = 256;
+
+    /// <summary>The limit for a request. Elements in the order of the tree share their pages, so a part can have more.</summary>
+    public const int MaximumSortedElements = 4096;
 
     /// <summary>A part exceeds this size only if it has a single element.</summary>
     private const int TargetBytes = 128 * 1024;
+    private const int SortedTargetBytes = 512 * 1024;
 
     /// <summary>True for every part but the last, so that an import can detect a truncated file.</summary>
     public bool HasMore { get; init; }
+
+    /// <summary>True if later parts will add these members to a sorted set. A node may prepare its index, but adds nothing.</summary>
+    public bool IsPreload { get; init; }
 
     /// <summary>Divides elements into parts.</summary>
     /// <param name="offset">The number of earlier elements.</param>
     /// <param name="elements">Consecutive elements.</param>
     /// <param name="hasMore">False if the collection ends with these elements. If there are none, an empty part marks its end.</param>
-    public static IEnumerable<CollectionPart> Split(long offset, IEnumerable<ReadOnlyMemory<byte>[]> elements, bool hasMore)
+    /// <param name="isSorted">True for the larger parts of elements in the order of the tree.</param>
+    public static IEnumerable<CollectionPart> Split(
+        long offset, IEnumerable<ReadOnlyMemory<byte>[]> elements, bool hasMore, bool isSorted = false)
     {
+        var countLimit = isSorted ? MaximumSortedElements : MaximumElements;
+        var targetBytes = isSorted ? SortedTargetBytes : TargetBytes;
         var (part, bytes) = (new List<ReadOnlyMemory<byte>[]>(), 0);
         foreach (var element in elements)
         {
             var size = element.Sum(text => text.Length + sizeof(int));
-            if (part.Count == MaximumElements || (part.Count > 0 && bytes + size > TargetBytes))
+            if (part.Count == countLimit || (part.Count > 0 && bytes + size > targetBytes))
             {
                 yield return new CollectionPart(offset, part) { HasMore = true };
                 (offset, part, bytes) = (offset + part.Count, [], 0);
@@ -48,7 +59,7 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
         try
         {
             using var json = JsonDocument.Parse(text);
-            return Decode(json.RootElement);
+            return Decode(json.RootElement, MaximumElements);
         }
         catch (JsonException e)
         {
@@ -57,15 +68,17 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
     }
 
     /// <exception cref="FormatException">The JSON is not a part.</exception>
-    public static CollectionPart Decode(JsonElement json)
+    public static CollectionPart Decode(JsonElement json, int countLimit)
     {
         try
         {
             var (offset, elements) = (json.GetProperty("offset").GetInt64(), json.GetProperty("elements"));
             var (count, hasMore) = (elements.GetArrayLength(), json.TryGetProperty("more", out var more) && more.GetBoolean());
-            if (offset < 0 || count > MaximumElements || (count == 0 && (offset == 0 || hasMore)))
-                throw new FormatException($"a part must have 1 to {MaximumElements} elements, and an offset that is not negative");
-            return new(offset, DecodeElements(elements)) { HasMore = hasMore };
+            if (offset < 0 || count > countLimit || (count == 0 && (offset == 0 || hasMore)))
+                throw new FormatException($"a part must have 1 to {countLimit} elements, and an offset that is not negative");
+            var isPreload = json.TryGetProperty("preload", out var preload) && preload.GetBoolean();
+            if (isPreload && (offset == 0 || !hasMore)) throw new FormatException("the first and the last part cannot have \"preload\"");
+            return new(offset, DecodeElements(elements)) { HasMore = hasMore, IsPreload = isPreload };
         }
         catch (Exception e) when (e is InvalidOperationException or KeyNotFoundException)
         {
@@ -105,6 +118,7 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
     {
         json.WriteNumber("offset", Offset);
         if (HasMore) json.WriteBoolean("more", true);
+        if (IsPreload) json.WriteBoolean("preload", true);
     }, "elements", Elements);
 
     private static ReadOnlyMemory<byte> ReadString(JsonElement text) => text.ValueKind == JsonValueKind.String

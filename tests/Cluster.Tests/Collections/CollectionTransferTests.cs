@@ -130,11 +130,12 @@ public sealed class CollectionTransferTests(CollectionNodes nodes) : IDisposable
         await WriteSmallAndPagedAsync(valkey.Database(), 2001);
         await valkey.CallAsync("XGROUP CREATE empty g $ MKSTREAM");
         await valkey.Database().HashSetAsync("wide", [.. Enumerable.Range(0, 4000).Select(number => new HashEntry(number, ""))]);
+        await valkey.Database().SortedSetAddAsync("ranks", [.. Enumerable.Range(0, 5000).Select(number => new SortedSetEntry(number, number % 97))]);
         await valkey.CallAsync("ACL SETUSER reader on >secret ~* +@read +@connection +@transaction +info +select");
 
         var imported = await cluster.JsonAsync("import", "--redis", $"redis://reader:secret@127.0.0.1:{valkey.Port}");
 
-        Assert.Equal(12, imported.GetProperty("acknowledged").GetInt32());
+        Assert.Equal(13, imported.GetProperty("acknowledged").GetInt32());
         Assert.Equal(await DescribeAsync(valkey.Database()), await DescribeAsync(connection.GetDatabase()));
     }
 

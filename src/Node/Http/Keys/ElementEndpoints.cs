@@ -104,7 +104,7 @@ internal static class ElementEndpoints
         using var body = await JsonBody.ParseAsync(http.Request).ConfigureAwait(false);
         try
         {
-            var part = CollectionPart.Decode(body.RootElement);
+            var part = CollectionPart.Decode(body.RootElement, CollectionPart.MaximumSortedElements);
             await RunAsync(http, node, put, (engine, timeout) => new CollectionAccess(engine).ImportAsync(put, type, part, timeout))
                 .ConfigureAwait(false);
             http.Response.StatusCode = StatusCodes.Status204NoContent;
