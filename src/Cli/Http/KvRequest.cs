@@ -31,7 +31,7 @@ internal sealed record KvRequest
     /// <summary>Whether to send the timeout to the server, so that it stops working once the client has given up.</summary>
     public bool TakesTimeout { get; init; }
 
-    /// <summary>True if the server applies the timeout only to the time without progress, so that the response can take longer.</summary>
+    /// <summary>True if the server continues beyond the timeout while it makes progress.</summary>
     public bool IsLongRunning { get; init; }
 
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];

@@ -104,7 +104,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     {
         var timeout = transaction.Timeout ?? _settings.Timeout;
         var isLarge = TransactionLimits.IsLarge(transaction);
-        // The node enforces the timeout of a large transaction, as a limit on the time without progress.
+        // The transport carries a much longer deadline for a large transaction, so the node needs its timeout separately.
         var nodeTimeout = Math.Clamp(timeout.TotalMilliseconds, 1, RequestLimits.MaximumTimeout.TotalMilliseconds);
         var body = ProtocolCodec.Encode(isLarge ? transaction with { Timeout = TimeSpan.FromMilliseconds(nodeTimeout) } : transaction);
         var deadline = _dispatcher.Now + (long)timeout.TotalMilliseconds;

@@ -93,10 +93,11 @@ internal static class CollectionElements
     {
         var (type, elements, members) = (collection.Type, part.Elements, new MemberIndex(collection));
         var width = type is CollectionType.List or CollectionType.Set ? 1 : 2;
-        if (type != CollectionType.Stream && elements.Any(element => element.Length != width))
+        if (type != CollectionType.Stream && elements.Any(element => element.Length != width && !HasSequence(type, element)))
             throw new CollectionException($"Each element of a {type.Name()} must have {(width == 1 ? "one string" : "two strings")}.");
         if (CountElements(collection) < part.Offset) throw new CollectionException(MissingPart);
-        if (elements.Count == 0) return;
+        var canPreload = type == CollectionType.SortedSet && collection.Tree.IsBuffered;
+        if (elements.Count == 0 || (part.IsPreload && !canPreload)) return;
         if (!HasPositions(type)) members.Prefetch(elements.Select(element => element[0]));
         switch (type)
         {
@@ -107,17 +108,41 @@ internal static class CollectionElements
                 foreach (var element in elements) members.Add(element[0]);
                 break;
             case CollectionType.Hash:
-                foreach (var element in elements) new PagedHash(collection).Set(element[0], element[1]);
+                foreach (var element in elements) SetField(new PagedHash(collection), element);
                 break;
             case CollectionType.SortedSet:
-                var (set, scored) = (new SortedSetTree(collection), elements.Select(ScoredMemberOf).ToList());
-                set.Prefetch(scored.Select(member => member.Member), scored);
-                foreach (var member in scored) set.Set(member, set.ScoreOf(member.Member));
+                AddScored(new SortedSetTree(collection), part);
                 break;
             default:
                 StreamElements.Add(new StreamTree(collection), part);
                 break;
         }
+    }
+
+    private static bool HasSequence(CollectionType type, ReadOnlyMemory<byte>[] element) =>
+        type == CollectionType.Hash && element.Length == 3;
+
+    private static void SetField(PagedHash hash, ReadOnlyMemory<byte>[] element)
+    {
+        if (!HasSequence(CollectionType.Hash, element))
+            hash.Set(element[0], element[1]);
+        else if (uint.TryParse(element[2].Span, NumberStyles.None, CultureInfo.InvariantCulture, out var sequence))
+            hash.SetAt(new HashField(element[0], element[1]), sequence);
+        else
+            throw new CollectionException($"The position of a field must be a number from 0 to {uint.MaxValue}.");
+    }
+
+    private static void AddScored(SortedSetTree set, CollectionPart part)
+    {
+        var members = part.Elements.Select(ScoredMemberOf).ToList();
+        if (part.IsPreload)
+        {
+            set.Preload(members);
+            return;
+        }
+
+        if (!set.Collection.Tree.IsBuffered) set.Prefetch(members.Select(member => member.Member), members);
+        foreach (var member in members) set.Set(member, set.ScoreOf(member.Member));
     }
 
     private static long CountElements(StoredCollection collection) => collection.Type == CollectionType.Stream

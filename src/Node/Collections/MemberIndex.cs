@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Hashing;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -10,7 +9,7 @@ internal readonly struct MemberIndex(StoredCollection collection)
 {
     private const byte Section = 1;
     private const int PrefixBytes = 7;
-    private const ulong HashLimit = 1UL << 48;
+    private const ulong HashLimit = MemberHash.Limit;
 
     public StoredCollection Collection => collection;
 
@@ -82,7 +81,7 @@ internal readonly struct MemberIndex(StoredCollection collection)
         return (Tree.Range(start, end - start).ConvertAll(Decode), end == Tree.Count ? 0 : next);
     }
 
-    private static ulong DigestOf(ReadOnlyMemory<byte> member) => XxHash3.HashToUInt64(member.Span) % HashLimit;
+    private static ulong DigestOf(ReadOnlyMemory<byte> member) => MemberHash.Of(member.Span);
 
     private static byte[] KeyOf(ulong hash, ReadOnlySpan<byte> member)
     {

@@ -15,6 +15,8 @@ internal sealed class PagedHash(StoredCollection collection) : IHash
 
     public IEnumerable<HashField> Fields => InOrder(Members.ReadAll());
 
+    private ulong UnusedSequence => collection.Metadata.IsEmpty ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(collection.Metadata.Span);
+
     public static IEnumerable<HashField> InOrder(List<TreeEntry> members) => members.OrderBy(SequenceOf).Select(Decode);
 
     /// <summary>The place of a member from the <see cref="MemberIndex"/> in the order of insertion.</summary>
@@ -41,6 +43,13 @@ internal sealed class PagedHash(StoredCollection collection) : IHash
         var sequence = previous is { } data ? new WireReader(data).Varint() >> 1 : NextSequence();
         Members.Change(previous is null ? ChangeKind.Add : ChangeKind.Replace, name, Encode(new(name, value), sequence));
         return previous is null;
+    }
+
+    /// <summary>Sets a field, and its place in the order of insertion. Fields that are added later follow it.</summary>
+    public void SetAt(HashField field, uint sequence)
+    {
+        Members.Change(Members.Contains(field.Name) ? ChangeKind.Replace : ChangeKind.Add, field.Name, Encode(field, sequence));
+        if (sequence >= UnusedSequence) SetUnusedSequence(sequence + 1UL);
     }
 
     public bool Remove(ReadOnlyMemory<byte> name) => Members.Remove(name);
@@ -72,10 +81,15 @@ internal sealed class PagedHash(StoredCollection collection) : IHash
 
     private ulong NextSequence()
     {
-        var sequence = collection.Metadata.IsEmpty ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(collection.Metadata.Span);
-        var next = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(next, sequence + 1);
-        collection.Metadata = next;
+        var sequence = UnusedSequence;
+        SetUnusedSequence(sequence + 1);
         return sequence;
+    }
+
+    private void SetUnusedSequence(ulong sequence)
+    {
+        var metadata = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(metadata, sequence);
+        collection.Metadata = metadata;
     }
 }

@@ -100,6 +100,23 @@ internal readonly struct SortedSetTree(StoredCollection collection)
             Members.Change(indexed is null ? ChangeKind.Add : ChangeKind.Replace, member.Member, EncodeScore(member.Score));
     }
 
+    /// <summary>Indexes members as stale, so that adding them later changes only the order by score. Needs a buffered tree.</summary>
+    public void Preload(IReadOnlyList<ScoredMember> members)
+    {
+        Invariant.Assert(Tree.IsBuffered);
+        List<ReadOnlyMemory<byte>> keys = [];
+        foreach (var member in members)
+        {
+            collection.CheckElementSize(member.Member.Length);
+            if (Members.Contains(member.Member)) continue;
+            Members.Change(ChangeKind.Add, member.Member, EncodeScore(member.Score));
+            keys.Add(KeyOf(member));
+        }
+
+        if (keys.Count == 0) return;
+        collection.Metadata = Stale.With(keys.Count, keys.Min(KeyComparer.Instance).Span, keys.Max(KeyComparer.Instance).Span);
+    }
+
     /// <summary>Fills an empty set with distinct members.</summary>
     public void Fill(IReadOnlyCollection<ScoredMember> members)
     {

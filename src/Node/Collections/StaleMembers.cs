@@ -14,6 +14,9 @@ internal readonly struct StaleMembers(ReadOnlyMemory<byte> metadata)
     private const int PlaceBytes = 16;
     private const int MaximumIntervals = 7;
 
+    /// <summary>Marks a <see cref="Cursor"/> that holds the end of a pause. It is above all hashes, so the cleanup starts over.</summary>
+    private const ulong PauseFlag = 1UL << 63;
+
     public long Count => metadata.IsEmpty ? 0 : BinaryPrimitives.ReadInt64LittleEndian(metadata.Span);
 
     /// <summary>Where the cleanup of the index continues.</summary>
@@ -59,6 +62,11 @@ internal readonly struct StaleMembers(ReadOnlyMemory<byte> metadata)
         Invariant.Assert(count <= Count);
         return count == Count ? [] : Encode(Count - count, cursor, Intervals());
     }
+
+    /// <summary>The metadata with a pause of the cleanup, because an import is going to reuse the stale entries.</summary>
+    public byte[] PausedUntil(long unixMilliseconds) => Without(0, PauseFlag | (ulong)unixMilliseconds);
+
+    public bool IsPausedAt(long unixMilliseconds) => Cursor > (PauseFlag | (ulong)unixMilliseconds);
 
     /// <summary>The score and the first bytes of the member.</summary>
     private static UInt128 PlaceOf(ReadOnlySpan<byte> scoreKey)

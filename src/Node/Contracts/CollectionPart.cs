@@ -17,8 +17,8 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
     public const int MaximumSortedElements = 4096;
 
     /// <summary>A part exceeds this size only if it has a single element.</summary>
-    private const int TargetBytes = 128 * 1024;
-    private const int SortedTargetBytes = 512 * 1024;
+    private const int LargestTargetBytes = 512 * 1024;
+    private const int TargetBytesPerElement = 512;
 
     /// <summary>True for every part but the last, so that an import can detect a truncated file.</summary>
     public bool HasMore { get; init; }
@@ -30,12 +30,11 @@ internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<
     /// <param name="offset">The number of earlier elements.</param>
     /// <param name="elements">Consecutive elements.</param>
     /// <param name="hasMore">False if the collection ends with these elements. If there are none, an empty part marks its end.</param>
-    /// <param name="isSorted">True for the larger parts of elements in the order of the tree.</param>
+    /// <param name="countLimit">The most elements in a part. The limit on its size is proportional.</param>
     public static IEnumerable<CollectionPart> Split(
-        long offset, IEnumerable<ReadOnlyMemory<byte>[]> elements, bool hasMore, bool isSorted = false)
+        long offset, IEnumerable<ReadOnlyMemory<byte>[]> elements, bool hasMore, int countLimit = MaximumElements)
     {
-        var countLimit = isSorted ? MaximumSortedElements : MaximumElements;
-        var targetBytes = isSorted ? SortedTargetBytes : TargetBytes;
+        var targetBytes = Math.Min(countLimit * TargetBytesPerElement, LargestTargetBytes);
         var (part, bytes) = (new List<ReadOnlyMemory<byte>[]>(), 0);
         foreach (var element in elements)
         {

@@ -165,7 +165,7 @@ public sealed class TransactionScenarios
         Assert.Contains("\"plain/b\" is ordinary", Assert.IsType<BadRequest>(Run(A, write, new Get("plain/b"))).Message, StringComparison.Ordinal);
         Assert.IsType<BadRequest>(Run(A, write, new Get(TransactionKeys.Snapshot)));
         Assert.IsType<TooManyEntries>(Run(A, [write, .. Enumerable.Range(0, Transact.MaximumKeys).Select(number => new Get($"{number}"))]));
-        Assert.IsType<RequestTooLarge>(Run(A, [write, .. Enumerable.Repeat(new Put("b", large), 8)]));
+        Assert.IsType<RequestTooLarge>(Run(A, [write, .. Enumerable.Repeat(new Put("b", large), 112)]));
         Assert.IsType<BadRequest>(Run(A, write, new Get("x"), new Get("y")));
         Assert.IsType<UnfitValue>(Run(A, write, new Add("x", 1)));
         Assert.IsType<NotFound>(Send(new Get("a")));

@@ -12,6 +12,9 @@ namespace AkkaKv.Cli;
 /// </remarks>
 internal sealed class SpooledCollection(CollectionType type) : IDisposable
 {
+    /// <summary>In the order by score, a node reads a page of the index for each member. A part's pages must fit in memory.</summary>
+    private const int MembersByScore = 1024;
+
     private readonly ElementSpool _spool = new(directory: null);
     private readonly List<long> _batches = [];
     private long _count;
@@ -37,7 +40,7 @@ internal sealed class SpooledCollection(CollectionType type) : IDisposable
 
     public IEnumerable<CollectionPart> InTreeOrder() => type == CollectionType.SortedSet && _count > CollectionPart.MaximumSortedElements
         ? InTwoPasses()
-        : CollectionPart.Split(0, DistinctByHash(), hasMore: false, isSorted: true);
+        : CollectionPart.Split(0, DistinctByHash(), hasMore: false, CollectionPart.MaximumSortedElements);
 
     public void Dispose() => _spool.Dispose();
 
@@ -51,7 +54,7 @@ internal sealed class SpooledCollection(CollectionType type) : IDisposable
     {
         using var byScore = new ElementSorter(ScoreOf);
         var added = 0;
-        foreach (var part in CollectionPart.Split(0, DistinctByHash(), hasMore: true, isSorted: true))
+        foreach (var part in CollectionPart.Split(0, DistinctByHash(), hasMore: true, CollectionPart.MaximumSortedElements))
         {
             var members = part.Elements;
             if (added == 0)
@@ -66,7 +69,7 @@ internal sealed class SpooledCollection(CollectionType type) : IDisposable
             if (members.Count > 0) yield return new CollectionPart(added, members) { HasMore = true, IsPreload = true };
         }
 
-        foreach (var part in CollectionPart.Split(added, byScore.Read(), hasMore: false, isSorted: true)) yield return part;
+        foreach (var part in CollectionPart.Split(added, byScore.Read(), hasMore: false, MembersByScore)) yield return part;
     }
 
     /// <summary>A scan can return a member twice. It then has its last value or score, and its first position.</summary>

@@ -39,7 +39,7 @@ public sealed record Transact(ImmutableArray<TransactionCondition> Conditions, I
     public WriteId? WriteId { get; init; }
 
     /// <summary>How long the transaction may take, at most 60 s; null for the node's default.</summary>
-    /// <remarks>Above 1,000 keys, conditions or operations, or 4 MiB, it limits only the time without progress.</remarks>
+    /// <remarks>Above 1,000 keys, conditions or operations, or 4 MiB, a transaction runs for as long as it makes progress.</remarks>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>True if no operation writes.</summary>

@@ -10,16 +10,16 @@ internal static class TransactionEndpoint
 {
     public const string Path = "/kv:txn";
 
-    public static HttpRoute Route => new($"POST {Path}", RouteRule.Keys, (http, _) => HandleAsync(http), () => new(
+    public static HttpRoute Route => new($"POST {Path}", RouteRule.Keys, HandleAsync, () => new(
         "transact", "Run a transaction on strong keys", [Deadline, WriteIdHeader],
         [ApiResult.Ok<TransactionResponse>("The transaction has committed."), .. WriteErrors])
     {
         Body = ApiContent.Json<TransactionBody>(),
     });
 
-    private static async Task HandleAsync(HttpContext http)
+    private static async Task HandleAsync(HttpContext http, NodeParts node)
     {
-        var request = await new KvRequest(http.Request, Path).ReadTransactionAsync().ConfigureAwait(false);
+        var request = await ReadAsync(http, node).ConfigureAwait(false);
         var reply = await HttpDoor.AskAsync(http, request, request.Timeout).ConfigureAwait(false);
         if (reply is not Transacted done)
         {
@@ -29,6 +29,19 @@ internal static class TransactionEndpoint
 
         PageGate.SandboxValue(http.Response);
         await RespondAsync(http, request, done).ConfigureAwait(false);
+    }
+
+    private static async Task<Transact> ReadAsync(HttpContext http, NodeParts node)
+    {
+        try
+        {
+            return await new KvRequest(http.Request, Path).ReadTransactionAsync().ConfigureAwait(false);
+        }
+        catch (BadHttpInput e)
+        {
+            TransactHandler.ReportLimit(node.Transactions.Engine.Environment, e.Failure);
+            throw;
+        }
     }
 
     private static async Task RespondAsync(HttpContext http, Transact request, Transacted done)

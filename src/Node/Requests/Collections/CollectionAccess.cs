@@ -15,6 +15,9 @@ internal sealed class CollectionAccess(TransactionEngine engine)
 {
     private const int ExportBytes = 4 * 1024 * 1024;
 
+    /// <summary>How long after an import's latest part the cleanup leaves its preloaded members in the index.</summary>
+    private const int PreloadMilliseconds = 5 * 60 * 1000;
+
     private IClusterClient Cluster => engine.Environment.Cluster;
 
     public static BadRequest ReservedType { get; } = new(
@@ -85,6 +88,8 @@ internal sealed class CollectionAccess(TransactionEngine engine)
             var collection = part.Offset == 0 ? pages.Open(type, CollectionHead.Empty) : pages.Open(view.Get(put.Key));
             if (collection?.Type != type) return new BadRequest(CollectionElements.MissingPart);
             CollectionElements.Add(collection, part);
+            if (type == CollectionType.SortedSet && part.HasMore)
+                collection.Metadata = new SortedSetTree(collection).Stale.PausedUntil(view.Now + PreloadMilliseconds);
             var expiresAt = put.ExpiresAtUnixMilliseconds ?? view.Now + (long?)put.TimeToLive?.TotalMilliseconds;
             view.Set(put.Key, collection.Save(put.Key, view.Set)! with { ExpiresAt = expiresAt });
             return new Written(default, "", "");

@@ -25,6 +25,7 @@ internal sealed class IndexCleanup(TransactionEngine engine, ReadOnlyMemory<byte
         try
         {
             var set = new SortedSetTree(pages.Open(head)!);
+            if (set.Stale.IsPausedAt(view.Now)) return ValueTask.CompletedTask;
             set.CleanIndex(PagesPerStep * set.Collection.PageBytes);
             view.Set(key, head with { Bytes = set.Collection.Save(key, view.Set)!.Bytes });
             HasMore = set.Stale.Count > 0;

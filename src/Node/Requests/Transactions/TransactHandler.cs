@@ -16,6 +16,12 @@ internal sealed class TransactHandler(TransactionEngine engine)
 
     private IClusterClient Cluster => engine.Environment.Cluster;
 
+    /// <summary>Tells the operator if a request has failed because of its size.</summary>
+    public static void ReportLimit(TransactionEnvironment environment, RequestFailure? failure)
+    {
+        if (failure is TooManyEntries or RequestTooLarge) environment.OnLimitExceeded("transaction-request", failure.Message);
+    }
+
     /// <summary>The event loop on which a request must run. The first has all reservations.</summary>
     public int LoopOf(Transact request)
     {
@@ -44,7 +50,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
             {
                 // A transaction that locks its keys has lower limits. Beyond them, it runs without its reservation.
                 var failure = await reserved.ConfigureAwait(false);
-                if (failure is not (TooManyEntries or RequestTooLarge)) return failure ?? await ReplyOfAsync(body).ConfigureAwait(false);
+                if (!TransactionSize.IsExceededBy(failure)) return failure ?? await ReplyOfAsync(body).ConfigureAwait(false);
             }
 
             return await engine.RunAsync(body.ToTransaction(), timeout).ConfigureAwait(false)
@@ -104,7 +110,12 @@ internal sealed class TransactHandler(TransactionEngine engine)
 
     private RequestFailure? Validate(Transact request)
     {
-        if (TransactionLimits.Validate(request, Cluster.ValueBytesLimit) is { } failure) return failure;
+        if (TransactionLimits.Validate(request, Cluster.ValueBytesLimit) is { } failure)
+        {
+            ReportLimit(engine.Environment, failure);
+            return failure;
+        }
+
         if (request.Keys.Any(key => ReservedKeys.Contains(key.Span)))
             return new BadRequest("A key is reserved for the cluster's own state. Use another key.");
         if (request.Operations.Any(operation => CollectionTypes.IsReserved((operation as Put)?.ContentType)))

@@ -43,7 +43,7 @@ public sealed class SortedImportTests
         var added = parts.FindAll(part => !part.IsPreload);
         Assert.Equal(byHash.Skip(1), parts.Where(part => part.IsPreload).SelectMany(part => part.Elements).Select(TextOf));
         Assert.Equal(byHash.Take(1).Union(members.Select(TextOf)), added.SelectMany(part => part.Elements).Select(TextOf));
-        Assert.Equal([0, 1, 4_097, 8_193], added.Select(part => part.Offset));
+        Assert.Equal([0, 1, 1_025, 2_049], added.Take(4).Select(part => part.Offset));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class SortedImportTests
         var progress = new ElementProgress();
         using var writer = new CollectionWriter(sorts, progress);
         var parts = CollectionPart.Split(0, Members(600), hasMore: false).ToList();
-        var row = new KvRow([1], [new KvVersion([], CollectionType.SortedSet.ContentType(CollectionForm.Part))]);
+        var row = new KvRow([1], [new KvVersion([], null, CollectionType.SortedSet.ContentType(CollectionForm.Part))]);
         var sent = new List<byte[]>();
 
         foreach (var part in parts) await writer.WriteAsync(row, part, RespondAsync, CancellationToken.None);
