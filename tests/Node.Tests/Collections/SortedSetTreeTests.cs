@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Protocol;
 using AkkaKv.Testing;
 using Xunit.Abstractions;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 

@@ -17,7 +17,7 @@ internal sealed class TransactionUpkeep(TransactionRun run)
             var engine = node.Transactions.Engine;
             if (run.Workload.IsBusy) engine.BusyCount = 0;
             var decisions = new DecisionSweeper(engine, ProposeAsync) { IntervalMilliseconds = 500 };
-            engine.Environment.Detach(RepeatAsync(node, new RowSweeper(engine.Environment, engine.Steps, node.Replica.TransactionRows).RunAsync));
+            engine.Environment.Detach(RepeatAsync(node, new RowSweeper(engine.Environment, engine.Steps, engine.Recovery, engine.LargeActivity, node.Replica.TransactionRows).RunAsync));
             engine.Environment.Detach(RepeatAsync(node, () => decisions.RunAsync(isLeader: node == Simulation.Members[0])));
             if (run.Workload.HasCollections)
                 engine.Environment.Detach(RepeatAsync(node, new PageSweeper(engine, _ => true) { IntervalMilliseconds = 0 }.RunAsync, isEager: true));

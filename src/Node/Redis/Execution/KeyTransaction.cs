@@ -13,6 +13,8 @@ namespace AkkaKv.Node;
 /// <param name="writeError">Why the keys cannot be changed atomically; null if they can.</param>
 internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue? writeError) : IKeyScope
 {
+    private const int PublishedBytesLimit = 16 * 1024 * 1024;
+
     private static readonly RespValue _wrongArity = RespValue.Error("ERR Wrong number of args calling Redis command from script");
     private static readonly RespValue _readOnly = RespValue.Error("ERR Write commands are not allowed from read-only scripts.");
 
@@ -178,9 +180,13 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
     }
 
     /// <summary>The message is sent after the commit, so the script sees no receivers.</summary>
-    private RespValue Publish(SessionCommand command, CommandArguments arguments) => _published.TryAdd(arguments)
-        ? Defer(command, arguments, place: -1)
-        : Abort(RespValue.Error($"ERR The script published more than {CommandBudget.Limits}. Nothing was changed."));
+    private RespValue Publish(SessionCommand command, CommandArguments arguments)
+    {
+        if (_published.TryAdd(arguments) && _published.Bytes <= PublishedBytesLimit) return Defer(command, arguments, place: -1);
+        var limits = $"{CommandBudget.CommandLimit} messages or {PublishedBytesLimit >> 20} MiB";
+        var error = RespValue.Error($"ERR The script published more than {limits}. Nothing was changed.");
+        return Abort(error.WithLimit(RedisLimit.ScriptMessages));
+    }
 
     /// <summary>A command that lacks a page has changed nothing, so it can be repeated once the page is loaded.</summary>
     private RespValue RunWithPages(RedisCommand command, CommandArguments arguments)

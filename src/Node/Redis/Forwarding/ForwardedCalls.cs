@@ -70,7 +70,7 @@ internal sealed class ForwardedCalls(KeyQueues queues, List<DelegatedPipeline> p
     private Wire.CallReply? ToWire(CallResult result)
     {
         if (!HasReply(result) || result.Reply.IsClusterFailure || pipelines[_pipeline].Connection.WasDenied) return null;
-        if (ReplyBudget.SizeOf(result.Reply) > ForwardedSize.BytesLimit) return null;
+        if (result.Reply.Limit != RedisLimit.None || ReplyBudget.SizeOf(result.Reply) > ForwardedSize.BytesLimit) return null;
         var wire = ForwardingCodec.ToWire(result.Reply, result.Deferred ?? []);
         return wire.CalculateSize() <= ForwardedSize.BytesLimit ? wire : null;
     }

@@ -17,6 +17,7 @@ internal enum RedisLimit : byte
     ScriptCommands,
     ScriptDepth,
     ScriptMemory,
+    ScriptMessages,
     ScriptSize,
     ScriptTime,
 }

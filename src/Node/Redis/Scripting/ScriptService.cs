@@ -20,7 +20,8 @@ internal sealed class ScriptService(ScriptSettings settings, MemoryAccountant me
         if (source.Length > settings.SizeLimitBytes)
         {
             error = RespValue.Error(
-                $"ERR The script has {source.Length} bytes; the limit is {settings.SizeLimitBytes} (akkakv.redis.scripts.size-limit).");
+                $"ERR The script has {source.Length} bytes; the limit is {settings.SizeLimitBytes} (akkakv.redis.scripts.size-limit).")
+                .WithLimit(RedisLimit.ScriptSize);
             return false;
         }
         if ((script = Cache.Find(Script.HashOf(source))) is not null) return true;

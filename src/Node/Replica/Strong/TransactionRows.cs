@@ -17,6 +17,15 @@ internal sealed class TransactionRows
     private HashSet<ReadOnlyMemory<byte>> _recent = new(KeyComparer.Instance), _older = new(KeyComparer.Instance);
     private volatile int _bytes;
 
+    /// <summary>The number of keys that <see cref="TakeUnchanged"/> would return.</summary>
+    public int UnchangedCount
+    {
+        get
+        {
+            lock (_gate) return _older.Count;
+        }
+    }
+
     /// <summary>Records whether a key's newest record has transaction state.</summary>
     public void Note(ReadOnlyMemory<byte> key, bool hasState)
     {

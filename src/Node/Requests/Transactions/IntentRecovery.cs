@@ -2,6 +2,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
+/// <summary>The final outcome of an attempt, as one recovery has found it.</summary>
+internal sealed record RecoveredAttempt(AttemptId Attempt, bool IsCommitted);
+
 /// <summary>Finishes attempts whose executor may have failed. That is safe at any time; the delays only spare live executors.</summary>
 internal sealed class IntentRecovery(TransactionEnvironment environment, StepSender steps)
 {
@@ -17,6 +20,9 @@ internal sealed class IntentRecovery(TransactionEnvironment environment, StepSen
     /// <summary>The reported keys of each attempt that is being recovered.</summary>
     private readonly Dictionary<AttemptId, HashSet<ReadOnlyMemory<byte>>> _reported = [];
     private int _keys;
+
+    /// <summary>A new instance after each recovery; null before the first.</summary>
+    public RecoveredAttempt? Latest { get; private set; }
 
     /// <summary>Starts to resolve an intent that is blocking a request.</summary>
     public void Begin(ReadOnlyMemory<byte> key, AttemptId attempt)
@@ -59,6 +65,7 @@ internal sealed class IntentRecovery(TransactionEnvironment environment, StepSen
             }
 
             var isCommitted = decision?.Attempt == attempt.Number && decision.Keys.Count > 0;
+            Latest = new RecoveredAttempt(attempt, isCommitted);
             environment.Meters.IntentsRecovered.Add(keys.Count);
             await steps.ResolveAsync([.. keys], attempt, isCommitted, environment.DefaultDeadline).ConfigureAwait(false);
         }

@@ -3,9 +3,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Resolves the intents in this node's records that no request is waiting for, and discards obsolete before-images.</summary>
-internal sealed class RowSweeper(TransactionEnvironment environment, StepSender steps, TransactionRows rows)
+internal sealed class RowSweeper(
+    TransactionEnvironment environment, StepSender steps, IntentRecovery recovery, LargeActivity large, TransactionRows rows)
 {
     private const int Concurrency = 32;
+    private const int SlicesPerGroup = 4;
+    private const int PauseMilliseconds = 1_000;
+    private const int PauseLimit = 120;
     private const int ImageBytesLimit = 16 * 1024 * 1024;
     private const int ImagesPerRun = 4_096;
 
@@ -16,7 +20,8 @@ internal sealed class RowSweeper(TransactionEnvironment environment, StepSender 
     /// <summary>Called about once a second, one call at a time.</summary>
     public async Task RunAsync()
     {
-        await StepSender.ForEachAsync(rows.TakeUnchanged(), InspectAsync, Concurrency).ConfigureAwait(false);
+        foreach (var group in (await TakeLeftoversAsync().ConfigureAwait(false)).Chunk(SlicesPerGroup * environment.Sizes.SliceKeys))
+            await SweepAsync(group).ConfigureAwait(false);
         if (_images.Count == 0) return;
 
         // The marker is read after the images, so a different snapshot is a later one.
@@ -27,6 +32,29 @@ internal sealed class RowSweeper(TransactionEnvironment environment, StepSender 
     }
 
     private static int BytesOf(ReadOnlyMemory<byte> key) => 64 + key.Length;
+
+    /// <summary>The intents of a running large transaction are old too. Waiting for them would keep rereading their records.</summary>
+    private async Task<IReadOnlyList<ReadOnlyMemory<byte>>> TakeLeftoversAsync()
+    {
+        for (var pauses = 0; pauses < PauseLimit && rows.UnchangedCount > 0; pauses++)
+        {
+            if (!await large.IsRunningAsync().ConfigureAwait(false)) break;
+            await environment.Cluster.DelayAsync(PauseMilliseconds).ConfigureAwait(false);
+        }
+
+        return rows.TakeUnchanged();
+    }
+
+    /// <summary>If a sample leads to a recovery, the other keys probably have the same attempt's intents, and need not wait.</summary>
+    private async Task SweepAsync(ReadOnlyMemory<byte>[] keys)
+    {
+        var sampled = Math.Min(keys.Length, Math.Min(Concurrency, environment.Sizes.SliceKeys));
+        var before = recovery.Latest;
+        await StepSender.ForEachAsync(keys[..sampled], InspectAsync, Concurrency).ConfigureAwait(false);
+        if (recovery.Latest is { } found && !ReferenceEquals(found, before))
+            await steps.ResolveInSlicesAsync(keys[sampled..], found.Attempt, found.IsCommitted, _ => 0).ConfigureAwait(false);
+        await StepSender.ForEachAsync(keys[sampled..], InspectAsync, Concurrency).ConfigureAwait(false);
+    }
 
     /// <summary>Reading a key waits for its intent, which starts a recovery.</summary>
     private async ValueTask InspectAsync(ReadOnlyMemory<byte> key)

@@ -66,7 +66,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
     public void StartSweeping()
     {
         if (Interlocked.Exchange(ref _isSweeping, true)) return;
-        var rows = new RowSweeper(Engine.Environment, Engine.Steps, _node.Disk.TransactionRows);
+        var rows = new RowSweeper(Engine.Environment, Engine.Steps, Engine.Recovery, Engine.LargeActivity, _node.Disk.TransactionRows);
         var decisions = new DecisionSweeper(Engine, ProposeAsync);
         var pages = new PageSweeper(Engine, _node.Backups.LastRestore.HasEnded) { Scheduler = _node.Background };
         Repeat(rows.RunAsync);

@@ -68,8 +68,14 @@ internal sealed class BatchRun(CommitServices services, AttemptSteps steps, Atte
         for (var i = 0; i < batch.Count && !steps.HasFailed; i++)
         {
             var transaction = batch[i].Transaction;
-            await (Large is null ? RunBodyAsync(transaction) : RunOnThreadAsync(transaction, Large.Thread)).ConfigureAwait(false);
-            if (Large is null) steps.Fail(Excess);
+            if (Large is not null)
+            {
+                await RunOnThreadAsync(transaction, Large.Thread).ConfigureAwait(false);
+                continue;
+            }
+
+            await RunBodyAsync(transaction).ConfigureAwait(false);
+            steps.Fail(Excess);
         }
 
         steps.RecordProgress();

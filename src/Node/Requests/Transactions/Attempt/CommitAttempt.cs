@@ -121,7 +121,8 @@ internal sealed class CommitAttempt
         if (_steps is { HasFailed: false, Decision: null }) await _steps.RentDecisionAsync().ConfigureAwait(false);
         _steps.FailIfOverdue();
         if (_steps.HasFailed) return;
-        await (_steps.Large is null ? StageAsync(run, snapshot) : StageInSlicesAsync(run, snapshot)).ConfigureAwait(false);
+        if (_steps.Large is null) await StageAsync(run, snapshot).ConfigureAwait(false);
+        else await StageInSlicesAsync(run, snapshot).ConfigureAwait(false);
         if (_steps.HasFailed) return;
 
         var marker = _services.Snapshot.ReadAsync();

@@ -12,8 +12,8 @@ internal sealed class LargeActivity(TransactionEnvironment environment, StepSend
     /// <summary>The longest wait, in request timeouts.</summary>
     private const int WaitTimeouts = 60;
 
-    private const int RenewalsPerTimeout = 5;
-    private const int ReadsPerTimeout = 10;
+    private const int RenewalsPerTimeout = 10;
+    private const int ReadsPerTimeout = 4;
 
     /// <summary>Until this time, a recent read of the key still answers for all requests.</summary>
     private long _knownUntil;
@@ -22,8 +22,8 @@ internal sealed class LargeActivity(TransactionEnvironment environment, StepSend
 
     private int TimeoutMilliseconds => (int)environment.Cluster.RequestTimeout.TotalMilliseconds;
 
-    /// <summary>Renews the key until a transaction has ended.</summary>
-    public async Task AnnounceAsync(Task transaction)
+    /// <summary>Renews the key whenever a transaction holds keys, until it has ended.</summary>
+    public async Task AnnounceAsync(Task transaction, Func<bool> holdsKeys)
     {
         var renewal = new Put(TransactionKeys.LargeActivity, ReadOnlyMemory<byte>.Empty)
         {
@@ -33,23 +33,26 @@ internal sealed class LargeActivity(TransactionEnvironment environment, StepSend
         {
             await environment.Cluster.DelayAsync(TimeoutMilliseconds / RenewalsPerTimeout).ConfigureAwait(false);
             if (transaction.IsCompleted) return;
-            if (HasTransactions) await steps.SendAsync(renewal, environment.DefaultDeadline).ConfigureAwait(false);
+            if (holdsKeys()) await steps.SendAsync(renewal, environment.DefaultDeadline).ConfigureAwait(false);
         }
     }
 
     /// <summary>True if a request that has failed should get another timeout.</summary>
     /// <param name="failure">The failure.</param>
     /// <param name="waitingSince">When the request began, in monotonic milliseconds.</param>
-    public async ValueTask<bool> ExtendsAsync(RequestFailure? failure, long waitingSince)
+    public ValueTask<bool> ExtendsAsync(RequestFailure? failure, long waitingSince) =>
+        failure is RequestTimeout or TransactionAborted && environment.Now - waitingSince < LongestWaitMilliseconds
+            ? IsRunningAsync()
+            : default;
+
+    /// <summary>True if a large transaction has recently held keys. False if that is unknown.</summary>
+    public async ValueTask<bool> IsRunningAsync()
     {
-        var waited = environment.Now - waitingSince;
-        if (failure is not (RequestTimeout or TransactionAborted) || waited >= LongestWaitMilliseconds || !HasTransactions) return false;
+        if (environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) != true) return false;
         if (environment.Now < Volatile.Read(ref _knownUntil)) return true;
         var deadline = environment.Now + (TimeoutMilliseconds / ReadsPerTimeout);
         if (await steps.SendAsync(new Get(TransactionKeys.LargeActivity), deadline).ConfigureAwait(false) is not Found) return false;
         Volatile.Write(ref _knownUntil, environment.Now + (TimeoutMilliseconds / RenewalsPerTimeout));
         return true;
     }
-
-    private bool HasTransactions => environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) == true;
 }

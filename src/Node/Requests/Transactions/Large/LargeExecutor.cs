@@ -17,6 +17,9 @@ internal sealed class LargeExecutor(CommitServices services, SubmittedTransactio
     private readonly LockPlan _locks = new(member.Transaction);
     private ReadOnlyMemory<byte> _conflictingKey;
 
+    /// <summary>The steps of the running attempt; null between attempts.</summary>
+    private AttemptSteps? _running;
+
     private TransactionEnvironment Environment => services.Environment;
 
     /// <summary>Completes once the intents are resolved, so that the client's next command does not meet them.</summary>
@@ -28,7 +31,7 @@ internal sealed class LargeExecutor(CommitServices services, SubmittedTransactio
         {
             Environment.Meters.LargeTransactions.Add(1);
             var running = RetryAsync();
-            Environment.Detach(services.Activity.AnnounceAsync(running));
+            Environment.Detach(services.Activity.AnnounceAsync(running, () => _running?.Staged.Count > 0));
             var failure = await running.ConfigureAwait(false);
             if (failure is BadRequest { Limit: { } limit }) Environment.OnLimitExceeded(limit, failure.Message);
             return failure;
@@ -55,8 +58,10 @@ internal sealed class LargeExecutor(CommitServices services, SubmittedTransactio
             if (failure is null) return await attempt.Task.ConfigureAwait(false);
             if (failure != AttemptSteps.Contended) faults++;
             if (!failure.IsTransient || faults == FaultLimit || attempts == AttemptLimit) return failure;
-            if (failure == AttemptSteps.Contended) await WaitAfterConflictAsync().ConfigureAwait(false);
-            else await Environment.Cluster.DelayAsync((int)Environment.Cluster.RequestTimeout.TotalMilliseconds / 10).ConfigureAwait(false);
+            if (failure != AttemptSteps.Contended)
+                await Environment.Cluster.DelayAsync((int)Environment.Cluster.RequestTimeout.TotalMilliseconds / 10).ConfigureAwait(false);
+            else if (!await TryWaitAfterConflictAsync().ConfigureAwait(false))
+                return failure;
         }
     }
 
@@ -71,8 +76,10 @@ internal sealed class LargeExecutor(CommitServices services, SubmittedTransactio
             Large = workspace,
         };
         var attempt = new CommitAttempt(services, [transaction], steps);
+        _running = steps;
         await attempt.RunAsync(reads).ConfigureAwait(false);
         if (attempt.Commit is { } commit) await commit.ResolveAsync().ConfigureAwait(false);
+        _running = null;
         _conflictingKey = steps.ConflictingKey;
         return steps.Failure;
     }
@@ -87,14 +94,16 @@ internal sealed class LargeExecutor(CommitServices services, SubmittedTransactio
         return first;
     }
 
-    private async Task WaitAfterConflictAsync()
+    /// <summary>Returns false if the key stays locked. The transaction then gives up its slot.</summary>
+    private async Task<bool> TryWaitAfterConflictAsync()
     {
         Environment.Meters.TransactionConflicts.Add(1);
-        if (_conflictingKey.IsEmpty) return;
+        if (_conflictingKey.IsEmpty) return true;
         var waitingSince = Environment.Now;
-        await services.Steps.ReadAsync(_conflictingKey, Environment.DefaultDeadline).ConfigureAwait(false);
+        if (await services.Steps.ReadAsync(_conflictingKey, Environment.DefaultDeadline).ConfigureAwait(false) is null) return false;
 
         // More locks do not help against a transaction that has held the key for long.
         if (Environment.Now - waitingSince < IntentRecovery.PatienceMilliseconds) _locks.CountConflict();
+        return true;
     }
 }
