@@ -6,9 +6,6 @@ internal struct CommandBudget
     public const int CommandLimit = 100_000;
     public const int BytesLimit = RedisSettings.LargestCommandBytes;
 
-    /// <summary>The limits, for an error message.</summary>
-    public const string Limits = "100,000 commands or 112 MiB";
-
     /// <summary>The memory that an argument takes besides its bytes.</summary>
     public const int ArgumentOverheadBytes = 40;
 
