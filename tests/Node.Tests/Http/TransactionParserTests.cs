@@ -9,7 +9,7 @@ public sealed class TransactionParserTests
     public void Result_should_not_depend_on_where_the_body_is_split()
     {
         var body = """ { "then" : [ {"op":"put","key":"a\n","value64":"dg=="} , {"op":"add","key":"n","by":12} ], "if":[{"key":"a","exists":true}] } """u8.ToArray();
-        var expected = ProtocolCodec.Encode(new Transact([TransactionCondition.Exists("a")], [new Put("a\n", "v"u8.ToArray()), new Add("n", 12)]));
+        var expected = ProtocolCodec.Encode(new Transact([TransactionCondition.Exists("a")], [new Put("a\n"u8.ToArray(), "v"u8.ToArray()), new Add("n", 12)]));
 
         for (var split = 0; split <= body.Length; split++) Assert.Equal(expected, ProtocolCodec.Encode(Parse(body, split)));
     }

@@ -4,7 +4,7 @@ namespace AkkaKv.Protocol.Tests;
 
 public sealed class LargeTransactionTests
 {
-    private static readonly Put LargestPut = new("k", new byte[RequestLimits.DefaultValueBytes]);
+    private static readonly Put LargestPut = new("k"u8.ToArray(), new byte[RequestLimits.DefaultValueBytes]);
 
     [Fact]
     public void Transaction_should_outlast_its_timeout_and_be_resent_only_when_its_node_is_lost()
