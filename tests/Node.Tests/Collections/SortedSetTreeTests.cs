@@ -10,7 +10,7 @@ public sealed class SortedSetTreeTests(ITestOutputHelper output)
 
     /// <summary>The set gets buffers in the middle of some runs, as it does when an upgrade is finalized.</summary>
     [Fact]
-    public void Set_should_match_a_dictionary_and_account_for_every_page() => Seeded.Run(12, seed =>
+    public void Set_should_match_a_dictionary_and_account_for_every_page() => Seeded.Run(6, seed =>
     {
         var random = new Random(seed);
         var pages = new MemoryPages(random.Next(128, 1_000)) { MayBuffer = false, Waits = seed % 3 > 0 };

@@ -174,7 +174,7 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
     private RespValue List(SessionCommand command, CommandArguments arguments)
     {
         if (view is not TransactionKeyView { HasAllKeys: true } keys) return AbortForSeveralKeys();
-        _listings ??= new ListingRun(call.Listings, keys.Writes);
+        _listings ??= new ListingRun(call.Listings, keys.Stored);
         var reply = _listings.Run(new ListingStep(command, Database, arguments), Session.Services.Prefixes[Database]);
         return _listings.IsFull ? Abort(CallResult.NeedsListings(_listings.Missing)) : reply;
     }

@@ -59,6 +59,9 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
         return TryGetWritten(key, out var written) ? new KeyRead(read.Revision + 1) { Value = written } : read;
     }
 
+    /// <summary>True if an earlier read has found no value in a key that the body has not written.</summary>
+    public bool HasFoundMissing(ReadOnlyMemory<byte> key) => batch.HasFoundMissing(key);
+
     public void Set(ReadOnlyMemory<byte> key, StoredValue? value)
     {
         if (!TryUse(key)) return;

@@ -44,6 +44,25 @@ public sealed class PagedTreeTests
         }
     }
 
+    [Fact]
+    public void List_beyond_the_limit_of_a_reply_should_be_searched_but_not_returned()
+    {
+        var keys = new MemoryKeyspace { Pages = new(CollectionLimits.DefaultPageBytes) { Waits = true } };
+        keys.Run(new CommandArguments(["RPUSH"u8.ToArray(), "k"u8.ToArray(), .. Enumerable.Repeat(new byte[1 << 20], 65), "last"u8.ToArray()]));
+        keys.Pages.Evict();
+
+        keys.Check("""
+            LRANGE k 0 -1 => -ERR The command reads more than 64 MiB at once...
+            LPOP k 65 => -ERR The command reads more than 64 MiB at once...
+            """);
+        Assert.Equal(0, keys.Pages.UsedCount);
+        Assert.Equal(64, keys.Run("LRANGE k 0 63").Items.Length);
+        keys.Check("""
+            LREM k 1 last => 1
+            LLEN k => 65
+            """);
+    }
+
     /// <summary>Changes the model, and returns the same change for the tree.</summary>
     private static Action<PagedTree> DrawChange(Random random, List<string> model, bool isSorted)
     {

@@ -4,29 +4,19 @@ namespace AkkaKv.Node.Tests;
 public sealed class CollectionTests(RedisCluster cluster)
 {
     [Fact]
-    public async Task Reply_beyond_the_limit_should_be_refused_and_remove_nothing()
+    public async Task Commands_beyond_the_size_of_a_batch_should_succeed()
     {
         using var client = await cluster.ConnectAsync();
-        for (var i = 1; i <= 17; i++) Assert.Equal(i, (await client.CallAsync("RPUSH", "limits:large", new byte[1 << 20])).Number);
+        var elements = Enumerable.Range(0, 30_000).Select(number => $"{number}").ToList();
 
-        await client.CheckAsync("""
-            LRANGE limits:large 0 -1 => -ERR The command reads more than 16 MiB of a collection...
-            LPOP limits:large 17 => -ERR The command reads more than 16 MiB of a collection...
-            LLEN limits:large => 17
+        Assert.Equal(elements.Count, (await client.CallAsync(["RPUSH", "limits:large", .. elements])).Number);
+
+        using var other = await cluster.ConnectAsync(1);
+        await other.CheckAsync("""
+            LREM limits:large 1 29998 => 1
+            LPOS limits:large 29999 => 29998
             DEL limits:large => 1
             """);
-    }
-
-    [Fact]
-    public async Task Write_beyond_a_transaction_should_change_nothing()
-    {
-        using var client = await cluster.ConnectAsync();
-        await client.CheckAsync("RPUSH limits:write first => 1");
-
-        var reply = await client.CallAsync(["RPUSH", "limits:write", .. Enumerable.Repeat(new byte[1_000_000], 9)]);
-
-        Assert.Contains("limit", ReplyText.Of(reply), StringComparison.Ordinal);
-        await client.CheckAsync("LLEN limits:write => 1");
     }
 
     [Fact]

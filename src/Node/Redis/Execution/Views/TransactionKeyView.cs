@@ -22,8 +22,7 @@ internal sealed class TransactionKeyView(KeyQueues queues, TransactionView view)
     /// <summary>True if a call has changed a collection that has pages.</summary>
     public bool HasWrittenPages { get; private set; }
 
-    /// <summary>The changes of the calls so far.</summary>
-    public WriteSet Writes => view.Writes;
+    public TransactionView Stored => view;
 
     /// <summary>The number of keys that the calls have used.</summary>
     public int KeyCount => view.KeyCount;

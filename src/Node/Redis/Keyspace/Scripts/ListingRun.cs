@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Answers <c>SCAN</c> and <c>KEYS</c> in one run of a script, from its listings and its own writes.</summary>
-internal sealed class ListingRun(ScriptListings listings, WriteSet writes)
+internal sealed class ListingRun(ScriptListings listings, TransactionView view)
 {
     private const int MissingLimit = 1_024;
 
@@ -40,9 +40,10 @@ internal sealed class ListingRun(ScriptListings listings, WriteSet writes)
         return step.EmptyReply;
     }
 
-    private HashSet<ReadOnlyMemory<byte>> WrittenKeys(ScanFilter filter) => writes.Size.StoredKeys == 0
+    private HashSet<ReadOnlyMemory<byte>> WrittenKeys(ScanFilter filter) => view.Writes.Size.StoredKeys == 0
         ? []
-        : writes.All.Where(write => Matches(write.Key, write.Value, filter)).Select(write => write.Key).ToHashSet(KeyComparer.Instance);
+        : view.Writes.All.Where(write => Matches(write.Key, write.Value, filter)).Select(write => write.Key)
+            .ToHashSet(KeyComparer.Instance);
 
     private RespValue Merge(ReadOnlySpan<RespValue> listed, ScanFilter filter, HashSet<ReadOnlyMemory<byte>>? unlisted, bool isLast)
     {
@@ -62,7 +63,9 @@ internal sealed class ListingRun(ScriptListings listings, WriteSet writes)
 
         return RespValue.Array([.. names]);
 
-        bool StillMatches(ReadOnlyMemory<byte> key) => !writes.TryGet(key, out var value) || Matches(key, value, filter);
+        // Deleting a key that is missing by now writes nothing, but the script must not find it again.
+        bool StillMatches(ReadOnlyMemory<byte> key) =>
+            view.Writes.TryGet(key, out var value) ? Matches(key, value, filter) : !view.HasFoundMissing(key);
     }
 
     private static bool Matches(ReadOnlyMemory<byte> key, StoredValue? value, ScanFilter filter) =>

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>One run of a batch of transactions, in order, on the keys that have been loaded. It collects their reads and writes.</summary>
 internal sealed class BatchRun(CommitServices services, AttemptSteps steps, AttemptReads reads, AttemptPages pages)
 {
-    /// <summary>A large run loads its guessed keys whenever it has this many slices of them.</summary>
+    /// <summary>A large run loads its guessed keys after this many slices' worth of guesses, which also ends a loop on one.</summary>
     private const int GuessedSlices = 32;
 
     /// <summary>The keys that the run has read. A large run saves that memory, and depends on all keys that were loaded.</summary>
@@ -17,6 +17,7 @@ internal sealed class BatchRun(CommitServices services, AttemptSteps steps, Atte
     /// <summary>The pages that the run has lacked, and that are not loaded.</summary>
     private readonly HashSet<ReadOnlyMemory<byte>> _requestedPages = new(KeyComparer.Instance);
     private TransactionSize _written;
+    private int _guesses;
     private bool _mustRepeat;
 
     public Ring Ring { get; } = services.Environment.Cluster.Ring!;
@@ -99,6 +100,14 @@ internal sealed class BatchRun(CommitServices services, AttemptSteps steps, Atte
         return Writes.TryGetValue(key, out var write) ? new KeyRead((read?.Revision ?? 0) + write.Changes) { Value = write.Value } : read;
     }
 
+    /// <summary>True if the run has already used a key, and found no value. It does not count as a read.</summary>
+    public bool HasFoundMissing(ReadOnlyMemory<byte> key)
+    {
+        if (Writes.TryGetValue(key, out var write)) return write.Value is null;
+        if (_guessed.TryGetValue(key, out var guess)) return guess is null;
+        return Reads.Contains(key) && reads.Loaded[key].Value is null;
+    }
+
     public void Set(ReadOnlyMemory<byte> key, StoredValue? value)
     {
         var (previous, changes) = Writes.GetValueOrDefault(key);
@@ -159,6 +168,7 @@ internal sealed class BatchRun(CommitServices services, AttemptSteps steps, Atte
         }
 
         _guessed.Clear();
+        _guesses = 0;
     }
 
     private KeyRead? Stored(ReadOnlyMemory<byte> key)
@@ -171,11 +181,12 @@ internal sealed class BatchRun(CommitServices services, AttemptSteps steps, Atte
 
     private KeyRead? StoredInLargeRun(ReadOnlyMemory<byte> key)
     {
-        if (_guessed.Count >= GuessedSlices * Sizes.SliceKeys) Wait(CheckGuessesAsync);
+        if (_guesses >= GuessedSlices * Sizes.SliceKeys) Wait(CheckGuessesAsync);
         if (!MayGuess && !reads.Loaded.ContainsKey(key)) WaitForKey(key);
         if (reads.Loaded.TryGetValue(key, out var read))
             return read.Value is null ? read : read with { Value = LargeWorkspace.Load(read.Value) };
         _guessed[key] = null;
+        _guesses++;
         return null;
     }
 
