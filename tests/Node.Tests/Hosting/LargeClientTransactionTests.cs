@@ -8,13 +8,13 @@ namespace AkkaKv.Node.Tests;
 public sealed class LargeClientTransactionTests
 {
     [Fact]
-    public Task Large_transaction_should_commit_once_through_every_transport() => CheckClusterAsync(nodes: 1, keys: 1_100, valueBytes: 4_096);
+    public Task Large_transaction_should_commit_once_through_every_transport() => CheckClusterAsync(keys: 1_100, valueBytes: 4_096);
 
     [Fact]
     [Trait("Category", "Slow")]
     [Trait("Category", "Soak")]
     public Task Transaction_at_the_limits_should_commit_once_through_every_transport() =>
-        CheckClusterAsync(nodes: 3, Transact.MaximumKeys - 1, valueBytes: 2_048);
+        CheckClusterAsync(Transact.MaximumKeys - 1, valueBytes: 2_048);
 
     [Fact]
     public async Task In_memory_client_should_have_the_same_limits()
@@ -28,10 +28,9 @@ public sealed class LargeClientTransactionTests
         Assert.Equal(1, await kv.GetAsync<int>("s/counter/0"));
     }
 
-    private static async Task CheckClusterAsync(int nodes, int keys, int valueBytes)
+    private static async Task CheckClusterAsync(int keys, int valueBytes)
     {
-        await using var cluster = await TestCluster.StartAsync(
-            nodes, $$"""akkakv.cluster { replicas = {{nodes}}, expect = {{nodes}}, consistency.strong = ["s/"] }""");
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, """akkakv.cluster { replicas = 3, expect = 3, consistency.strong = ["s/"] }""");
         await using var direct = Connect(cluster, usesHttp: false);
         await using var proxied = Connect(cluster, usesHttp: true);
         await IncrementAsync(direct, keys);
