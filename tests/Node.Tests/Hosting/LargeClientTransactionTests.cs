@@ -8,6 +8,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class LargeClientTransactionTests
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public Task Large_transaction_should_commit_once_through_every_transport() => CheckClusterAsync(keys: 1_100, valueBytes: 4_096);
 
     [Fact]
