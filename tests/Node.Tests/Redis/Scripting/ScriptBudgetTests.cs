@@ -18,6 +18,20 @@ public sealed class ScriptBudgetTests
     public async Task Garbage_should_not_count_toward_the_memory_limit(string script) =>
         Assert.Equal("1", await Sandbox.TextAsync($"{script} return 1"));
 
+    [Fact]
+    public async Task Script_should_return_as_many_hashes_as_it_can_hold()
+    {
+        var outcome = await Sandbox.RunAsync("""
+            redis.call('hset', 'job', 'name', 'send-message', 'options', '{"attempts":0}', 'priority', 0, 'delay', 0)
+            local jobs = {}
+            for i = 1, 4000 do jobs[i] = redis.call('hgetall', 'job') end
+            return jobs
+            """);
+
+        Assert.Equal(4_000, outcome.Reply.Items.Length);
+        Assert.Equal(Sandbox.Keys.Run("HVALS job").Items[1].ToString(), outcome.Reply.Items[^1].Items[3].ToString());
+    }
+
     [Theory]
     [InlineData("t[big()] = 1 f()")]
     [InlineData("local s = big() t[s] = 1 t[s] = nil s = nil f()")]

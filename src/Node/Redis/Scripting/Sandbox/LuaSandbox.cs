@@ -80,6 +80,7 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time, Mem
             var result = Call(run, state, function);
             run.HeldValues.Push(result);
             budget.Memory.BeginFunction();
+            budget.AllowReply();
             var reply = RespConversion.ToReply(run, result);
             if (budget.Memory.AllocatedBytes <= RetainedBytesLimit && !budget.HasHugeString) _state = state;
             return new(reply);

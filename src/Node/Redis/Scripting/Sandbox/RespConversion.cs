@@ -25,12 +25,13 @@ internal static class RespConversion
         RespKind.Set when run.Protocol == 3 => LuaTables.WithField("set", ToMap(run, reply.Items, isSet: true)),
         RespKind.Pairs or RespKind.NestedMap when run.Protocol == 3 || reply.Kind == RespKind.NestedMap =>
             ToArray(run, [.. reply.Items.ToArray().Chunk(2).Select(pair => RespValue.Array(pair))]),
+        RespKind.Map => ToFields(run, reply.Items),
         _ => ToArray(run, reply.Items),
     };
 
     public static RespValue ToReply(ScriptRun run, LuaValue value, int depth = 0) => value.Type switch
     {
-        LuaValueType.String => RespValue.Bulk(LuaValues.ToBytes(value.Read<string>(), run.Budget)),
+        LuaValueType.String => RespValue.Bulk(ToBytes(run, value.Read<string>())),
         LuaValueType.Number => RespValue.Integer(LuaNumbers.Truncate(value.Read<double>())),
         LuaValueType.Boolean when run.Protocol == 3 => RespValue.Boolean(value.ToBoolean()),
         LuaValueType.Boolean when value.ToBoolean() => RespValue.Integer(1),
@@ -40,6 +41,20 @@ internal static class RespConversion
     };
 
     private static string Text(ScriptRun run, RespValue reply) => LuaValues.FromBytes(reply.Bytes.Span, run.Budget);
+
+    private static byte[] ToBytes(ScriptRun run, string text) => run.Strings.BytesOf(text) ?? LuaValues.ToBytes(text, run.Budget);
+
+    private static LuaTable ToFields(ScriptRun run, ReadOnlySpan<RespValue> items)
+    {
+        var array = LuaTables.NewArray(items.Length, run.Budget);
+        for (var index = 0; index < items.Length; index++)
+        {
+            var item = items[index];
+            array[index + 1] = item.Kind == RespKind.Bulk && run.Strings.Share(item.Bytes.Span) is { } shared ? shared : ToLua(run, item);
+        }
+
+        return array;
+    }
 
     private static LuaTable ToArray(ScriptRun run, ReadOnlySpan<RespValue> items)
     {
@@ -73,9 +88,11 @@ internal static class RespConversion
             return RespValue.Set(ToReplies(run, [.. Entries(run, set).Select(entry => entry.Key)], depth));
 
         // The array ends at the first nil.
-        var items = new List<LuaValue>();
-        for (; table.TryGetValue(items.Count + 1, out var item); run.Budget.Step(16)) items.Add(item);
-        return RespValue.Array(ToReplies(run, items, depth));
+        var count = 0;
+        for (; table.TryGetValue(count + 1, out _); run.Budget.Step(16)) count++;
+        var replies = NewReplies(run, count);
+        for (var index = 0; index < count; index++) replies[index] = ToReply(run, table[index + 1], depth);
+        return RespValue.Array(replies);
     }
 
     private static IEnumerable<KeyValuePair<LuaValue, LuaValue>> Entries(ScriptRun run, LuaTable table)
@@ -88,10 +105,15 @@ internal static class RespConversion
         }
     }
 
+    private static RespValue[] NewReplies(ScriptRun run, int count)
+    {
+        run.Budget.Reserve((long)count * Unsafe.SizeOf<RespValue>());
+        return new RespValue[count];
+    }
+
     private static RespValue[] ToReplies(ScriptRun run, List<LuaValue> values, int depth)
     {
-        run.Budget.Reserve((long)values.Count * Unsafe.SizeOf<RespValue>());
-        var replies = new RespValue[values.Count];
+        var replies = NewReplies(run, values.Count);
         for (var index = 0; index < replies.Length; index++) replies[index] = ToReply(run, values[index], depth);
         return replies;
     }

@@ -25,6 +25,7 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
     /// <summary>The time that commands have taken or earned.</summary>
     private TimeSpan _extraTime;
     private int _commandCount;
+    private long _receivedBytes;
     private long _steps;
     private volatile bool _isKilled;
 
@@ -77,6 +78,9 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
         Memory.RaiseLimit(bytes);
     }
 
+    /// <summary>Adds the memory that it takes to return what the commands have read.</summary>
+    public void AllowReply() => Memory.RaiseLimit(Math.Min(_receivedBytes, settings.MemoryLimitBytes));
+
     /// <summary>Runs a command. Its time and its allocations do not count, because the transaction has limits of its own.</summary>
     public RespValue RunCommand(CommandRunner commands, CommandArguments command)
     {
@@ -87,7 +91,9 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
         var allocated = Memory.AllocatedBytes;
         var calledAt = time.GetTimestamp();
         var reply = commands(command) ?? throw Stop("ERR The transaction was aborted.");
-        _extraTime += time.GetElapsedTime(calledAt) + TimeEarnedBy(command, reply);
+        var replyBytes = ReplyBudget.SizeOf(reply);
+        _receivedBytes += replyBytes;
+        _extraTime += time.GetElapsedTime(calledAt) + _timePerCommand + TimeFor(CommandBudget.SizeOf(command) + replyBytes);
         Memory.RefundSince(allocated);
         Check();
         return reply;
@@ -115,9 +121,6 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
 
         return new LuaError(StopReason, line: 0);
     }
-
-    private static TimeSpan TimeEarnedBy(CommandArguments command, in RespValue reply) =>
-        _timePerCommand + TimeFor(CommandBudget.SizeOf(command) + ReplyBudget.SizeOf(reply));
 
     private static TimeSpan TimeFor(long bytes) => _timePerKibibyte * (bytes / 1024.0);
 

@@ -43,6 +43,8 @@ internal sealed class ScriptRun(ScriptBudget budget, LuaTable globals, CommandRu
 
     public Rand48 Random => field ??= new Rand48(System.Random.Shared.Next());
 
+    public SharedStrings Strings => field ??= new SharedStrings();
+
     public JsonOptions Json => field ??= new JsonOptions();
 
     /// <summary>The metatable that the script gave to each table; see <see cref="Metatables"/>.</summary>
