@@ -50,7 +50,7 @@ internal struct ReplyBudget
 
     private const int ItemOverheadBytes = 40;
 
-    private long _itemCount;
+    private long _overheadBytes;
 
     public static RespValue Exceeded { get; } = RespValue.Unsupported(
         "ERR The command reads more than 64 MiB, or 128 MiB including 40 bytes for each element. Nothing was changed. "
@@ -59,7 +59,7 @@ internal struct ReplyBudget
     public long PayloadBytes { get; private set; }
 
     /// <summary>The memory that the replies take.</summary>
-    public readonly long Bytes => PayloadBytes + (_itemCount * ItemOverheadBytes);
+    public readonly long Bytes => PayloadBytes + _overheadBytes;
 
     /// <summary>A budget that has counted one reply.</summary>
     public static ReplyBudget Of(in RespValue reply)
@@ -81,8 +81,9 @@ internal struct ReplyBudget
 
     private void Add(in RespValue reply)
     {
-        _itemCount++;
-        PayloadBytes += reply.Bytes.Length;
+        var payloadBytes = reply.Kind == RespKind.Encoded ? reply.Number : reply.Bytes.Length;
+        PayloadBytes += payloadBytes;
+        _overheadBytes += ItemOverheadBytes + reply.Bytes.Length - payloadBytes;
         foreach (ref readonly var item in reply.Items) Add(item);
     }
 }

@@ -41,6 +41,9 @@ internal enum RespKind : byte
 
     /// <summary>Several replies to one command, such as <c>SUBSCRIBE a b</c>. They are written without a header.</summary>
     Sequence,
+
+    /// <summary>A reply in the protocol of its connection. Its number is the size of its values. It is never forwarded.</summary>
+    Encoded,
 }
 
 /// <summary>Why a command has failed. The node decides by this, because a script can return an error with any text.</summary>
@@ -139,6 +142,9 @@ internal readonly struct RespValue
     public static RespValue Push(params RespValue[] items) => new(RespKind.Push, items: items);
 
     public static RespValue Sequence(params RespValue[] replies) => new(RespKind.Sequence, items: replies);
+
+    /// <inheritdoc cref="RespKind.Encoded"/>
+    public static RespValue Encoded(ReadOnlyMemory<byte> bytes, long payloadBytes) => new(RespKind.Encoded, payloadBytes, bytes);
 
     /// <summary>Rebuilds a reply from its properties.</summary>
     public static RespValue Of(RespKind kind, long number, ReadOnlyMemory<byte> bytes, RespValue[] items) =>

@@ -36,6 +36,9 @@ internal static class RespWriter
             case RespKind.Null or RespKind.NullArray:
                 output.Write(isResp3 ? "_\r\n"u8 : value.Kind == RespKind.Null ? "$-1\r\n"u8 : "*-1\r\n"u8);
                 return;
+            case RespKind.Encoded:
+                output.Write(bytes);
+                return;
             case RespKind.Status or RespKind.Error:
                 WriteLine(output, value.IsError ? "-"u8 : "+"u8, bytes);
                 return;

@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace AkkaKv.Node;
 
 /// <summary>The commands between <c>MULTI</c> and <c>EXEC</c>.</summary>
@@ -6,6 +8,9 @@ namespace AkkaKv.Node;
 /// <param name="watched">The keys that must not have changed; null for none.</param>
 internal sealed class ExecCall(RedisSession session, List<QueuedCommand> commands, WatchedKeys? watched) : CompoundCall(session)
 {
+    /// <summary>Once the replies of a large transaction take this much memory, each further one up to this size is encoded.</summary>
+    private const int EncodingBytes = 1024 * 1024;
+
     public override ReadOnlyMemory<byte>? OnlyKey { get; } = watched is null ? OnlyKeyOf(commands) : null;
 
     public override bool MayWrite { get; } = commands.Exists(item => item.Command is not SessionCommand and { MayWrite: true });
@@ -40,12 +45,23 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
                 SessionCommand keyless => run.Defer(keyless, arguments, place: i),
                 _ => run.Run(command, arguments),
             };
+            if (budget.Bytes > EncodingBytes && BodyThread.IsCurrent) replies[i] = Compact(replies[i]);
             if (!budget.TryAdd(replies[i])) run.Abort(ReplyBudget.Exceeded);
         }
 
         if (run.HasKey && commands.Exists(queued => UsesAllKeys(queued.Command))) run.Abort(RedisFailures.CrossSlot);
         run.AbortIfIncomplete(replies);
         return RespValue.Array(replies);
+    }
+
+    /// <summary>Encoded elements need no objects, and do not keep the values in memory from which they were read.</summary>
+    private RespValue Compact(RespValue reply)
+    {
+        var size = ReplyBudget.Of(reply);
+        if (reply.Items.IsEmpty || size.Bytes > EncodingBytes) return reply;
+        var output = new ArrayBufferWriter<byte>((int)size.Bytes);
+        RespWriter.Write(output, reply, Session.Protocol);
+        return RespValue.Encoded(output.WrittenSpan.ToArray(), size.PayloadBytes);
     }
 
     private static ReadOnlyMemory<byte>? OnlyKeyOf(List<QueuedCommand> commands)
