@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>A B+ tree with subtree counts, which finds an entry by its key or its position in logarithmic time. Pure.</summary>
 /// <remarks>
-/// <para>A <em>buffered</em> tree adds a change by key to its root, from where it moves down with others (<see cref="TreeFlusher"/>).</para>
+/// <para>A <em>buffered</em> tree adds a change to its root, from where it moves down with others (<see cref="TreeFlusher"/>).</para>
 /// <para>Every member can throw <see cref="CollectionException"/>, after which the tree must be discarded.</para>
 /// </remarks>
 internal sealed class PagedTree(TreePage root, PageSet pages, bool isBuffered)

@@ -28,7 +28,7 @@ internal sealed record TransactionEnvironment(
     public string SpillDirectory { get; init; } = Path.GetTempPath();
 
     /// <summary>Waits for a task that another thread completes, and continues on the calling loop. It never throws.</summary>
-    public Func<Task, ValueTask> JoinThreadAsync { get; init; } = ResumeAfterAsync;
+    public required Func<Task, ValueTask> JoinThreadAsync { get; init; }
 
     /// <summary>Ends the threads that wait for an event loop which has stopped.</summary>
     public CancellationToken Stopping { get; init; }
@@ -53,13 +53,6 @@ internal sealed record TransactionEnvironment(
 
     /// <summary>Lets a task run without waiting for it.</summary>
     public void Detach(Task task) => _ = ObserveAsync(task);
-
-    private static async ValueTask ResumeAfterAsync(Task task)
-    {
-        var loop = LoopAwaiters.CallingLoop;
-        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await loop.Resume();
-    }
 
     private async Task ObserveAsync(Task task)
     {

@@ -22,6 +22,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
             Memory = node.Memory,
             Scheduler = new KeyScheduler(node.Traffic),
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
+            JoinThreadAsync = JoinThreadAsync,
             SpillDirectory = node.Context.Settings.DataDirectory,
             Report = e => Report(e),
             OnLimitExceeded = node.Context.Limits.Report,
@@ -99,6 +100,13 @@ internal sealed class TransactionsHandle : IRestoreTransactions
 
     /// <summary>Makes the ring require the feature. Completes on the calling loop.</summary>
     public Task<RequestFailure?> EnableAsync() => ProposeAsync(RuleChange.RequireTransactions);
+
+    private static async ValueTask JoinThreadAsync(Task task)
+    {
+        var caller = LoopAwaiters.CallingLoop;
+        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await caller.Resume();
+    }
 
     private void Start(EventLoop loop, Func<Task> work) => loop.Post(_ => Engine.Environment.Detach(work()), this);
 
