@@ -7,7 +7,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_history_should_be_strictly_serializable_and_leave_no_garbage() => Seeds.Run(
-        output, "AKKAKV_TRANSACTION_SEED", 90, (seed, trace) => TransactionRun.Run(seed, trace),
+        output, "AKKAKV_TRANSACTION_SEED", 120, (seed, trace) => TransactionRun.Run(seed, trace),
         "Transact: Transacted", "Transact: ConditionFailed", "body: Transacted", "stage: Conflict", "lock: Done", "lock: Conflict", "lock: Blocked",
         "retried", "listed", "backed up", "drained", "purged", "partition pulled", "pipelined: answered",
         "vector: settled", "vector: unsettled", "vector read from disk",
