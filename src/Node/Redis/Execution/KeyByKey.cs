@@ -22,7 +22,10 @@ internal readonly record struct KeyByKey(IKeyScope Scope, CommandArguments Argum
             if (Scope.Check(database, Arguments[First + (i * Step)], access) is { } denied) return denied;
         }
 
-        var (replies, budget) = (new RespValue[Count], default(ReplyBudget));
+        if (Scope is KeyTransaction transaction) return RunInOrder(transaction, access, apply);
+
+        var replies = new RespValue[Count];
+        var budget = default(ReplyBudget);
         var running = new ValueTask<RespValue>[Math.Min(Count, Concurrency)];
         for (var start = 0; start < Count; start += Concurrency)
         {
@@ -39,6 +42,23 @@ internal readonly record struct KeyByKey(IKeyScope Scope, CommandArguments Argum
             for (var i = start; i < end; i++) isWithinBudget = budget.TryAdd(replies[i] = await running[i - start].ConfigureAwait(false));
             if (ErrorOf(replies.AsSpan(0, end), access) is { } error) return error;
             if (!isWithinBudget && access == KeyAccess.Read) return ReplyBudget.Exceeded;
+        }
+
+        return RespValue.Array(replies);
+    }
+
+    /// <summary>The keys of a transaction never make a command wait, so they share one callback.</summary>
+    private RespValue RunInOrder(KeyTransaction transaction, KeyAccess access, Func<KeyState, int, RespValue> apply)
+    {
+        var replies = new RespValue[Count];
+        var budget = default(ReplyBudget);
+        var index = First;
+        Func<KeyState, CommandArguments, RespValue> applyToCurrent = (key, _) => apply(key, index);
+        for (var i = 0; i < Count; i++, index += Step)
+        {
+            replies[i] = transaction.Run(transaction.Database, Arguments[index].Span, access, applyToCurrent, arguments: default);
+            if (replies[i].IsError) return replies[i];
+            if (!budget.TryAdd(replies[i]) && access == KeyAccess.Read) return ReplyBudget.Exceeded;
         }
 
         return RespValue.Array(replies);

@@ -9,12 +9,17 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class ActiveOperations(Coordinator coordinator, int poolLimit)
 {
+    /// <summary>An idle vectored read keeps lists for up to a thousand keys.</summary>
+    private const int VectorPoolLimit = 64;
+
     private readonly List<Operation> _inFlight = [];
     private readonly List<Operation> _ended = [];
 
     public OperationPool<ReadOperation> Reads { get; } = new(poolLimit, () => new ReadOperation(coordinator));
 
     public OperationPool<WriteOperation> Writes { get; } = new(poolLimit, () => new WriteOperation(coordinator));
+
+    public OperationPool<VectorReadOperation> VectorReads { get; } = new(VectorPoolLimit, () => new VectorReadOperation(coordinator));
 
     public IReadOnlyList<Operation> InFlight => _inFlight;
 
@@ -51,6 +56,7 @@ internal sealed class ActiveOperations(Coordinator coordinator, int poolLimit)
         {
             if (operation is ReadOperation read) Reads.Return(read);
             else if (operation is WriteOperation write) Writes.Return(write);
+            else if (operation is VectorReadOperation vector) VectorReads.Return(vector);
         }
 
         _ended.Clear();

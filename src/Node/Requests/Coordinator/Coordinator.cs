@@ -141,7 +141,7 @@ internal sealed class Coordinator : IRegisterPort
                 new RetryLookupOperation(this, ticket, Ring, deadline, retry),
             WriteRequest write => Operations.Writes.Take().Reset(ticket, Ring, deadline, write),
             ListKeys list => new ListOperation(this, ticket, Ring, deadline, list),
-            ReadKeys keys => new VectorReadOperation(this, ticket, Ring, deadline, keys),
+            ReadKeys keys => Operations.VectorReads.Take().Reset(ticket, Ring, deadline, keys),
             StepVector steps => new StepVectorOperation(this, ticket, Ring, deadline, steps),
             AgreedRead read => new AgreedReadOperation(this, ticket, Ring, deadline, read),
             ListCandidates list => new CandidateOperation(this, ticket, Ring, deadline, list),

@@ -60,7 +60,8 @@ internal sealed class SnapshotRun
         RecordInstant();
 
         var request = new ReadKeys([_keys[0].Key, _keys[1].Key]) { IsSnapshot = _bug != SnapshotBug.LooksOnce };
-        var plan = new VectorPlan(request, _ring, _self, _ => ReplicaHealth.Responsive);
+        var plan = new VectorPlan(_self, _ => ReplicaHealth.Responsive);
+        plan.Choose(request, _ring);
         foreach (var part in OrderLooks(plan))
         {
             if (part.FirstLook is null) part.FirstLook = Look(part);

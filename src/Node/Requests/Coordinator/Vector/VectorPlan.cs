@@ -1,62 +1,54 @@
-using System.Runtime.InteropServices;
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The keys that one replica is asked for, and its responses.</summary>
-/// <param name="replica">The replica.</param>
-/// <param name="suppliesRecords">True if the keys' records come from this replica.</param>
-/// <param name="capacity">The expected number of keys.</param>
-internal sealed class VectorPart(ReplicaId replica, bool suppliesRecords, int capacity)
-{
-    public ReplicaId Replica => replica;
-
-    public bool SuppliesRecords => suppliesRecords;
-
-    /// <summary>The position of each of its keys in the request.</summary>
-    public List<int> Indexes { get; } = new(capacity);
-
-    public RegisterVectorQuery? Query { get; set; }
-
-    public RegisterVector? FirstLook { get; set; }
-
-    /// <summary>Null if the replica is asked only once.</summary>
-    public RegisterVector? SecondLook { get; set; }
-}
-
 /// <summary>Chooses a majority for each key of a <see cref="ReadKeys"/> from few replicas, and orders their queries. Pure.</summary>
-internal sealed class VectorPlan
+/// <remarks>One plan serves many requests in turn, and keeps its lists. Only the queries are new, because they outlive it.</remarks>
+/// <param name="self">This node's replica.</param>
+/// <param name="healthOf">Rates a replica. It is called once for each, in every <see cref="Choose"/>.</param>
+internal sealed class VectorPlan(ReplicaId self, Func<ReplicaId, ReplicaHealth> healthOf)
 {
-    private readonly List<VectorPart> _parts = new(2);
-    private readonly List<Candidate> _candidates = new(4);
-    private readonly List<Candidate> _majority = new(4);
-    private readonly ReadKeys _request;
-    private readonly ReplicaId _self;
-    private readonly Func<ReplicaId, ReplicaHealth> _healthOf;
+    /// <summary>A plan that has met more replicas forgets them, which also drops those that have left the cluster.</summary>
+    private const int KeptCandidates = 16;
 
-    /// <param name="request">The keys.</param>
-    /// <param name="ring">The ring.</param>
-    /// <param name="self">This node's replica.</param>
-    /// <param name="healthOf">Rates a replica. It is called once for each.</param>
-    public VectorPlan(ReadKeys request, Ring ring, ReplicaId self, Func<ReplicaId, ReplicaHealth> healthOf)
+    private readonly List<VectorPart> _parts = [];
+    private readonly List<VectorPart> _localParts = [];
+    private readonly List<VectorPart> _remoteParts = [];
+    private readonly List<IReadOnlyList<VectorPart>> _rounds = [];
+    private readonly List<Candidate> _candidates = [];
+    private readonly List<Candidate> _majority = [];
+
+    /// <summary>An ordinary key, or one without a reachable majority, is in no part.</summary>
+    public IReadOnlyList<VectorPart> Parts => _parts;
+
+    /// <summary>The parts to ask, round by round. A round begins when all responses to the previous one have arrived.</summary>
+    public IReadOnlyList<IReadOnlyList<VectorPart>> Rounds => _rounds;
+
+    /// <summary>Replaces the previous plan.</summary>
+    public void Choose(ReadKeys request, Ring ring)
     {
-        _request = request;
-        _self = self;
-        _healthOf = healthOf;
+        Clear();
         for (var index = 0; index < request.Keys.Count; index++)
         {
             var key = request.Keys[index].Span;
             if (ring.Conflicts.IsStrong(key) && TryChooseMajority(ring.MajorityOf(ring.PartitionOf(Token.Of(key))))) Assign(index);
         }
 
-        Rounds = OrderRounds();
+        OrderRounds(request);
     }
 
-    /// <summary>An ordinary key, or one without a reachable majority, is in no part.</summary>
-    public IReadOnlyList<VectorPart> Parts => _parts;
-
-    /// <summary>The parts to ask, round by round. A round begins when all responses to the previous one have arrived.</summary>
-    public IReadOnlyList<VectorPart>[] Rounds { get; }
+    /// <summary>Releases the queries and their responses.</summary>
+    public void Clear()
+    {
+        foreach (var part in _parts) part.Clear();
+        foreach (var candidate in _candidates) candidate.Health = null;
+        if (_candidates.Count > KeptCandidates) _candidates.Clear();
+        _parts.Clear();
+        _localParts.Clear();
+        _remoteParts.Clear();
+        _rounds.Clear();
+    }
 
     private bool TryChooseMajority(QuorumRequirement majority)
     {
@@ -90,6 +82,7 @@ internal sealed class VectorPlan
         foreach (var owner in group.Owners)
         {
             var candidate = CandidateFor(owner);
+            candidate.Health ??= healthOf(owner);
             if (candidate.Health == ReplicaHealth.Unreachable || _majority.Contains(candidate)) continue;
             if (best is null || IsBetter(candidate, best)) best = candidate;
         }
@@ -100,10 +93,10 @@ internal sealed class VectorPlan
     private bool IsBetter(Candidate one, Candidate other)
     {
         if (one.Health != other.Health) return one.Health < other.Health;
-        if (one.Replica == _self || other.Replica == _self) return one.Replica == _self;
+        if (one.Replica == self || other.Replica == self) return one.Replica == self;
         if (one.IsUsed != other.IsUsed) return one.IsUsed;
         // Each node prefers its successors. Its vectors then share frames, and the nodes together use all peers evenly.
-        return unchecked(one.Replica.Value - _self.Value) < unchecked(other.Replica.Value - _self.Value);
+        return unchecked(one.Replica.Value - self.Value) < unchecked(other.Replica.Value - self.Value);
     }
 
     private Candidate CandidateFor(ReplicaId replica)
@@ -113,7 +106,7 @@ internal sealed class VectorPlan
             if (known.Replica == replica) return known;
         }
 
-        _candidates.Add(new Candidate(replica, _healthOf(replica)));
+        _candidates.Add(new Candidate(replica));
         return _candidates[^1];
     }
 
@@ -122,58 +115,55 @@ internal sealed class VectorPlan
     {
         for (var rank = 0; rank < _majority.Count; rank++)
         {
-            var candidate = _majority[rank];
-            var part = rank == 0
-                ? candidate.WithRecords ??= AddPart(candidate.Replica, suppliesRecords: true)
-                : candidate.WithoutRecords ??= AddPart(candidate.Replica, suppliesRecords: false);
+            var part = rank == 0 ? _majority[rank].WithRecords : _majority[rank].WithoutRecords;
+            if (part.IsEmpty) AddPart(part);
             part.Indexes.Add(index);
         }
     }
 
-    private VectorPart AddPart(ReplicaId replica, bool suppliesRecords)
+    private void AddPart(VectorPart part)
     {
-        // Only the first parts are likely to have every key.
-        _parts.Add(new VectorPart(replica, suppliesRecords, capacity: _parts.Count < 2 ? _request.Keys.Count : 0));
-        return _parts[^1];
+        _parts.Add(part);
+        if (part.Replica == self) _localParts.Add(part);
+        else _remoteParts.Add(part);
     }
 
     /// <summary>Orders the queries as <see cref="VectorReadOperation"/> describes.</summary>
-    private IReadOnlyList<VectorPart>[] OrderRounds()
+    private void OrderRounds(ReadKeys request)
     {
-        var needsOneInstant = _request.IsSnapshot && _request.Keys.Count > 1;
-        var pivot = needsOneInstant ? FindPivot() : null;
-        foreach (var part in _parts) part.Query = QueryFor(part, isAtomic: part == pivot);
-        if (!needsOneInstant) return [_parts];
-        if (pivot is null) return [_parts, _parts];
-        var local = _parts.FindAll(part => part != pivot);
-        return [local, [pivot], local];
+        var needsOneInstant = request.IsSnapshot && request.Keys.Count > 1;
+        var pivot = needsOneInstant && _remoteParts is [var only] ? only : null;
+        CreateQueries(request, pivot);
+        if (!needsOneInstant) _rounds.Add(_parts);
+        else if (pivot is null) _rounds.AddRange(_parts, _parts);
+        else _rounds.AddRange(_localParts, _remoteParts, _localParts);
     }
 
-    /// <summary>The only part that needs the network, if there is exactly one.</summary>
-    private VectorPart? FindPivot() => _parts.FindAll(part => part.Replica != _self) is [var only] ? only : null;
-
-    private RegisterVectorQuery QueryFor(VectorPart part, bool isAtomic)
+    /// <summary>The parts that have every key share one array of them.</summary>
+    private void CreateQueries(ReadKeys request, VectorPart? pivot)
     {
-        var keys = new ReadOnlyMemory<byte>[part.Indexes.Count];
-        for (var position = 0; position < keys.Length; position++) keys[position] = _request.Keys[part.Indexes[position]];
-        return new RegisterVectorQuery(ImmutableCollectionsMarshal.AsImmutableArray(keys))
+        ImmutableArray<ReadOnlyMemory<byte>>? allKeys = null;
+        foreach (var part in _parts)
         {
-            WantsRecords = part.SuppliesRecords,
-            IsAtomic = isAtomic,
-        };
+            var hasAllKeys = part.Indexes.Count == request.Keys.Count;
+            if (hasAllKeys) allKeys ??= part.KeysIn(request);
+            var keys = hasAllKeys ? allKeys!.Value : part.KeysIn(request);
+            part.Query = new RegisterVectorQuery(keys) { WantsRecords = part.SuppliesRecords, IsAtomic = part == pivot };
+        }
     }
 
-    private sealed class Candidate(ReplicaId replica, ReplicaHealth health)
+    private sealed class Candidate(ReplicaId replica)
     {
         public ReplicaId Replica => replica;
 
-        public ReplicaHealth Health => health;
+        /// <summary>Null until the current plan has considered the replica.</summary>
+        public ReplicaHealth? Health { get; set; }
 
-        public VectorPart? WithRecords { get; set; }
+        public VectorPart WithRecords => field ??= new(replica, suppliesRecords: true);
 
-        public VectorPart? WithoutRecords { get; set; }
+        public VectorPart WithoutRecords => field ??= new(replica, suppliesRecords: false);
 
-        public bool IsUsed => (WithRecords ?? WithoutRecords) is not null;
+        public bool IsUsed => !WithRecords.IsEmpty || !WithoutRecords.IsEmpty;
     }
 }
 

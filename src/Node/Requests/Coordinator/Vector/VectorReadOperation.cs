@@ -16,28 +16,47 @@ namespace AkkaKv.Node;
 /// <para>The operation writes nothing and reports no error. After a rejection or a delay it starts over once, with other replicas. If that
 /// fails too, or the ring changes, every key is unsettled.</para>
 /// </remarks>
-internal sealed class VectorReadOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, ReadKeys request)
-    : Operation(coordinator, ticket, ring, deadline)
+internal sealed class VectorReadOperation : Operation
 {
     /// <summary>The second attempt may take this many hedging delays.</summary>
     private const int SecondAttemptDelays = 8;
 
     /// <summary>The queries of the current round that have no response yet.</summary>
     private readonly List<(ulong Number, VectorPart Part)> _waiting = new(2);
+    private readonly VectorPlan _plan;
 
     /// <summary>The replicas that made the first attempt fail, and have not responded since. Null during the first attempt.</summary>
     private List<ReplicaId>? _failed;
-    private VectorPlan _plan = null!;
+    private ReadKeys _request = null!;
     private int _nextRound;
     private long _beganAt;
+
+    public VectorReadOperation(Coordinator coordinator)
+        : base(coordinator) => _plan = new VectorPlan(coordinator.Environment.Self, HealthOf);
 
     protected override TokenRange Tokens => TokenRange.All;
 
     private RegisterCoordinator Registers => Coordinator.Registers;
 
+    /// <summary>Assigns a new request to this object.</summary>
+    public VectorReadOperation Reset(ulong ticket, Ring ring, long deadline, ReadKeys request)
+    {
+        Reset(ticket, ring, deadline);
+        _request = request;
+        _failed = null;
+        return this;
+    }
+
+    public override void Clear()
+    {
+        base.Clear();
+        _plan.Clear();
+        _request = null!;
+    }
+
     public override void Begin()
     {
-        _plan = new VectorPlan(request, Ring, Coordinator.Environment.Self, HealthOf);
+        _plan.Choose(_request, Ring);
         _nextRound = 0;
         _beganAt = Coordinator.Now;
         _waiting.Clear();
@@ -100,7 +119,7 @@ internal sealed class VectorReadOperation(Coordinator coordinator, ulong ticket,
 
     private void Advance()
     {
-        while (_waiting.Count == 0 && _nextRound < _plan.Rounds.Length) Ask(_plan.Rounds[_nextRound++]);
+        while (_waiting.Count == 0 && _nextRound < _plan.Rounds.Count) Ask(_plan.Rounds[_nextRound++]);
         if (_waiting.Count == 0) Finish();
     }
 
@@ -132,7 +151,7 @@ internal sealed class VectorReadOperation(Coordinator coordinator, ulong ticket,
         _failed?.ForEach(Registers.Broadcaster.Avoid);
         Coordinator.RecordReadLatency(Coordinator.Now - _beganAt);
         var now = Coordinator.Environment.Clocks.PhysicalMilliseconds;
-        var registers = VectorTally.ChosenRegisters(_plan.Parts, request.Keys.Count);
+        var registers = VectorTally.ChosenRegisters(_plan.Parts, _request.Keys.Count);
         for (var index = 0; index < registers.Length; index++)
         {
             if (registers[index] is { } chosen) registers[index] = Registers.ShownWithoutRound(chosen, now);
@@ -141,5 +160,5 @@ internal sealed class VectorReadOperation(Coordinator coordinator, ulong ticket,
         RespondAndEnd(new KeysRead(registers, now) { OmittedBytes = VectorTally.OmittedBytes(_plan.Parts) });
     }
 
-    private KeysRead Unsettled() => new(new Register?[request.Keys.Count], Now: 0);
+    private KeysRead Unsettled() => new(new Register?[_request.Keys.Count], Now: 0);
 }

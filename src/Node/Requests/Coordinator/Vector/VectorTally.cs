@@ -9,7 +9,7 @@ internal static class VectorTally
     public static Register?[] ChosenRegisters(IReadOnlyList<VectorPart> parts, int keyCount)
     {
         var registers = new Register?[keyCount];
-        var ballots = new Ballot[keyCount];
+        Span<Ballot> ballots = stackalloc Ballot[keyCount];
         for (var index = 0; index < parts.Count; index++)
         {
             if (parts[index].SuppliesRecords) Decode(parts[index], registers, ballots);
@@ -32,7 +32,7 @@ internal static class VectorTally
         return bytes;
     }
 
-    private static void Decode(VectorPart part, Register?[] registers, Ballot[] ballots)
+    private static void Decode(VectorPart part, Register?[] registers, Span<Ballot> ballots)
     {
         var entries = part.FirstLook!.Entries.AsSpan();
         for (var position = 0; position < entries.Length; position++)
@@ -57,7 +57,7 @@ internal static class VectorTally
         }
     }
 
-    private static void DropDisagreements(VectorPart part, Register?[] registers, Ballot[] ballots)
+    private static void DropDisagreements(VectorPart part, Register?[] registers, Span<Ballot> ballots)
     {
         var first = part.FirstLook!.Entries.AsSpan();
         var last = (part.SecondLook ?? part.FirstLook).Entries.AsSpan();
