@@ -43,6 +43,9 @@ internal sealed class EventLoop : IDisposable
     private readonly List<SocketPump> _toFlush = [];
     private readonly ISocketPoller _poller;
     private long _busyTicks;
+
+    [SuppressMessage("Usage", "CA2213:Disposable fields should be disposed", Justification = "It has no timer, and outlives the thread.")]
+    private readonly CancellationTokenSource _stopped = new();
     private int _isAsleep;
     private volatile bool _isEnding;
 
@@ -70,6 +73,9 @@ internal sealed class EventLoop : IDisposable
 
     /// <summary>The total duration of the completed iterations, without their waits for work. Thread-safe.</summary>
     public TimeSpan BusyTime => Stopwatch.GetElapsedTime(0, Volatile.Read(ref _busyTicks));
+
+    /// <summary>Canceled once the thread has run its last action.</summary>
+    public CancellationToken Stopped => _stopped.Token;
 
     /// <summary>The time for the current work item; see <see cref="LoopClock"/>.</summary>
     public LoopClock.Reading Time { get; } = new();
@@ -160,6 +166,7 @@ internal sealed class EventLoop : IDisposable
         }
 
         _poller.Dispose();
+        _stopped.Cancel();
     }
 
     /// <summary>Milliseconds until the next delayed action is due; -1 if there is none.</summary>

@@ -10,9 +10,10 @@ public abstract class RedisScenario
     {
     }
 
-    private protected RedisScenario(bool hasTransactions, SizeRules sizes)
+    private protected RedisScenario(bool hasTransactions, SizeRules sizes, string? spillDirectory = null)
     {
         Cluster.Simulation.TransactionSizes = sizes;
+        if (spillDirectory is not null) Cluster.Simulation.SpillDirectory = spillDirectory;
         Servers = [.. Cluster.Simulation.OwnersOf("redis/0/k").Select(node => new SimRedisServer(node, hasTransactions))];
         (Client, Other) = (Server.Connect(), Servers[2].Connect());
     }

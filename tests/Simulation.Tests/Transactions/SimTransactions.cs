@@ -19,8 +19,9 @@ internal sealed class SimTransactions : IClusterClient
             Collections = new(PageBytes: 128, CacheBytes: 16 * CollectionLimits.DefaultPageBytes),
             Scheduler = new KeyScheduler(loops),
             Sizes = Simulation.TransactionSizes,
+            SpillDirectory = Simulation.SpillDirectory,
             JoinThreadAsync = JoinThreadAsync,
-            Stopping = Simulation.Ended,
+            CallingLoopStopped = () => Simulation.Ended,
             NewId = Simulation.Chance.Guid,
             Report = fault => Simulation.Events.After(0, () => throw new SimulationFault($"{node} failed: {fault.Message}", fault)),
         });

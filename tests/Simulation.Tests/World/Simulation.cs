@@ -144,6 +144,9 @@ internal sealed class Simulation
     /// <summary>The limits of transactions. Set them before a node runs its first.</summary>
     public SizeRules TransactionSizes { get; set; } = new();
 
+    /// <summary>Where large transactions create their files. Set it before a node runs its first transaction.</summary>
+    public string SpillDirectory { get; set; } = Path.GetTempPath();
+
     /// <summary>Ends the threads of the large transactions whose processes have crashed.</summary>
     public CancellationToken Ended { get; set; }
 

@@ -30,8 +30,8 @@ internal sealed record TransactionEnvironment(
     /// <summary>Waits for a task that another thread completes, and continues on the calling loop. It never throws.</summary>
     public required Func<Task, ValueTask> JoinThreadAsync { get; init; }
 
-    /// <summary>Ends the threads that wait for an event loop which has stopped.</summary>
-    public CancellationToken Stopping { get; init; }
+    /// <summary>Returns a token that is canceled once the calling loop has stopped. It ends the threads that wait for it.</summary>
+    public required Func<CancellationToken> CallingLoopStopped { get; init; }
 
     /// <summary>Tells the operator about a rejected request. It receives the name of the limit and the error. Thread-safe.</summary>
     public Action<string, string> OnLimitExceeded { get; init; } = (_, _) => { };

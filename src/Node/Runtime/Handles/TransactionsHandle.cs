@@ -23,6 +23,7 @@ internal sealed class TransactionsHandle : IRestoreTransactions
             Scheduler = new KeyScheduler(node.Traffic),
             Collections = new(node.Context.Settings.CollectionPageBytes, node.Disk.Memory.PageCacheBytes),
             JoinThreadAsync = JoinThreadAsync,
+            CallingLoopStopped = () => LoopAwaiters.CallingLoop.Stopped,
             SpillDirectory = node.Context.Settings.DataDirectory,
             Report = e => Report(e),
             OnLimitExceeded = node.Context.Limits.Report,

@@ -86,9 +86,15 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     }
 
     /// <summary>A command such as <c>DEL</c> also works key by key, which helps unless the size of its own writes is the problem.</summary>
-    private bool MayFallBack() => _hasOrdinaryKey
-        || (Calls[0] is MultiKeyCall { Commands: [{ Command.Name: not "copy" }] }
-            && _failure is not BadRequest { Limit: TransactionSize.ValueBytesLimitName });
+    private bool MayFallBack()
+    {
+        if (_hasOrdinaryKey) return true;
+        if (Calls[0] is not MultiKeyCall { Commands: [{ Command.Name: var name }] }) return false;
+
+        // A full disk must not prevent the deletes that would free it.
+        if (_failure == LargeWorkspace.Unwritable) return name is "del" or "unlink" or "exists" or "touch";
+        return name != "copy" && _failure is not BadRequest { Limit: TransactionSize.ValueBytesLimitName };
+    }
 
     private async ValueTask<RequestFailure?> TransactAsync(TransactionEngine engine)
     {

@@ -10,6 +10,8 @@ internal sealed class BodyThread(TransactionEnvironment environment)
     [ThreadStatic]
     private static bool _isCurrent;
 
+    private readonly CancellationToken _loopStopped = environment.CallingLoopStopped();
+
     /// <summary>Completes with the thread's next request, or with null once its code has returned.</summary>
     private TaskCompletionSource<Request?> _next = new();
 
@@ -34,10 +36,10 @@ internal sealed class BodyThread(TransactionEnvironment environment)
     /// <summary>Blocks the thread while the loop does some work.</summary>
     public void Wait(Func<ValueTask> work)
     {
-        environment.Stopping.ThrowIfCancellationRequested();
+        _loopStopped.ThrowIfCancellationRequested();
         var request = new Request(work);
         _next.SetResult(request);
-        request.Task.Wait(environment.Stopping);
+        request.Task.Wait(_loopStopped);
     }
 
     private void Run(Action code)

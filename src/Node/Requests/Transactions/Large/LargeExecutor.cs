@@ -68,7 +68,7 @@ internal sealed class LargeExecutor(CommitServices services, SubmittedTransactio
     /// <summary>Returns why the attempt has aborted; null if the transaction has its response.</summary>
     private async Task<RequestFailure?> AttemptAsync(SubmittedTransaction transaction, List<ReadOnlyMemory<byte>> reads)
     {
-        using var workspace = new LargeWorkspace(Environment, _locks);
+        using var workspace = new LargeWorkspace(Environment, _locks, services.LargeSlots.Memory);
         var steps = new AttemptSteps(services, transaction.Deadline)
         {
             StartedAt = transaction.StartedAt,

@@ -11,10 +11,11 @@ internal sealed class LargeSlots(TransactionEnvironment environment)
     private const int PollMilliseconds = 5;
 
     private readonly int _slots = (int)Math.Clamp(environment.Memory.Limit / (2 * SlotBytes), 2, 8);
-    private readonly MemoryAccount _memory = environment.Memory.Open("large-transactions", long.MaxValue);
     private readonly Lock _gate = new();
     private readonly List<object> _waiting = [];
     private int _running;
+
+    public MemoryAccount Memory { get; } = environment.Memory.Open("large-transactions", long.MaxValue);
 
     /// <summary>Waits for a slot until a deadline. If this returns true, <see cref="Leave"/> must follow.</summary>
     public async ValueTask<bool> TryEnterAsync(long deadline)
@@ -39,7 +40,7 @@ internal sealed class LargeSlots(TransactionEnvironment environment)
 
     public void Leave()
     {
-        _memory.Return(SlotBytes);
+        Memory.Return(SlotBytes);
         lock (_gate) _running--;
     }
 
@@ -54,7 +55,7 @@ internal sealed class LargeSlots(TransactionEnvironment environment)
             _running++;
         }
 
-        _memory.Take(SlotBytes);
+        Memory.Take(SlotBytes);
         return 0;
     }
 }

@@ -3,7 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The thread and the temporary file of one attempt of a large transaction.</summary>
-internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPlan locks) : IDisposable
+/// <remarks>A node with a full disk still serves clients from the other replicas, so it uses a limited amount of memory instead.</remarks>
+internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPlan locks, MemoryAccount memory) : IDisposable
 {
     private const long SpillBytesLimit = 4L << 30;
 
@@ -11,6 +12,13 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
 
     /// <summary>Why the file takes no more bytes; usually null.</summary>
     private BadRequest? _obstacle;
+    private long _unspilledBytes;
+
+    public static BadRequest Unwritable { get; } =
+        new("The node cannot write the temporary file of a large transaction. Nothing was changed. Check its log and its free space.")
+        {
+            Limit = "transaction-file",
+        };
 
     public BodyThread Thread { get; } = new(environment);
 
@@ -18,7 +26,7 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
 
     public long SpilledBytes => _file.Length;
 
-    /// <summary>Set once bytes that the attempt needs could not be spilled. The attempt must then end.</summary>
+    /// <summary>Set once bytes that the attempt needs fit neither in the file nor in memory. The attempt must then end.</summary>
     public RequestFailure? Failure { get; private set; }
 
     /// <summary>Returns the same value, in memory.</summary>
@@ -30,7 +38,9 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
     public ReadOnlyMemory<byte> Spill(ReadOnlyMemory<byte> bytes)
     {
         if (TrySpill(bytes) is { } spilled) return spilled;
-        Failure = _obstacle;
+        memory.Take(bytes.Length);
+        _unspilledBytes += bytes.Length;
+        if (_unspilledBytes > environment.Sizes.UnspilledBytes) Failure = _obstacle;
         return bytes;
     }
 
@@ -46,12 +56,15 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            environment.Report(e);
-            _obstacle = new BadRequest(
-                "The node cannot write the temporary file of a large transaction. Nothing was changed. Check its log and its free space.");
+            environment.OnLimitExceeded(Unwritable.Limit!, $"Cannot write the temporary file of a large transaction: {e.Message}");
+            _obstacle = Unwritable;
             return null;
         }
     }
 
-    public void Dispose() => _file.Dispose();
+    public void Dispose()
+    {
+        memory.Return(_unspilledBytes);
+        _file.Dispose();
+    }
 }

@@ -18,4 +18,7 @@ internal sealed record SizeRules
 
     /// <summary>The size beyond which loaded values, loaded pages and writes each move to a <see cref="SpillFile"/>.</summary>
     public int ResidentBytes { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>The further bytes that stay in memory if that file cannot be written.</summary>
+    public int UnspilledBytes { get; init; } = 64 * 1024 * 1024;
 }

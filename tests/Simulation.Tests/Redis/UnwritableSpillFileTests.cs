@@ -1,0 +1,41 @@
+namespace AkkaKv.Simulation.Tests;
+
+public sealed class UnwritableSpillFileTests() : RedisScenario(hasTransactions: true, Sizes, MissingDirectory)
+{
+    private static readonly string Value = new('v', 10_000);
+
+    private static string MissingDirectory => Path.Combine(AppContext.BaseDirectory, "missing-directory");
+
+    private static SizeRules Sizes => new()
+    {
+        Ordinary = TransactionSize.Ordinary with { UsedKeys = 10, ChangedKeys = 10 },
+        ResidentBytes = 1_000,
+        UnspilledBytes = 400_000,
+    };
+
+    [Fact]
+    public void Transaction_should_use_memory_instead()
+    {
+        Assert.EndsWith("Array [Status OK]", Client.Run($"MULTI; {SetKeys(0, 40)}; EXEC"), StringComparison.Ordinal);
+        Assert.Equal($"Array [{string.Join(", ", Enumerable.Repeat($"Bulk {Value}", 40))}]", Other.Run($"MGET {Names(40)}"));
+    }
+
+    [Fact]
+    public void Write_that_exceeds_the_memory_should_change_nothing() =>
+        Assert.Matches("^Error ERR The node cannot write the temporary file.*; Null$", Client.Run($"{SetKeys(0, 80)}; GET k0"));
+
+    [Fact]
+    public void Delete_that_exceeds_the_memory_should_succeed()
+    {
+        Client.Run(SetKeys(0, 40));
+        Client.Run(SetKeys(40, 40));
+
+        Assert.Equal("Integer 80", Client.Run($"DEL {Names(80)}"));
+        Assert.Equal("Integer 0", Other.Run($"EXISTS {Names(80)}"));
+    }
+
+    private static string Names(int count) => string.Join(' ', Enumerable.Range(0, count).Select(number => $"k{number}"));
+
+    private static string SetKeys(int first, int count) =>
+        $"MSET {string.Join(' ', Enumerable.Range(first, count).Select(number => $"k{number} {Value}"))}";
+}
