@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Buffers.Text;
+using System.Security.Cryptography;
 using System.Text;
 using AkkaKv.Protocol;
 
@@ -33,6 +34,10 @@ internal static class TransactionKeys
     public static byte[] Decision(Guid id) => [.. DecisionPrefix.Span, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
 
     public static byte[] Receipt(Guid writer) => [.. Prefix, .. "receipt/"u8, .. Encoding.ASCII.GetBytes(writer.ToString("N"))];
+
+    /// <summary>Tells which revisions of a sorted set's key have only cleaned its index.</summary>
+    public static byte[] Cleanup(ReadOnlySpan<byte> key) =>
+        [.. Prefix, .. "cleanup/"u8, .. Encoding.ASCII.GetBytes(Convert.ToHexStringLower(SHA256.HashData(key)))];
 
     /// <summary>The ID in a decision key; null for any other key.</summary>
     public static Guid? DecisionOf(ReadOnlySpan<byte> key) =>

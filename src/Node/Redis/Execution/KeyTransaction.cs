@@ -106,6 +106,9 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
             if (PublishCommands.Validate(Session, _deferred[deferred].Arguments) is { } error) Abort(error);
         }
 
+        // An error loses its limit on the way through a script.
+        if (reply.IsError && _unsupported is { Limit: not RedisLimit.None } excess && reply.Bytes.Span.StartsWith(excess.Bytes.Span))
+            return excess;
         return reply;
     }
 

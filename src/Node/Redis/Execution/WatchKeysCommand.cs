@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 internal static class WatchKeysCommand
 {
     private static readonly RespValue _tooManyKeys =
-        RespValue.Error($"ERR A connection can watch at most {Transaction.MaximumKeys} keys. Split the transaction.");
+        RespValue.Error($"ERR A connection can watch at most {Transact.MaximumKeys} keys. Split the transaction.");
 
     public static async ValueTask<RespValue> RunAsync(RedisSession session, CommandArguments arguments)
     {
@@ -39,7 +39,7 @@ internal static class WatchKeysCommand
     private static RespValue? Check(RedisSession session, TransactionKey key, int earlierKeys)
     {
         if (earlierKeys > 0 && !session.Services.HasTransactions) return RedisFailures.CrossSlot;
-        if (earlierKeys >= Transaction.MaximumKeys) return _tooManyKeys;
+        if (earlierKeys >= Transact.MaximumKeys) return _tooManyKeys;
         if (session.Services.Cluster.Ring is null) return LoginCommands.Loading;
         return KeyAccessRules.Check(session, key.Database, key.Stored, KeyAccess.Read)
             ?? KeyAccessRules.CheckStrong(session, key.Database, key.Stored);
@@ -68,6 +68,7 @@ internal static class WatchKeysCommand
         if (tag is null) return RedisFailures.ToError(new RequestTimeout(0, 0), isWrite: false);
         session.Transaction.Watched ??= new WatchedKeys(key, WasFirstMissing: read.Tag is null);
         session.Transaction.Watched.Tags[key.Stored] = tag.Value;
+        session.Transaction.Watched.ExpectsCleanup |= read.NeedsCleanup;
         return reply;
     }
 
@@ -77,8 +78,12 @@ internal static class WatchKeysCommand
         if (session.Services.HasTransactions)
         {
             var engine = session.Services.Transactions!;
-            var step = await engine.Steps.ReadAsync(key, engine.Environment.DefaultDeadline).ConfigureAwait(false);
-            return step?.Tag;
+            var queues = session.Services.Keys;
+            var step = await queues.RepeatWhileHeldAsync(ReadAsync, engine.Environment.DefaultDeadline).ConfigureAwait(false);
+            return (step as KeyRead)?.Tag;
+
+            async ValueTask<ClientReply> ReadAsync(long deadline) =>
+                await engine.Steps.ReadAsync(key, deadline).ConfigureAwait(false) ?? (ClientReply)new RequestTimeout(0, 0);
         }
 
         var read = new TagOperation(key, ReadLevel.Tag);

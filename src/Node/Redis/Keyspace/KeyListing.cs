@@ -55,14 +55,9 @@ internal sealed class KeyListing(RedisSession session, ReadOnlyMemory<byte> pref
         return rows;
     }
 
-    private async ValueTask<ClientReply> SendAsync(ListKeys request)
+    private ValueTask<ClientReply> SendAsync(ListKeys request)
     {
-        var services = session.Services;
-        var waitingSince = services.Cluster.Now;
-        while (true)
-        {
-            var reply = await services.Cluster.SendWithRetriesAsync(request).ConfigureAwait(false);
-            if (!await services.Keys.ExtendsWaitAsync(reply as RequestFailure, waitingSince).ConfigureAwait(false)) return reply;
-        }
+        var cluster = session.Services.Cluster;
+        return session.Services.Keys.RepeatWhileHeldAsync(until => cluster.SendWithRetriesAsync(request, until), cluster.DefaultDeadline);
     }
 }

@@ -89,7 +89,7 @@ internal readonly struct RespValue
     /// <summary>Clients do not see this.</summary>
     public ErrorCause Cause { get; private init; }
 
-    /// <summary>The limit that caused this error. Clients do not see this.</summary>
+    /// <summary>The limit that caused this error, or an error in this reply to <c>EXEC</c>. Clients do not see this.</summary>
     public RedisLimit Limit { get; private init; }
 
     public bool IsUnsupported => Cause == ErrorCause.Unsupported;

@@ -120,8 +120,12 @@ internal sealed class RedisServer
     }
 
     /// <summary>Reports an error that has a <see cref="RespValue.Limit"/>.</summary>
-    public void ReportLimit(in RespValue error) => Services.Node.Context.Limits.Report(
-        JsonNamingPolicy.KebabCaseLower.ConvertName(error.Limit.ToString()), Encoding.UTF8.GetString(error.Bytes.Span));
+    public void ReportLimit(in RespValue reply)
+    {
+        var error = reply.IsError ? reply : Array.Find(reply.Items.ToArray(), item => item.Limit != RedisLimit.None);
+        var limit = JsonNamingPolicy.KebabCaseLower.ConvertName(error.Limit.ToString());
+        Services.Node.Context.Limits.Report(limit, Encoding.UTF8.GetString(error.Bytes.Span));
+    }
 
     /// <summary>Logs an exception from a command, and returns the client's reply.</summary>
     public RespValue ReportFailure(Exception e)

@@ -11,7 +11,7 @@ internal sealed class IndexCleanup(TransactionEngine engine, ReadOnlyMemory<byte
     /// <summary>False if the last run of <see cref="Step"/> has left nothing to do, or has found a damaged page.</summary>
     public bool HasMore { get; private set; } = true;
 
-    public Transaction Step => new(RunAsync) { Reads = [key], Writes = [key] };
+    public Transaction Step => new(RunAsync) { Reads = [key, TransactionKeys.Cleanup(key.Span)], Writes = [key] };
 
     public static bool IsNeededBy(StoredValue value) => CollectionHead.HasBuffers(value.Bytes, value.ContentType)
         && CollectionTypes.Of(value.ContentType, CollectionForm.Head) == CollectionType.SortedSet
@@ -27,7 +27,9 @@ internal sealed class IndexCleanup(TransactionEngine engine, ReadOnlyMemory<byte
             var set = new SortedSetTree(pages.Open(head)!);
             if (set.Stale.IsPausedAt(view.Now)) return ValueTask.CompletedTask;
             set.CleanIndex(PagesPerStep * set.Collection.PageBytes);
-            view.Set(key, head with { Bytes = set.Collection.Save(key, view.Set)!.Bytes });
+            var cleaned = set.Collection.Save(key, view.Set)!;
+            CleanupRevisions.RecordNext(view, key);
+            view.Set(key, head with { Bytes = cleaned.Bytes });
             HasMore = set.Stale.Count > 0;
         }
         catch (CollectionException)

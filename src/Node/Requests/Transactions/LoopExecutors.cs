@@ -101,7 +101,7 @@ internal sealed class LoopExecutors(TransactionEngine engine, CommitServices ser
     private void OnFinished(SubmittedTransaction member)
     {
         Count--;
-        if (!member.MustGrow) RecordOutcome(member.Task.Result);
+        if (!member.Transaction.MustGrowAfter(member.Task.Result)) RecordOutcome(member.Task.Result);
         Environment.Scheduler.RemoveTransaction(member);
     }
 

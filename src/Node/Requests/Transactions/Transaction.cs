@@ -10,9 +10,6 @@ namespace AkkaKv.Node;
 /// </param>
 internal sealed record Transaction(Func<TransactionView, ValueTask> Body)
 {
-    /// <summary>The limit on the keys that get a value. <see cref="TransactionSize"/> has the other limits.</summary>
-    public const int MaximumKeys = 32_768;
-
     /// <summary>The limit on the keys of a batch. A transaction with more is a large one (<see cref="LargeExecutor"/>).</summary>
     public const int OrdinaryKeys = 1_024;
 
@@ -32,6 +29,9 @@ internal sealed record Transaction(Func<TransactionView, ValueTask> Body)
 
     /// <summary>True if the body takes little time, so that it may share a batch with unrelated transactions.</summary>
     public bool IsBrief { get; init; }
+
+    /// <summary>True if the result of an ordinary attempt only means that the transaction must be repeated as a large one.</summary>
+    public bool MustGrowAfter(RequestFailure? failure) => MayGrow && TransactionSize.IsExceededBy(failure);
 }
 
 /// <summary>A transaction that waits or runs.</summary>
@@ -48,7 +48,4 @@ internal sealed class SubmittedTransaction(Transaction transaction, ulong starte
 
     /// <summary>The keys that the transaction had read when it outgrew an ordinary attempt.</summary>
     public IReadOnlyCollection<ReadOnlyMemory<byte>> DiscoveredKeys { get; set; } = [];
-
-    /// <summary>True if the result only means that the transaction must be repeated as a large one.</summary>
-    public bool MustGrow => transaction.MayGrow && TransactionSize.IsExceededBy(Task.Result);
 }

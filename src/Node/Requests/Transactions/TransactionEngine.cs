@@ -73,17 +73,9 @@ internal sealed class TransactionEngine
         var loop = Loops.CallingLoop;
         var member = new SubmittedTransaction(transaction, NextStart(), Environment.Now + (long)timeout.TotalMilliseconds);
         var declared = new TransactionSize { UsedKeys = Math.Max(transaction.Reads.Count, transaction.Writes.Count) };
-        if (declared.ExcessOver(Environment.Sizes.Ordinary) is not { } excess)
-        {
-            var failure = await SubmitAsync(member, loop, movesLeft: transaction.LocksKeys ? 0 : MoveLimit).ConfigureAwait(false);
-            if (!transaction.MayGrow || !TransactionSize.IsExceededBy(failure)) return failure;
-        }
-        else if (!transaction.MayGrow)
-        {
-            return excess;
-        }
-
-        return await _byLoop[loop].RunLargeAsync(member).ConfigureAwait(false);
+        var failure = declared.ExcessOver(Environment.Sizes.Ordinary)
+            ?? await SubmitAsync(member, loop, movesLeft: transaction.LocksKeys ? 0 : MoveLimit).ConfigureAwait(false);
+        return transaction.MustGrowAfter(failure) ? await _byLoop[loop].RunLargeAsync(member).ConfigureAwait(false) : failure;
     }
 
     private Task<RequestFailure?> SubmitAsync(SubmittedTransaction member, int loop, int movesLeft)

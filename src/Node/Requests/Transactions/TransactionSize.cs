@@ -24,7 +24,7 @@ internal readonly record struct TransactionSize
     public static TransactionSize Largest { get; } = new()
     {
         UsedKeys = 1_048_576,
-        StoredKeys = Transaction.MaximumKeys,
+        StoredKeys = Transact.MaximumKeys,
         ChangedKeys = 262_144,
         ValueBytes = 64 * MiB,
         PageBytes = 512 * MiB,

@@ -51,7 +51,7 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
 
         if (run.HasKey && commands.Exists(queued => UsesAllKeys(queued.Command))) run.Abort(RedisFailures.CrossSlot);
         run.AbortIfIncomplete(replies);
-        return RespValue.Array(replies);
+        return RespValue.Array(replies).WithLimit(Array.Find(replies, reply => reply.Limit != RedisLimit.None).Limit);
     }
 
     /// <summary>Encoded elements need no objects, and do not keep the values in memory from which they were read.</summary>
@@ -82,7 +82,7 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
     {
         if (watched is { Tags.Count: > 1 }) return true;
         if (!Session.Services.HasTransactions) return false;
-        return watched is { WasFirstMissing: true } || (OnlyKey is null && NamesSeveralKeys());
+        return watched is { WasFirstMissing: true } or { ExpectsCleanup: true } || (OnlyKey is null && NamesSeveralKeys());
     }
 
     private IEnumerable<KeyUse> KeysOf(QueuedCommand item) => CommandKeys.Of(Session, item.Command, item.Arguments);

@@ -61,7 +61,7 @@ internal sealed class KeyQueue : OneKeyQueue
                 if (_failures == 0)
                 {
                     _startedAt = Cluster.Now;
-                    _deadline = _startedAt + (long)Cluster.RequestTimeout.TotalMilliseconds;
+                    _deadline = Cluster.DefaultDeadline;
                 }
 
                 var attempt = await AttemptAsync().ConfigureAwait(false);

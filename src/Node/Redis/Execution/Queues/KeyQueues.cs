@@ -71,6 +71,18 @@ internal sealed class KeyQueues
     public ValueTask<bool> ExtendsWaitAsync(RequestFailure? failure, long waitingSince) =>
         Transactions?.LargeActivity.ExtendsAsync(failure, waitingSince) ?? default;
 
+    /// <summary>Gives a request another timeout whenever it has timed out while a large transaction may have held its keys.</summary>
+    /// <param name="sendAsync">Tries the request until the deadline that it receives.</param>
+    /// <param name="firstDeadline">Monotonic milliseconds.</param>
+    public async ValueTask<ClientReply> RepeatWhileHeldAsync(Func<long, ValueTask<ClientReply>> sendAsync, long firstDeadline)
+    {
+        var waitingSince = Cluster.Now;
+        var reply = await sendAsync(firstDeadline).ConfigureAwait(false);
+        while (await ExtendsWaitAsync(reply as RequestFailure, waitingSince).ConfigureAwait(false))
+            reply = await sendAsync(Cluster.DefaultDeadline).ConfigureAwait(false);
+        return reply;
+    }
+
     /// <summary>
     /// Returns the ID for a request to a strong key. A key has at most one write in flight, so all keys share one writer. That keeps
     /// registers small, and each write prevents an earlier one with an unknown outcome from taking effect after it.

@@ -132,9 +132,7 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
     /// <summary>Finds the outcome of a write that has timed out. Returns <see cref="RequestTimeout"/> if it stays unknown.</summary>
     private async ValueTask<ClientReply> ResolveAsync(WriteRequest write, long finishBy)
     {
-        var outcome = await Cluster.ResolveAsync(write, finishBy).ConfigureAwait(false);
-        while (await queues.ExtendsWaitAsync(outcome as RequestTimeout, waitingSince: finishBy).ConfigureAwait(false))
-            outcome = await Cluster.ResolveAsync(write, Cluster.DefaultDeadline).ConfigureAwait(false);
+        var outcome = await queues.RepeatWhileHeldAsync(deadline => Cluster.ResolveAsync(write, deadline), finishBy).ConfigureAwait(false);
         if (outcome is RequestTimeout) queues.Settler.Add(key);
         return outcome;
     }

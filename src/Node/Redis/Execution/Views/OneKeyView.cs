@@ -41,6 +41,9 @@ internal sealed class OneKeyView(KeyQueues queues, byte[] onlyKey, KeySnapshot v
         return tag;
     }
 
+    public override bool NeedsCleanup(ReadOnlyMemory<byte> key) =>
+        Value.Exists && IndexCleanup.IsNeededBy(new(Value.Value, Value.ContentType));
+
     protected override ValueTask<CallResult> StartAsync(ICall call) => Queues.Slice.ApplyAsync(call, this, Value.Value.Length);
 
     protected override bool LacksPages(CallResult result)

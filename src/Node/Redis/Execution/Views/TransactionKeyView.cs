@@ -49,6 +49,10 @@ internal sealed class TransactionKeyView(KeyQueues queues, TransactionView view)
 
     public override ulong? TagOf(ReadOnlyMemory<byte> key) => view.Read(key).Tag;
 
+    public override bool NeedsCleanup(ReadOnlyMemory<byte> key) => view.Get(key) is { } value && IndexCleanup.IsNeededBy(value);
+
+    public override bool WasOnlyCleanedSince(ReadOnlyMemory<byte> key, ulong tag) => CleanupRevisions.AreOnlyChangesSince(view, key, tag);
+
     public override async ValueTask FinishAsync()
     {
         if (_roots is not null) HasWrittenPages |= await _roots.FlushAsync().ConfigureAwait(false);
