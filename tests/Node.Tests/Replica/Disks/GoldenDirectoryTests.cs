@@ -35,6 +35,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("e99ae6e8")]
     [InlineData("eefd9e50")]
     [InlineData("414b4482")]
+    [InlineData("51d89d26")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -101,6 +102,10 @@ public sealed class GoldenDirectoryTests
             case "414b4482":
                 await CheckBufferedCollectionsAsync(node);
                 break;
+            case "51d89d26":
+                await CheckBufferedCollectionsAsync(node);
+                await CheckInterruptedLargeTransactionAsync(node);
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -120,7 +125,7 @@ public sealed class GoldenDirectoryTests
         Password = user is null ? null : $"golden-{user}",
     });
 
-    /// <summary>All three have buffered changes, and the sorted set has 1,000 stale members.</summary>
+    /// <summary>All three have buffered changes, and 1,000 members of the sorted set are stale or have been cleaned up.</summary>
     private static async Task CheckBufferedCollectionsAsync(TestNode node)
     {
         using var client = await node.ConnectRedisAsync();
@@ -134,6 +139,24 @@ public sealed class GoldenDirectoryTests
 
         async Task<string[]> ReadAsync(params string[] command) =>
             [.. (await client.CallAsync([.. command])).Items.ToArray().Select(item => Encoding.UTF8.GetString(item.Bytes.Span))];
+    }
+
+    /// <summary>The node was killed after the commit, while the key lists and most of the intents still existed.</summary>
+    private static async Task CheckInterruptedLargeTransactionAsync(TestNode node)
+    {
+        var transactions = node.Running.Parts.Transactions;
+        var sweeper = new DecisionSweeper(transactions.Engine, _ => Task.CompletedTask) { IntervalMilliseconds = 0 };
+        var lists = new ListKeys { Prefix = (byte[])[.. TransactionKeys.Prefix, .. "keys/"u8], IsFromNode = true };
+        await Eventually.HoldsAsync(async () =>
+        {
+            await await transactions.CallAsync(_ => Task.FromResult(sweeper.RunAsync(isLeader: true)), CancellationToken.None);
+            return await node.Running.Parts.Traffic.Router.AskAsync(lists, Eventually.Limit) is KeyPage { Rows.IsEmpty: true };
+        }, "the key lists are deleted");
+
+        using var client = await node.ConnectRedisAsync();
+        var numbers = Enumerable.Range(0, 1_200).ToList();
+        var values = await client.CallAsync(["MGET", .. numbers.Select(number => $"large/{number:D250}")]);
+        Assert.Equal(numbers.Select(number => $"Bulk {number}"), values.Items.ToArray().Select(value => value.ToString()));
     }
 
     private static async Task CheckUsersAsync(TestNode node)
