@@ -50,13 +50,17 @@ internal static class TransactionSuite
             (AkkaKv, new AkkaKvBank(driver, readsInClient: true), nodes), (Additions, new AkkaKvBank(driver, readsInClient: false), nodes),
             (Etcd, new EtcdBank(etcdDriver), etcd),
         ];
-        await new Load(systems[2].Bank, etcd).RunClosedAsync(_uncontended, Bank.Lanes, Length(0, options.WarmUpSeconds / 6), stop);
-        await new Load(systems[0].Bank, nodes).RunClosedAsync(_uncontended, Bank.Lanes, Length(0, options.WarmUpSeconds), stop);
         if (release is not null && releaseDriver is not null)
         {
             systems.Add((Release, new AkkaKvBank(releaseDriver, readsInClient: true), release));
             systems.Add((ReleaseAdditions, new AkkaKvBank(releaseDriver, readsInClient: false), release));
-            await new Load(systems[^2].Bank, release).RunClosedAsync(_uncontended, Bank.Lanes, Length(0, options.WarmUpSeconds), stop);
+        }
+
+        // Each AkkaKv cluster serves two kinds of transaction, which use different code.
+        foreach (var (name, bank, servers) in systems)
+        {
+            var seconds = Math.Max(1, options.WarmUpSeconds / (name == Etcd ? 6 : 2));
+            await new Load(bank, servers).RunClosedAsync(_uncontended, Bank.Lanes, Length(0, seconds), stop);
         }
 
         foreach (var workload in new[] { _uncontended, _contended })
