@@ -15,7 +15,7 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
     private long _unspilledBytes;
 
     public static BadRequest Unwritable { get; } =
-        new("The node cannot write the temporary file of a large transaction. Nothing was changed. Check its log and its free space.")
+        new("The node cannot write the temporary file of a large transaction. Nothing was changed. Free space on its data disk.")
         {
             Limit = "transaction-file",
         };
@@ -56,7 +56,6 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            environment.OnLimitExceeded(Unwritable.Limit!, $"Cannot write the temporary file of a large transaction: {e.Message}");
             _obstacle = Unwritable;
             return null;
         }
