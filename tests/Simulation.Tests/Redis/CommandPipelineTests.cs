@@ -28,6 +28,17 @@ public sealed class CommandPipelineTests() : RedisScenario(hasTransactions: true
         Assert.Equal("Array [Bulk 1, Bulk 2]", client.Wait(replies)[^1]);
     }
 
+    [Theory]
+    [InlineData(0, "", "Array [Bulk 1, Bulk 2, Bulk 3]")]
+    [InlineData(1, "Put Put Put", "Array [Bulk 1, Null, Bulk 3]")]
+    public void Select_should_end_a_batch_only_if_it_changes_the_database(int database, string requests, string values)
+    {
+        Client.RunTogether($"SET a 1; SELECT {database}; SET b 2; SELECT 0; SET c 3");
+
+        Assert.Equal(requests, Server.Sent);
+        Assert.Equal(values, Other.Run("MGET a b c"));
+    }
+
     [Fact]
     public void Write_of_an_undeclared_key_should_not_be_overtaken()
     {

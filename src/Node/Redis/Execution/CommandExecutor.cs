@@ -49,6 +49,8 @@ internal static class CommandExecutor
         MultiKeyCommand { Blocking: { } rule } when rule.TimeoutOf(arguments) is not null => false,
         MultiKeyCommand => arguments.Count <= KeyByKey.Concurrency,
         { Name: "exec" } => session.Transaction.CanOverlap,
+        // StackExchange.Redis selects its database again after every transaction and script.
+        { Name: "select" } => arguments.TryGetInteger(1, out var database) && database == session.Database,
         _ => (command.Traits & CommandTraits.Concurrent) != 0,
     };
 

@@ -28,7 +28,7 @@ internal sealed record WatchedKeys(TransactionKey First, bool WasFirstMissing)
 internal sealed class PendingTransaction
 {
     /// <summary>A larger transaction runs alone, so that a pipeline cannot keep many of them in memory.</summary>
-    private const int OverlappingBytesLimit = 4 * 1024;
+    private const int OverlappingBytesLimit = 32 * 1024;
 
     private static readonly RespValue _queued = RespValue.Status("QUEUED");
 
@@ -64,7 +64,7 @@ internal sealed class PendingTransaction
             return TransactionCommands.Reject(this, command, invalid);
         if (QueueError is not null) return _queued;
         (command as ScriptCommand)?.Prepare(session, arguments);
-        CanOverlap &= command is not SessionCommand && _budget.Bytes <= OverlappingBytesLimit;
+        CanOverlap &= command is not SessionCommand { Name: not ("publish" or "spublish") } && _budget.Bytes <= OverlappingBytesLimit;
         Commands!.Add(new QueuedCommand(command, arguments));
         return _queued;
     }

@@ -109,6 +109,23 @@ public sealed class PubSubTests(RedisCluster redis)
     }
 
     [Fact]
+    public async Task Pipelined_transactions_should_publish_once_and_in_order()
+    {
+        using var client = await redis.ConnectAsync(0);
+        using var subscriber = await redis.ConnectAsync(1);
+        await subscriber.CallAsync("SUBSCRIBE", "batched");
+        var numbers = Enumerable.Range(1, 50).ToList();
+
+        var transactions = numbers.Select(number => $"MULTI\r\nINCR batched\r\nPUBLISH batched {number}\r\nEXEC\r\nSELECT 0\r\n");
+        await client.SendRawAsync($"{string.Concat(transactions)}PUBLISH batched 51\r\n");
+
+        var results = (await client.ReadAsync(5 * numbers.Count)).Chunk(5).Select(replies => replies[3].ToString());
+        Assert.Equal(numbers.Select(number => $"Array [Integer {number}, Integer 1]"), results);
+        var messages = (await subscriber.ReadAsync(51)).Select(message => message.Items[2].ToString());
+        Assert.Equal(numbers.Append(51).Select(number => $"Bulk {number}"), messages);
+    }
+
+    [Fact]
     public async Task Subscriptions_should_end_with_their_connection()
     {
         using var other = await redis.ConnectAsync(1);
