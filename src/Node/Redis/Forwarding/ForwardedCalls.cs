@@ -66,11 +66,23 @@ internal sealed class ForwardedCalls(KeyQueues queues, List<DelegatedPipeline> p
     /// <summary>A call that lacks pages runs again, unless its collection is damaged.</summary>
     private static bool HasReply(CallResult result) => result.Outcome is CallOutcome.Done or CallOutcome.NeedsPages;
 
+    /// <summary>Earlier releases do not know that kind of reply.</summary>
+    private static bool HasEncodedPart(in RespValue reply)
+    {
+        foreach (ref readonly var item in reply.Items)
+        {
+            if (HasEncodedPart(item)) return true;
+        }
+
+        return reply.Kind == RespKind.Encoded;
+    }
+
     /// <summary>Returns null if the call must run on its own node.</summary>
     private Wire.CallReply? ToWire(CallResult result)
     {
         if (!HasReply(result) || result.Reply.IsClusterFailure || pipelines[_pipeline].Connection.WasDenied) return null;
         if (result.Reply.Limit != RedisLimit.None || ReplyBudget.SizeOf(result.Reply) > ForwardedSize.BytesLimit) return null;
+        if (HasEncodedPart(result.Reply)) return null;
         var wire = ForwardingCodec.ToWire(result.Reply, result.Deferred ?? []);
         return wire.CalculateSize() <= ForwardedSize.BytesLimit ? wire : null;
     }

@@ -78,6 +78,8 @@ internal static class RespWriter
         if (IsPaired(parent, protocol) && index % 2 == 0) WriteHeader(output, '*', 2);
     }
 
+    public static void WriteArrayHeader(IBufferWriter<byte> output, int count) => WriteHeader(output, '*', count);
+
     public static void WriteBulkHeader(IBufferWriter<byte> output, int length) => WriteHeader(output, '$', length);
 
     private static bool IsPaired(RespKind kind, int protocol) => kind == (protocol == 3 ? RespKind.Pairs : RespKind.NestedMap);

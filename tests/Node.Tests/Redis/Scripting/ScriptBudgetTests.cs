@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
@@ -29,7 +30,58 @@ public sealed class ScriptBudgetTests
             """);
 
         Assert.Equal(4_000, outcome.Reply.Items.Length);
-        Assert.Equal(Sandbox.Keys.Run("HVALS job").Items[1].ToString(), outcome.Reply.Items[^1].Items[3].ToString());
+        Assert.Equal(Encode(Sandbox.Keys.Run("HGETALL job")), Encode(outcome.Reply.Items[^1]));
+    }
+
+    [Theory]
+    [InlineData("return t")]
+    [InlineData("return {1, t, {t}, 2}")]
+    [InlineData("return {t[0] == nil, t[1.5] == nil, t.err == nil, t[#t + 1] == nil, type(t), t[1], t[#t]}")]
+    [InlineData("local c = {} for i = #t, 1, -1 do c[#c + 1] = t[i] end return c")]
+    [InlineData("local c = {} for i, s in ipairs(t) do c[i] = s t[i] = i end return {c, t}")]
+    [InlineData("local c = {} for i, s in pairs(t) do c[i] = s end return c")]
+    [InlineData("return {unpack(t)}")]
+    [InlineData("table.sort(t) table.insert(t, 'x') return t")]
+    [InlineData("return cjson.encode({t})")]
+    [InlineData("return cmsgpack.pack({t})")]
+    [InlineData("return {getmetatable(t) == nil, rawget(t, 1)}")]
+    [InlineData("return setmetatable({}, {__index = t})[1]")]
+    [InlineData("return coroutine.wrap(function() return t[1] end)()")]
+    public async Task Packed_reply_should_behave_like_an_ordinary_table(string use)
+    {
+        foreach (var count in new[] { 1, 16, 17, 40 })
+        {
+            var script = $$"""
+                for i = 1, {{count}} do redis.call('hset', 'items', i, ('$1\r\n'):rep(i - 1)) end
+                redis.call('set', 'filler', ('a'):rep(ARGV[1]))
+                redis.call('get', 'filler')
+                local t = redis.call('hvals', 'items')
+                {{use}}
+                """;
+            var sandbox = new TestSandbox(Settings);
+
+            var ordinary = await sandbox.RunAsync(script, "1");
+            var packed = await sandbox.RunAsync(script, "100000");
+
+            Assert.False(ordinary.Reply.IsError, ordinary.Reply.ToString());
+            Assert.Equal(Encode(ordinary.Reply), Encode(packed.Reply));
+        }
+    }
+
+    [Theory]
+    [InlineData("t[1] = redis.call('hvals', 'big')", nameof(RedisLimit.None))]
+    [InlineData("t[i] = redis.call('hvals', 'big')", nameof(RedisLimit.ScriptMemory))]
+    [InlineData("t[i] = t[1] or redis.call('hvals', 'big')", nameof(RedisLimit.ReplyBytes))]
+    public async Task Packed_replies_should_count_toward_the_limits_unless_they_are_garbage(string step, string limit)
+    {
+        var outcome = await Sandbox.RunAsync($$"""
+            redis.call('hset', 'big', 'field', ('a'):rep(1e5))
+            local t = {}
+            for i = 1, 700 do {{step}} end
+            return t
+            """);
+
+        Assert.Equal(limit, outcome.Reply.Limit.ToString());
     }
 
     [Theory]
@@ -107,5 +159,12 @@ public sealed class ScriptBudgetTests
             time.Advance(TimeSpan.FromMinutes(3));
             return RespValue.Ok;
         }
+    }
+
+    private static byte[] Encode(RespValue reply)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        RespWriter.Write(output, reply, protocol: 2);
+        return output.WrittenSpan.ToArray();
     }
 }

@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 
 /// <summary>Measures the values that a script without coroutines can reach, with the object sizes of LuaCSharp 0.5.6.</summary>
 /// <remarks>A table keeps its capacity and the keys of removed entries. Only reflection reveals those.</remarks>
-internal sealed class LuaHeap(SharedStrings shared)
+internal sealed class LuaHeap
 {
     private const int StringBytes = 28;
     private const int TableBytes = 120;
@@ -32,7 +32,7 @@ internal sealed class LuaHeap(SharedStrings shared)
 
     public static long Measure(ScriptRun run, LuaState state)
     {
-        var heap = new LuaHeap(run.Strings);
+        var heap = new LuaHeap();
         heap.AddRoots(run, state);
         while (heap._pending.TryPop(out var next))
         {
@@ -69,7 +69,7 @@ internal sealed class LuaHeap(SharedStrings shared)
 
     private void AddObject(object? value)
     {
-        if (value is string text && shared.BytesOf(text) is null && (text.Length < TrackedStringLength || _seen.Add(text)))
+        if (value is string text && (text.Length < TrackedStringLength || _seen.Add(text)))
             _bytes += StringBytes + ((long)text.Length * sizeof(char));
         else if (value is LuaTable or LuaFunction && _seen.Add(value))
             _pending.Push(value);
@@ -87,6 +87,7 @@ internal sealed class LuaHeap(SharedStrings shared)
     private void Scan(LuaTable table)
     {
         _bytes += TableBytes + ((long)table.GetArraySpan().Length * Unsafe.SizeOf<LuaValue>());
+        _bytes += LazyTable.Of(table)?.HeldBytes ?? 0;
         AddObject(table.Metatable);
         var hashedCount = 0;
         foreach (var entry in table)

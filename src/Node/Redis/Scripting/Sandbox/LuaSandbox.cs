@@ -106,9 +106,10 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time, Mem
         var first = FirstKey + keys;
         var bytes = CommandBudget.SizeOf(command);
         run.Budget.AllowArguments(bytes);
-        if (bytes >= LazyArguments.MinimumBytes) run.LazyArguments = new LazyArguments(command, first, run.Budget);
         variables["KEYS"] = ToArray(command, FirstKey, keys, run.Budget);
-        variables["ARGV"] = run.LazyArguments?.Table ?? ToArray(command, first, command.Count - first, run.Budget);
+        variables["ARGV"] = bytes >= LazyArguments.MinimumBytes
+            ? new LazyArguments(command, first).ToTable(run)
+            : ToArray(command, first, command.Count - first, run.Budget);
     }
 
     private static LuaValue Call(ScriptRun run, LuaState state, Prototype function)
@@ -136,8 +137,8 @@ internal sealed class LuaSandbox(ScriptSettings settings, TimeProvider time, Mem
     {
         const int LengthLimit = 64 << 10;
         var value = error.ErrorObject;
-        var message = LuaValues.AsTable(value) is { } table
-            ? LuaValues.ToText(table["err"]) ?? "ERR unknown error"
+        var message = value.Type == LuaValueType.Table
+            ? LuaValues.ToText(value.Read<LuaTable>()["err"]) ?? "ERR unknown error"
             : "ERR " + (LuaValues.ToText(value) ?? (value.Type == LuaValueType.Boolean ? value.ToString() : LuaValues.TypeName(value)));
         return $"{message.AsSpan(0, Math.Min(message.Length, LengthLimit))} script: {script.Hash}, on @{Script.Name}:{error.Line}.";
     }

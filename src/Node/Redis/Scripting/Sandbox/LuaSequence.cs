@@ -2,16 +2,16 @@ using Lua;
 
 namespace AkkaKv.Node;
 
-/// <summary>Reads the numbered items of a table argument, without converting all of a <see cref="LazyArguments"/>.</summary>
+/// <summary>Reads the numbered items of a table argument, without converting all of a <see cref="LazyTable"/>.</summary>
 internal readonly struct LuaSequence
 {
-    private readonly LazyArguments? _lazy;
+    private readonly LazyTable? _lazy;
     private readonly LuaTable _table;
 
     public LuaSequence(LuaCall call, int argument)
     {
-        _lazy = LazyArguments.Of(call[argument]);
-        _table = _lazy?.Table ?? call.Table(argument);
+        _lazy = LazyTable.Of(call[argument]);
+        _table = _lazy is null ? call.Table(argument) : call[argument].Read<LuaTable>();
     }
 
     public long Length => _lazy?.Count ?? LuaTables.Length(_table);

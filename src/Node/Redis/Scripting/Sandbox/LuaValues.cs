@@ -12,8 +12,9 @@ internal static class LuaValues
     public static LuaTable? AsTable(LuaValue value)
     {
         if (value.Type != LuaValueType.Table) return null;
-        LazyArguments.Of(value)?.ConvertAll();
-        return value.Read<LuaTable>();
+        var table = value.Read<LuaTable>();
+        LazyTable.Of(value)?.ConvertAll(table);
+        return table;
     }
 
     public static string? AsString(LuaValue value) => value.Type == LuaValueType.String ? value.Read<string>() : null;

@@ -25,36 +25,23 @@ internal static class RespConversion
         RespKind.Set when run.Protocol == 3 => LuaTables.WithField("set", ToMap(run, reply.Items, isSet: true)),
         RespKind.Pairs or RespKind.NestedMap when run.Protocol == 3 || reply.Kind == RespKind.NestedMap =>
             ToArray(run, [.. reply.Items.ToArray().Chunk(2).Select(pair => RespValue.Array(pair))]),
-        RespKind.Map => ToFields(run, reply.Items),
+        _ when run.Budget.PacksReplies && PackedReply.CanHold(reply.Items) => new PackedReply(reply.Items, run.Budget).ToTable(run),
         _ => ToArray(run, reply.Items),
     };
 
     public static RespValue ToReply(ScriptRun run, LuaValue value, int depth = 0) => value.Type switch
     {
-        LuaValueType.String => RespValue.Bulk(ToBytes(run, value.Read<string>())),
+        LuaValueType.String => RespValue.Bulk(LuaValues.ToBytes(value.Read<string>(), run.Budget)),
         LuaValueType.Number => RespValue.Integer(LuaNumbers.Truncate(value.Read<double>())),
         LuaValueType.Boolean when run.Protocol == 3 => RespValue.Boolean(value.ToBoolean()),
         LuaValueType.Boolean when value.ToBoolean() => RespValue.Integer(1),
         LuaValueType.Table when depth == DepthLimit => RespValue.Error("ERR reached lua stack limit"),
+        LuaValueType.Table when LazyTable.Of(value) is PackedReply packed => run.Budget.CountPacked(packed.ToReply()),
         LuaValueType.Table => FromTable(run, LuaTables.Contents(LuaValues.AsTable(value)!), depth + 1),
         _ => RespValue.Null,
     };
 
     private static string Text(ScriptRun run, RespValue reply) => LuaValues.FromBytes(reply.Bytes.Span, run.Budget);
-
-    private static byte[] ToBytes(ScriptRun run, string text) => run.Strings.BytesOf(text) ?? LuaValues.ToBytes(text, run.Budget);
-
-    private static LuaTable ToFields(ScriptRun run, ReadOnlySpan<RespValue> items)
-    {
-        var array = LuaTables.NewArray(items.Length, run.Budget);
-        for (var index = 0; index < items.Length; index++)
-        {
-            var item = items[index];
-            array[index + 1] = item.Kind == RespKind.Bulk && run.Strings.Share(item.Bytes.Span) is { } shared ? shared : ToLua(run, item);
-        }
-
-        return array;
-    }
 
     private static LuaTable ToArray(ScriptRun run, ReadOnlySpan<RespValue> items)
     {

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace AkkaKv.Node;
 
 /// <summary>
@@ -16,6 +18,9 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
     private const int StepsPerCheck = 4096;
     private const int HugeStringLength = 2 << 20;
 
+    /// <summary>Replies are packed once they add up to the memory limit divided by this.</summary>
+    private const int PackingDivisor = 24;
+
     private static readonly TimeSpan _timePerCommand = TimeSpan.FromMicroseconds(100);
     private static readonly TimeSpan _timePerKibibyte = TimeSpan.FromMicroseconds(50);
     private static readonly TimeSpan _totalTimeLimit = TimeSpan.FromMinutes(5);
@@ -26,6 +31,10 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
     private TimeSpan _extraTime;
     private int _commandCount;
     private long _receivedBytes;
+
+    /// <summary>The amount by which replies have raised the memory limit.</summary>
+    private long _replyAllowanceBytes;
+    private ReplyBudget _returnedPacked;
     private long _steps;
     private volatile bool _isKilled;
 
@@ -42,6 +51,9 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
 
     /// <summary>The limit at which the script has been stopped, if any.</summary>
     public RedisLimit ExceededLimit { get; private set; }
+
+    /// <summary>True once the script has read so much that each further array should be a <see cref="PackedReply"/>.</summary>
+    public bool PacksReplies => _receivedBytes > settings.MemoryLimitBytes / PackingDivisor;
 
     public TimeSpan Elapsed => time.GetElapsedTime(_startedAt);
 
@@ -79,7 +91,19 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
     }
 
     /// <summary>Adds the memory that it takes to return what the commands have read.</summary>
-    public void AllowReply() => Memory.RaiseLimit(Math.Min(_receivedBytes, settings.MemoryLimitBytes));
+    public void AllowReply() => RaiseReplyAllowanceTo(_receivedBytes);
+
+    /// <summary>Reserves bytes that can become a part of the script's reply without a copy, and so use its allowance in advance.</summary>
+    public void ReserveForReply(long bytes)
+    {
+        RaiseReplyAllowanceTo(_replyAllowanceBytes + bytes);
+        Reserve(bytes);
+    }
+
+    /// <summary>Bounds the packed parts of the script's reply, which it could otherwise repeat at no cost.</summary>
+    public RespValue CountPacked(RespValue part) => _returnedPacked.TryAdd(part)
+        ? part
+        : throw Stop(Encoding.UTF8.GetString(ReplyBudget.Exceeded.Bytes.Span), RedisLimit.ReplyBytes);
 
     /// <summary>Runs a command. Its time and its allocations do not count, because the transaction has limits of its own.</summary>
     public RespValue RunCommand(CommandRunner commands, CommandArguments command)
@@ -123,6 +147,13 @@ internal sealed class ScriptBudget(ScriptSettings settings, TimeProvider time, M
     }
 
     private static TimeSpan TimeFor(long bytes) => _timePerKibibyte * (bytes / 1024.0);
+
+    private void RaiseReplyAllowanceTo(long bytes)
+    {
+        var allowance = Math.Clamp(bytes, _replyAllowanceBytes, settings.MemoryLimitBytes);
+        Memory.RaiseLimit(allowance - _replyAllowanceBytes);
+        _replyAllowanceBytes = allowance;
+    }
 
     private void CheckTime()
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Lua;
 using Lua.Runtime;
 
@@ -43,8 +44,6 @@ internal sealed class ScriptRun(ScriptBudget budget, LuaTable globals, CommandRu
 
     public Rand48 Random => field ??= new Rand48(System.Random.Shared.Next());
 
-    public SharedStrings Strings => field ??= new SharedStrings();
-
     public JsonOptions Json => field ??= new JsonOptions();
 
     /// <summary>The metatable that the script gave to each table; see <see cref="Metatables"/>.</summary>
@@ -58,8 +57,8 @@ internal sealed class ScriptRun(ScriptBudget budget, LuaTable globals, CommandRu
     /// <summary>Values that are in use, but are not on the Lua stack.</summary>
     public Stack<LuaValue> HeldValues => field ??= [];
 
-    /// <summary>Null unless the command is large.</summary>
-    public LazyArguments? LazyArguments { get; set; }
+    /// <summary>The items of the tables that have not been converted.</summary>
+    public ConditionalWeakTable<LuaTable, LazyTable> LazyTables => field ??= [];
 
     /// <summary>Calls the value at an index of the stack with the values above it, and replaces them all with the results.</summary>
     public void Call(LuaState state, int index)
