@@ -40,6 +40,7 @@ public sealed class ScriptBudgetTests
     [InlineData("local c = {} for i = #t, 1, -1 do c[#c + 1] = t[i] end return c")]
     [InlineData("local c = {} for i, s in ipairs(t) do c[i] = s t[i] = i end return {c, t}")]
     [InlineData("local c = {} for i, s in pairs(t) do c[i] = s end return c")]
+    [InlineData("local c = {} for i = 1, 300 do c[i] = t[i % #t + 1] end return {c, t}")]
     [InlineData("return {unpack(t)}")]
     [InlineData("table.sort(t) table.insert(t, 'x') return t")]
     [InlineData("return cjson.encode({t})")]

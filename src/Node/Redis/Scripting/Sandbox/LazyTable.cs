@@ -12,7 +12,7 @@ internal abstract class LazyTable
 {
     private static readonly LuaTable _metatable = new(0, 2)
     {
-        ["__index"] = LuaCall.Define("__index", call => call.Return(Of(call[0])!.Get(LuaValues.AsNumber(call[1]) ?? 0))),
+        ["__index"] = LuaCall.Define("__index", Index),
         ["__newindex"] = LuaCall.Define("__newindex", Assign),
     };
 
@@ -20,6 +20,9 @@ internal abstract class LazyTable
 
     /// <summary>The memory that counts toward the script's limit.</summary>
     public abstract long HeldBytes { get; }
+
+    /// <summary>True if the script keeps reading the same items, so that converting all of them once takes less time.</summary>
+    protected virtual bool IsReadRepeatedly => false;
 
     /// <summary>Null unless the value is a table whose items have not been converted.</summary>
     public static LazyTable? Of(LuaValue value)
@@ -52,6 +55,13 @@ internal abstract class LazyTable
 
     /// <summary>Converts the item at a position that counts from 0.</summary>
     protected abstract string Convert(int position, ScriptBudget budget);
+
+    private static int Index(LuaCall call)
+    {
+        var items = Of(call[0])!;
+        if (items.IsReadRepeatedly) items.ConvertAll(call[0].Read<LuaTable>());
+        return call.Return(items.Get(LuaValues.AsNumber(call[1]) ?? 0));
+    }
 
     private static int Assign(LuaCall call)
     {

@@ -18,8 +18,12 @@ internal sealed class PackedReply : LazyTable
     /// <summary>Covers the header and the line break of a string.</summary>
     private const int FramingBytes = 32;
 
+    /// <summary>How often the average item may be converted before the whole table is.</summary>
+    private const int ConversionsPerItem = 4;
+
     /// <summary>The first one begins with the array's header.</summary>
     private readonly byte[][] _chunks;
+    private int _conversions;
 
     public PackedReply(ReadOnlySpan<RespValue> items, ScriptBudget budget)
     {
@@ -41,6 +45,8 @@ internal sealed class PackedReply : LazyTable
 
     public override long HeldBytes => OverheadBytes + _chunks.Sum(chunk => (long)ChunkOverheadBytes + chunk.Length);
 
+    protected override bool IsReadRepeatedly => _conversions > ConversionsPerItem * Count;
+
     public static bool CanHold(ReadOnlySpan<RespValue> items)
     {
         foreach (var item in items)
@@ -56,6 +62,7 @@ internal sealed class PackedReply : LazyTable
 
     protected override string Convert(int position, ScriptBudget budget)
     {
+        _conversions++;
         var rest = ItemsOf(position / ItemsPerChunk);
         for (var skipped = 0; skipped < position % ItemsPerChunk; skipped++) ReadString(ref rest);
         return LuaValues.FromBytes(ReadString(ref rest), budget);
