@@ -22,7 +22,20 @@ public sealed class UnwritableSpillFileTests() : RedisScenario(hasTransactions: 
 
     [Fact]
     public void Write_that_exceeds_the_memory_should_change_nothing() =>
-        Assert.Matches("^Error ERR The node cannot write the temporary file.*; Null$", Client.Run($"{SetKeys(0, 80)}; GET k0"));
+        Assert.Matches("^Error ERR The node cannot write the temporary file.*data directory exists.*; Null$", Client.Run($"{SetKeys(0, 80)}; GET k0"));
+
+    [Fact]
+    public void Repeated_runs_should_count_their_writes_once()
+    {
+        Client.Run("SET undeclared found");
+        var script = Script(async transaction =>
+        {
+            await CallAsync(transaction, SetKeys(0, 30));
+            return await CallAsync(transaction, "GET undeclared");
+        });
+
+        Assert.Equal("Bulk found", Client.Wait(Client.SendAsync(script, "EVAL", "script", "0")));
+    }
 
     [Fact]
     public void Delete_that_exceeds_the_memory_should_succeed()

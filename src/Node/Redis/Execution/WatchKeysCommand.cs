@@ -82,11 +82,7 @@ internal static class WatchKeysCommand
             var step = await queues.RepeatWhileHeldAsync(ReadAsync, engine.Environment.DefaultDeadline).ConfigureAwait(false);
             return (step as KeyRead)?.Tag;
 
-            async ValueTask<ClientReply> ReadAsync(long deadline)
-            {
-                if (await engine.Steps.ReadAsync(key, deadline).ConfigureAwait(false) is { } found) return found;
-                return engine.Environment.Now >= deadline ? new RequestTimeout(0, 0) : new NotReady("the key is unavailable");
-            }
+            ValueTask<ClientReply> ReadAsync(long deadline) => engine.Steps.ReadOrFailAsync(key, deadline);
         }
 
         var read = new TagOperation(key, ReadLevel.Tag);

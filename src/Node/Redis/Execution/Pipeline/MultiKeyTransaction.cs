@@ -92,7 +92,7 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
         if (Calls[0] is not MultiKeyCall { Commands: [{ Command.Name: var name }] }) return false;
 
         // A full disk must not prevent the deletes that would free it.
-        if (_failure == LargeWorkspace.Unwritable) return name is "del" or "unlink" or "exists" or "touch";
+        if (_failure is BadRequest { Limit: LargeWorkspace.UnwritableLimitName }) return name is "del" or "unlink" or "exists" or "touch";
         return name != "copy" && _failure is not BadRequest { Limit: TransactionSize.ValueBytesLimitName };
     }
 

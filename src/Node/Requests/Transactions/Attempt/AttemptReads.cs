@@ -171,7 +171,7 @@ internal sealed class AttemptReads(CommitServices services, AttemptSteps steps, 
 
         large.Locks.Consider(key, value);
         var isResident = _valueBytes + ((long)Loaded.Count * RecordOverheadBytes) <= Environment.Sizes.ResidentBytes;
-        return isResident ? read : read with { Value = large.Spill(value) };
+        return isResident ? read : read with { Value = large.SpillRead(value) };
     }
 
     private async ValueTask ValidateSliceAsync(List<ReadOnlyMemory<byte>> keys)

@@ -97,6 +97,7 @@ internal sealed class CommitAttempt
                 return;
             }
 
+            _steps.Large?.BeginRun();
             Run = new BatchRun(_services, _steps, _reads, _pages) { MayGuess = _steps.Large is null || runs < GuessingRuns };
             await Run.RunAsync(_batch).ConfigureAwait(false);
         }

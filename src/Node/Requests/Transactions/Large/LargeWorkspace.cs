@@ -6,6 +6,8 @@ namespace AkkaKv.Node;
 /// <remarks>A node with a full disk still serves clients from the other replicas, so it uses a limited amount of memory instead.</remarks>
 internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPlan locks, MemoryAccount memory) : IDisposable
 {
+    public const string UnwritableLimitName = "transaction-file";
+
     private const long SpillBytesLimit = 4L << 30;
 
     private readonly SpillFile _file = new(environment.SpillDirectory);
@@ -14,11 +16,8 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
     private BadRequest? _obstacle;
     private long _unspilledBytes;
 
-    public static BadRequest Unwritable { get; } =
-        new("The node cannot write the temporary file of a large transaction. Nothing was changed. Free space on its data disk.")
-        {
-            Limit = "transaction-file",
-        };
+    /// <summary>The part of <see cref="_unspilledBytes"/> that was read, and therefore outlasts a run.</summary>
+    private long _unspilledReadBytes;
 
     public BodyThread Thread { get; } = new(environment);
 
@@ -32,6 +31,21 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
     /// <summary>Returns the same value, in memory.</summary>
     public static StoredValue? Load(StoredValue? value) =>
         value is not null && SpillFile.IsSpilled(value.Bytes) ? value with { Bytes = SpillFile.Load(value.Bytes) } : value;
+
+    /// <summary>Stops counting the writes of the previous run.</summary>
+    public void BeginRun()
+    {
+        memory.Return(_unspilledBytes - _unspilledReadBytes);
+        _unspilledBytes = _unspilledReadBytes;
+    }
+
+    public StoredValue SpillRead(StoredValue value)
+    {
+        var before = _unspilledBytes;
+        var spilled = Spill(value);
+        _unspilledReadBytes += _unspilledBytes - before;
+        return spilled;
+    }
 
     public StoredValue Spill(StoredValue value) => SpillFile.IsSpilled(value.Bytes) ? value : value with { Bytes = Spill(value.Bytes) };
 
@@ -56,7 +70,7 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            _obstacle = Unwritable;
+            _obstacle = Unwritable(e);
             return null;
         }
     }
@@ -65,5 +79,17 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
     {
         memory.Return(_unspilledBytes);
         _file.Dispose();
+    }
+
+    /// <summary>The exception's own message would reveal a path to the client.</summary>
+    private static BadRequest Unwritable(Exception cause)
+    {
+        var remedy = cause is UnauthorizedAccessException or DirectoryNotFoundException
+            ? "Check that its data directory exists and is writable."
+            : "Check the free space and the health of its data disk.";
+        return new($"The node cannot write the temporary file of a large transaction. Nothing was changed. {remedy}")
+        {
+            Limit = UnwritableLimitName,
+        };
     }
 }

@@ -77,15 +77,18 @@ internal sealed class StepSender(TransactionEnvironment environment)
     }
 
     /// <summary>Reads a key, and waits for its intent until the deadline. Returns null on failure.</summary>
-    public async ValueTask<KeyRead?> ReadAsync(ReadOnlyMemory<byte> key, long deadline)
-    {
-        while (await SendAsync(new ReadKey(key), deadline).ConfigureAwait(false) is KeyRead read)
-        {
-            if (read.Status == StepStatus.Done) return read;
-            if (environment.Now >= deadline) break;
-        }
+    public async ValueTask<KeyRead?> ReadAsync(ReadOnlyMemory<byte> key, long deadline) =>
+        await ReadOrFailAsync(key, deadline).ConfigureAwait(false) as KeyRead;
 
-        return null;
+    /// <summary>Like <see cref="ReadAsync"/>, but returns the failure.</summary>
+    public async ValueTask<ClientReply> ReadOrFailAsync(ReadOnlyMemory<byte> key, long deadline)
+    {
+        while (true)
+        {
+            var reply = await SendAsync(new ReadKey(key), deadline).ConfigureAwait(false);
+            if (reply is not KeyRead { Status: not StepStatus.Done }) return reply;
+            if (environment.Now >= deadline) return new RequestTimeout(0, 0);
+        }
     }
 
     /// <summary>Sends one <see cref="ReadKeys"/>. Returns null if that fails, or is not possible.</summary>
