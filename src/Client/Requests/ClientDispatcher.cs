@@ -258,7 +258,8 @@ internal sealed class ClientDispatcher
 
         var wait = BackOffOf(request);
         if (failure is Overloaded) _silence.Overloaded(now);
-        if (!failure.IsTransient || failure is RequestTimeout || now + wait >= request.Deadline
+        var isForCaller = failure is RequestTimeout or NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt };
+        if (!failure.IsTransient || isForCaller || now + wait >= request.Deadline
             || (failure is Overloaded && !RetryBudget.TryTake(ref _retryBudgetFullAt, now)))
         {
             if (request is { IsUncertain: true, Hedged: not null } && failure.Outcome == AttemptOutcome.NotApplied) WithdrawHedge(request);

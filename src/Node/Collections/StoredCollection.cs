@@ -12,19 +12,21 @@ internal sealed class StoredCollection
     private const int MaximumPageBytes = RequestLimits.DefaultValueBytes + (128 * 1024);
 
     private readonly CollectionHead _head;
-    private readonly IPageSource _source;
     private readonly PageSet _pages;
 
-    public StoredCollection(CollectionType type, CollectionHead head, IPageSource source)
+    /// <param name="type">The collection's type.</param>
+    /// <param name="head">Its head.</param>
+    /// <param name="source">The stored pages.</param>
+    /// <param name="key">Its stored key, near which new pages are placed. A caller that only reads may omit it.</param>
+    public StoredCollection(CollectionType type, CollectionHead head, IPageSource source, ReadOnlySpan<byte> key = default)
     {
         Type = type;
         Metadata = head.Metadata;
         _head = head;
-        _source = source;
-        _pages = new PageSet(source, head.Id, head.LastPage);
+        var policy = source.Policy;
+        _pages = new PageSet(source, head.Id, head.LastPage, PageHome.Of(key, policy.Partitions, head.Root.Measure().Bytes));
 
         // Lists and streams change at their ends, where consecutive changes share pages without buffers.
-        var policy = source.Policy;
         var isBuffered = head.IsBuffered || (policy.MayBuffer && type is not (CollectionType.List or CollectionType.Stream));
         Tree = new PagedTree(head.Root, _pages, isBuffered)
         {
@@ -33,6 +35,8 @@ internal sealed class StoredCollection
     }
 
     public int PageBytes => _pages.PageBytes;
+
+    public PageHome Home => _pages.Home;
 
     public CollectionType Type { get; }
 
@@ -78,20 +82,34 @@ internal sealed class StoredCollection
         var isPaged = !Tree.Root.IsLeaf;
         if (_pages.Changed.Count > 0 && _pages.Changed.Values.Any(page => page?.Bytes.Length > MaximumPageBytes))
             throw new CollectionException("Very large members begin with the same bytes. Nothing was changed. Use shorter members.");
-        var id = _head.IsPaged || !isPaged ? _head.Id : CollectionHead.DeriveId(_source.NewId(), restore: 0);
-        if (id != Guid.Empty)
-        {
-            foreach (var (number, page) in _pages.Changed)
-                writeHidden(CollectionKeys.Page(id, number), page is null ? null : new StoredValue(page.Value.Bytes));
-            foreach (var number in _pages.Discarded) writeHidden(CollectionKeys.Anchor(id, number), new StoredValue(key));
-            // A restored anchor is left to the sweep, because a repeated request could otherwise create it again (RestoredHead).
-            if (isPaged != _head.IsPaged && CollectionHead.RestoreOf(id) == 0)
-                writeHidden(CollectionKeys.Anchor(id), isPaged ? new StoredValue(key) : null);
-        }
+        if (isPaged || _head.IsPaged) SavePages(key, isPaged, writeHidden);
 
         // As in Redis, only a stream can be empty.
         if (Tree.Root.Count == 0 && Type != CollectionType.Stream) return null;
-        var head = new CollectionHead(isPaged ? id : Guid.Empty, _pages.LastNumber, Metadata, Tree.Root) { IsBuffered = Tree.IsBuffered };
+        var id = isPaged ? _pages.Id : Guid.Empty;
+        var head = new CollectionHead(id, _pages.LastNumber, Metadata, Tree.Root) { IsBuffered = Tree.IsBuffered };
         return new StoredValue(head.Encode(), Type.ContentType(CollectionForm.Head));
+    }
+
+    private void SavePages(ReadOnlyMemory<byte> key, bool isPaged, Action<ReadOnlyMemory<byte>, StoredValue?> write)
+    {
+        var id = _pages.Id;
+        Invariant.Assert(id != Guid.Empty && Home.Contains(Token.Of(key.Span)));
+        foreach (var (number, page) in _pages.Changed)
+            write(CollectionKeys.Page(id, number), page is null ? null : new StoredValue(page.Value.Bytes));
+        foreach (var number in _pages.Discarded) write(AnchorOfSubtree(number), new StoredValue(key));
+        if (isPaged == _head.IsPaged) return;
+
+        // The sweep deletes an anchor that is on other replicas. It also deletes a restored one, because a repeated request could
+        // otherwise create it again (RestoredHead).
+        var anchor = CollectionKeys.Anchor(id);
+        if (isPaged) write(anchor, new StoredValue(key, Home == PageHome.Anywhere ? "" : Home.AnchorType));
+        else if (CollectionHead.RestoreOf(id) == 0 && Home.Contains(Token.Of(anchor))) write(anchor, null);
+    }
+
+    private byte[] AnchorOfSubtree(long number)
+    {
+        var anchor = CollectionKeys.Anchor(_pages.Id, number);
+        return Home == PageHome.Anywhere ? anchor : KeySearch.FindKey([.. anchor, (byte)'/'], Home.Contains);
     }
 }

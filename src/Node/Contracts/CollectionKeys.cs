@@ -29,7 +29,11 @@ internal static class CollectionKeys
         var rest = key[(key.StartsWith(PagePrefix) ? PagePrefix : AnchorPrefix).Length..];
         if (!Utf8Parser.TryParse(rest, out Guid id, out _, 'N')) return null;
         if (rest.Length == IdLength) return (id, 0);
-        return long.TryParse(rest[(IdLength + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? (id, number) : null;
+
+        // The anchor of a subtree may end with another number, which only places it.
+        var digits = rest[(IdLength + 1)..];
+        if (key.StartsWith(AnchorPrefix) && digits.IndexOf((byte)'/') is >= 0 and var end) digits = digits[..end];
+        return long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? (id, number) : null;
     }
 
     private static byte[] Format(ReadOnlySpan<byte> prefix, Guid id, long number)

@@ -26,6 +26,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature KeyLists { get; } =
         Add("transaction-key-lists", NodeFeature.Version030, "A transaction that changes keys and pages whose names exceed 3 MiB");
 
+    public static GatedFeature LocalTransactions { get; } =
+        Add("local-transactions", NodeFeature.Version030, "Transactions and collections that need only the replicas of their own keys");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

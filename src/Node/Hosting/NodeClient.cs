@@ -30,8 +30,8 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
             var reply = await node.Traffic.Router.AskAsync(Within(request, left), left).WaitAsync(cancellationToken).ConfigureAwait(false);
             // The router assigns the ids of a batch and retries its writes itself.
             if (reply is RequestTimeout && request is MultiPut) return reply;
-            if (reply is not RequestFailure { IsTransient: true } || timeout - watch.Elapsed < 2 * Pause)
-                return WriteRetries.Report(reply, isUncertain);
+            var mayRetry = reply is RequestFailure { IsTransient: true, IsOutage: false };
+            if (!mayRetry || timeout - watch.Elapsed < 2 * Pause) return WriteRetries.Report(reply, isUncertain);
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
             if (reply is RequestTimeout && request is WriteRequest write)
                 (isUncertain, request) = (true, WriteRetries.NextAttempt(write, reply));

@@ -8,6 +8,8 @@ internal interface IClusterClient
     /// <summary>The current ring; null until the node has one.</summary>
     Ring? Ring { get; }
 
+    DownMembers Down { get; }
+
     /// <summary>The maximum size of a value.</summary>
     int ValueBytesLimit { get; }
 

@@ -30,6 +30,10 @@ internal static class RetryingRequests
         public TimeSpan TimeoutUntil(long deadline) =>
             TimeSpan.FromMilliseconds(Math.Clamp(deadline - cluster.Now, 1, cluster.RequestTimeout.TotalMilliseconds));
 
+        /// <summary>True if a request for a strong key is expected to fail with <see cref="RequestFailure.IsOutage"/>.</summary>
+        public bool ExpectsOutage(ReadOnlyMemory<byte> key) =>
+            cluster.Down is { IsEmpty: false } down && down.CostMajority(cluster.Ring, Token.Of(key.Span));
+
         /// <summary>Waits for 4 to 128 ms, depending on the number of earlier failures.</summary>
         public ValueTask BackOffAsync(int earlierFailures) => cluster.DelayAsync((int)_backoff.Milliseconds(earlierFailures));
 
@@ -92,7 +96,7 @@ internal static class RetryingRequests
 
     /// <summary>A write without an ID could be applied twice.</summary>
     private static bool MayResend(IProtocolMessage request, RequestFailure failure) =>
-        failure.IsTransient && !(failure is RequestTimeout && request is WriteRequest { WriteId: null });
+        failure is { IsTransient: true, IsOutage: false } && !(failure is RequestTimeout && request is WriteRequest { WriteId: null });
 
     /// <summary>Only a strong key recognizes a retry. After a rule change, it could be applied a second time.</summary>
     private static bool HasLostItsRegister(IProtocolMessage request, Ring? ring) =>

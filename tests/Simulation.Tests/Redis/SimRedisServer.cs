@@ -50,6 +50,8 @@ internal sealed class SimRedisServer : IClusterClient
 
     public Ring? Ring => _node.Ring;
 
+    public DownMembers Down => _node.Down;
+
     public int ValueBytesLimit { get; set; } = 1 << 20;
 
     /// <summary>Longer than the timeout of one request in the simulation, which leaves time for retries.</summary>

@@ -19,6 +19,7 @@ internal sealed class SimTransactions : IClusterClient
             Collections = new(PageBytes: 128, CacheBytes: 16 * CollectionLimits.DefaultPageBytes),
             Scheduler = new KeyScheduler(loops),
             Sizes = Simulation.TransactionSizes,
+            Copies = Simulation.KeyCopies,
             SpillDirectory = Simulation.SpillDirectory,
             JoinThreadAsync = JoinThreadAsync,
             CallingLoopStopped = () => Simulation.Ended,
@@ -33,6 +34,8 @@ internal sealed class SimTransactions : IClusterClient
     public TransactHandler Handler { get; }
 
     public Ring? Ring => _node.Ring;
+
+    public DownMembers Down => _node.Down;
 
     public int ValueBytesLimit => 1 << 20;
 

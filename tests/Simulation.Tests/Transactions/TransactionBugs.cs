@@ -44,6 +44,9 @@ public enum TransactionBug
     /// <summary>Also the effect of a resolve that is acknowledged before it is durable.</summary>
     ChainReusesDecisionEarly,
     RecoverySkipsKeyList,
+
+    /// <summary>Also the effect of a backup that does not check its flags.</summary>
+    OutageKeepsSnapshotFlag,
 }
 
 /// <summary>Plants a bug by changing the requests and responses of the shipped code.</summary>
@@ -168,6 +171,8 @@ internal sealed class TransactionBugs(TransactionRun run, TransactionBug bug)
         (TransactionBug.MissingKeyHasNoRevision, ReadKey read) => read with { IsValidation = false },
         (TransactionBug.StageIgnoresRevision, StageIntent stage) => stage with { ExpectedTag = null },
         (TransactionBug.RecoveryKeepsDecisionKey, Delete) when isDecision && !run.IsHealed => new Get(step.Key) { IsFromNode = true },
+        (TransactionBug.OutageKeepsSnapshotFlag, Delete) when step.Key.Span.StartsWith([.. TransactionKeys.Snapshot.Span, (byte)'/']) =>
+            new Get(step.Key) { IsFromNode = true },
         (TransactionBug.NoBeforeImage, StageIntent stage) => stage with { Intent = stage.Intent with { Snapshot = 0 } },
         (TransactionBug.RequestOutlivesReceipt, StageIntent { Intent.Value: { } value } stage) when TransactionKeys.Contains(step.Key.Span) =>
             stage with { Intent = stage.Intent with { Value = value with { ExpiresAt = 1 } } },

@@ -28,10 +28,15 @@ internal sealed class TransactionRun
             IsOneClockWrong = shape.Of(0.5),
             RingChangeEveryMilliseconds = spares > 0 ? shape.Between(100, 600) : 0,
         };
-        Simulation = Simulation.With(faults, seed, nodes: shape.Between(3, 4), isTraced: isTraced, spares: spares, isModelled: false);
+        var nodes = workload.LosesMarker ? shape.Between(5, 7) : shape.Between(3, 4);
+        Simulation = Simulation.With(faults, seed, nodes, isTraced: isTraced, spares: spares, isModelled: false);
         Simulation.Moves.MaximumPartitions = 16;
         Simulation.Ring = new Ring(Simulation.Ring.Document with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
         if (workload.HasTinyLimits) UseTinyLimits(shape, workload.HasCollections);
+        var options = new Chance(seed ^ 0x10ca1);
+        if (workload.LosesMarker || (bug == TransactionBug.None && options.Of(0.5)))
+            Simulation.Ring = new Ring(Simulation.Ring.Document.Needing(NodeFeature.Version030));
+        Simulation.ReportsOutages = bug == TransactionBug.None && options.Of(0.5);
         foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
         if (isTraced) Simulation.Trace.Add($"{workload.Name}, {faults}");
         (Workload, Keys) = (workload, [.. Enumerable.Range(0, workload.Keys).Select(number => $"key{seed % 7}/{number}")]);
@@ -46,6 +51,7 @@ internal sealed class TransactionRun
         {
             var reply = request switch
             {
+                ReadKey marker when LacksMarker(node, marker) => await Later(node, new NotEnoughReplicas(2, 1) { Outage = "Its owners are down." }),
                 ClientRequest step when Bugs.Shortcut(step) is { } shortcut => await Later(node, shortcut),
                 ClientRequest step => await Bugs.SendStepAsync(node, step, sent => steps.SendAsync(node, sent, send)),
                 ReadKeys vector => await Bugs.ReadTogetherAsync(node, vector, send),
@@ -97,6 +103,7 @@ internal sealed class TransactionRun
         var chosen = workload switch
         {
             null => all[seed % all.Count],
+            "outages" => TransactionWorkload.Outages,
             "large" => TransactionWorkload.Large(seed),
             _ => all.Append(TransactionWorkload.Collections).Single(one => one.Name == workload),
         };
@@ -153,6 +160,9 @@ internal sealed class TransactionRun
         return reply;
     }
 
+    private bool LacksMarker(SimNode node, ReadKey read) =>
+        Workload.LosesMarker && !IsHealed && node == Simulation.Nodes[0] && read.Key.Span.SequenceEqual(TransactionKeys.Snapshot.Span);
+
     private void UseTinyLimits(Chance shape, bool hasPages)
     {
         Simulation.Ring = new Ring(Simulation.Ring.Document.Needing(NodeFeature.Version030));
@@ -181,6 +191,7 @@ internal sealed class TransactionRun
     {
         Cover($"{(stage.Intent.Changes == 0 ? "lock" : "stage")}: {status}");
         if (KeyLists.Contains(stage.Key)) Cover(Workload.HasCollections ? $"key list: {Collections.Type}" : "key list");
+        if (stage.Key.Span.IndexOf("/cleanup/"u8) >= 0 && Collections.Type != CollectionType.SortedSet) Cover("pages gathered");
         if (stage.Intent.Value is { } value && IndexCleanup.IsNeededBy(value)) Cover("stale members");
         if (stage.Intent.Value is null && stage.Key.Span.StartsWith(CollectionKeys.AnchorPrefix))
             Cover(CollectionKeys.Parse(stage.Key.Span)!.Value.Number > 0 ? "subtree swept" : "anchor deleted");

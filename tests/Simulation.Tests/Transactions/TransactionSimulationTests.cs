@@ -23,7 +23,11 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     public void Large_transactions_should_be_strictly_serializable_when_they_are_staged_in_slices() => Seeds.Run(
         output, "AKKAKV_LARGE_SEED", 50, (seed, trace) => TransactionRun.Run(seed, trace, workload: "large"),
         "key list", "key list recovered", "key list: List", "key list: Set", "key list: SortedSet", "key list: Hash", "key list: Stream",
-        "stale members", "lock: Blocked", "backed up pages", "partition pulled");
+        "stale members", "pages gathered", "lock: Blocked", "backed up pages", "partition pulled");
+
+    [Fact]
+    public void Backups_should_not_tear_when_transactions_cannot_read_their_marker() => Seeds.Run(
+        output, "AKKAKV_MARKER_SEED", 20, (seed, trace) => TransactionRun.Run(seed, trace, workload: "outages"), "backed up", "SnapshotLost");
 
     [Theory]
     [InlineData(TransactionBug.ReadPassesIntent, "skew", 23)]
@@ -61,6 +65,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.ChainTrustsCarriedValue, "chains", 233)]
     [InlineData(TransactionBug.ChainReusesDecisionEarly, "chains", 33)]
     [InlineData(TransactionBug.RecoverySkipsKeyList, "large", 2)]
+    [InlineData(TransactionBug.OutageKeepsSnapshotFlag, "outages", 1)]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

@@ -64,6 +64,8 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 
     public static TransactionWorkload Collections { get; } = new("collections", CallKind.Pipeline) { CallsPerClient = 4, BacksUp = true, HasCollections = true };
 
+    public static TransactionWorkload Outages { get; } = All.Single(one => one.Name == "backup") with { Name = "outages", LosesMarker = true };
+
     /// <summary>Alternates between collections and the other workloads, with limits that make most transactions large.</summary>
     public static TransactionWorkload Large(int seed) => (seed % 2 == 0 ? Collections : All[seed / 2 % All.Count]) with { HasTinyLimits = true };
 
@@ -82,6 +84,9 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 
     /// <summary>True if the keys hold collections instead of numbers.</summary>
     public bool HasCollections { get; init; }
+
+    /// <summary>True for a larger cluster, in which one node finds that the marker of backups lacks a majority.</summary>
+    public bool LosesMarker { get; init; }
 
     public bool BacksUp { get; init; }
 

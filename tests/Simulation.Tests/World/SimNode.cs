@@ -83,6 +83,8 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Null unless the simulation has <see cref="Simulation.Watches"/>.</summary>
     public SimWatches? Watches { get; private set; }
 
+    public DownMembers Down => Simulation.ReportsOutages && _unreachable.Count > 0 ? new(_unreachable) : DownMembers.None;
+
     public bool IsUp { get; private set; }
 
     /// <summary>True while the process is paused: it is alive but does nothing.</summary>

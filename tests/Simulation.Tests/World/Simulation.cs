@@ -150,6 +150,12 @@ internal sealed class Simulation
     /// <summary>Ends the threads of the large transactions whose processes have crashed.</summary>
     public CancellationToken Ended { get; set; }
 
+    /// <summary>Far fewer than in production, so that backups can begin and end between faults.</summary>
+    public GlobalKeyCopies KeyCopies { get; set; } = new(count: 2);
+
+    /// <summary>True if a node considers every member that it cannot reach to be down.</summary>
+    public bool ReportsOutages { get; set; }
+
     public StepInterceptor InterceptStep { get; set; } = (_, request, send) => send(request);
 
     /// <summary>The ring without its conflict rules, for <see cref="PlantedBug.PolicyForgotten"/>.</summary>

@@ -20,6 +20,9 @@ public abstract record RequestFailure : ClientReply
     /// <summary>True if a write took so long that its sender may have moved on. A sender that is still waiting resends it.</summary>
     internal bool IsOverdue { get; init; }
 
+    /// <summary>True if a strong key lacks a majority because nodes are known to be down. A node does not retry such a failure.</summary>
+    internal bool IsOutage => this is NotEnoughReplicas { Outage.Length: > 0 };
+
     /// <summary>What this response to a write proves.</summary>
     internal AttemptOutcome Outcome => this is RequestTimeout ? AttemptOutcome.Unknown
         : IsRecorded || this is LeaseHeld or UnfitValue ? AttemptOutcome.Final
@@ -34,6 +37,9 @@ public abstract record RequestFailure : ClientReply
 /// <param name="Reachable">The number of reachable replicas in that data center.</param>
 public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFailure
 {
+    /// <summary>The <see cref="Cause"/> of a transaction that would succeed with a write ID of another writer.</summary>
+    internal const string UnavailableReceipt = "The replicas that store the result of this write ID are down, so use a new write ID.";
+
     /// <summary>The requested consistency level.</summary>
     public Consistency Level { get; init; }
 
@@ -42,6 +48,9 @@ public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFai
 
     /// <summary>The known cause, as a sentence; empty if unknown.</summary>
     public string Cause { get; init; } = "";
+
+    /// <summary>The sentence of <see cref="Cause"/> that names the nodes of an outage; otherwise empty. It is not serialized.</summary>
+    internal string Outage { get; init; } = "";
 
     /// <inheritdoc/>
     public override bool IsTransient => true;

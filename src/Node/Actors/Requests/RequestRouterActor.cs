@@ -62,6 +62,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
                 node.Settings.RequestTimeout, traffic.Admission)
             {
                 AllNodesSupport = peers.Features.AllKnow,
+                Down = () => peers.Liveness.Down,
                 FailoverAfterMilliseconds = (long)node.Settings.FailoverAfter.TotalMilliseconds,
                 IsWarm = () => Math.Max(_sentCount, traffic.Load.Total) >= SilenceDetector<ReplicaId>.WarmUpRequests,
                 SilenceChanged = peers.SetSilent,

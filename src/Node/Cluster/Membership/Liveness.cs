@@ -46,7 +46,7 @@ internal sealed class Liveness
     private Guid _cluster;
     private long? _lastTick;
     private int _suspicionOffset;
-    private volatile Verdicts _verdicts = new([], []);
+    private volatile Verdicts _verdicts = new([], [], DownMembers.None);
 
     /// <summary>Starts without any evidence.</summary>
     /// <param name="self">This node's replica ID.</param>
@@ -62,13 +62,16 @@ internal sealed class Liveness
     }
 
     // The results that all threads read without a lock. Always replaced as a whole.
-    private sealed record Verdicts(ImmutableArray<PeerHealth> AllHealth, FrozenSet<ReplicaId> Avoided);
+    private sealed record Verdicts(ImmutableArray<PeerHealth> AllHealth, FrozenSet<ReplicaId> Avoided, DownMembers Down);
 
     /// <summary>The pauses of this process, as the gaps between ticks show them.</summary>
     public PauseMonitor Pauses { get; }
 
     /// <summary>The state of the other members at the latest <see cref="Tick"/>.</summary>
     public ImmutableArray<PeerHealth> AllHealth => _verdicts.AllHealth;
+
+    /// <summary>The members that are down, and have been silent for twice as long as a suspicion needs.</summary>
+    public DownMembers Down => _verdicts.Down;
 
     /// <summary>The members that must be sent a heartbeat after the latest <see cref="Tick"/>.</summary>
     public IReadOnlyList<ReplicaId> Recipients
@@ -304,16 +307,18 @@ internal sealed class Liveness
                 if (health.Kind != (was?.Kind ?? HealthState.Up)) changed.Add(health);
             }
 
-            if (isStale) Publish();
+            if (isStale) Publish(now);
             _recipients = _schedule.Tick(now);
             return changed;
         }
     }
 
-    private void Publish()
+    private void Publish(long now)
     {
         _suspicions = [.. _peers.Where(peer => peer.Value.IsSuspected).Select(peer => peer.Value.SuspicionOf(peer.Key))];
-        _verdicts = new Verdicts([.. _health.Values], _suspicions.Select(suspicion => suspicion.Subject).ToFrozenSet());
+        var avoided = _suspicions.Select(suspicion => suspicion.Subject).ToFrozenSet();
+        var down = avoided.Where(peer => _health[peer].Kind == HealthState.Down && now - _peers[peer].HeardAt > 2 * _settings.SuspectAfter);
+        _verdicts = new Verdicts([.. _health.Values], avoided, new DownMembers(down));
     }
 
     private PeerHealth Evaluate(

@@ -99,6 +99,9 @@ internal sealed class Ring
     /// </summary>
     public ImmutableArray<OwnerList> OwnerLists { get; }
 
+    /// <summary>Tells which strong keys are available together.</summary>
+    public OwnerSets OwnerSets => field ??= new OwnerSets(this);
+
     /// <summary>Seals and opens the context tokens that clients carry.</summary>
     public ContextSeal ContextCodec { get; }
 

@@ -9,6 +9,9 @@ internal readonly record struct TreePolicy(int PageBytes)
     /// <summary>True if sets, sorted sets and hashes may get the format with buffers, which earlier releases cannot read.</summary>
     public bool MayBuffer { get; init; }
 
+    /// <summary>The ring's number of partitions, for <see cref="PageHome"/>; 0 to let pages spread over the ring.</summary>
+    public int Partitions { get; init; }
+
     /// <summary>True if the caller flushes the root after several operations, so that its buffers may exceed a page until then.</summary>
     public bool DefersFlush { get; init; }
 }

@@ -4,7 +4,8 @@ namespace AkkaKv.Node;
 /// <param name="source">The stored pages.</param>
 /// <param name="id">The collection's ID; empty if it has no stored pages.</param>
 /// <param name="lastNumber">The highest page number that the collection has used.</param>
-internal sealed class PageSet(IPageSource source, Guid id, long lastNumber)
+/// <param name="home">Where new pages belong. The numbers that would hash elsewhere are skipped.</param>
+internal sealed class PageSet(IPageSource source, Guid id, long lastNumber, PageHome home)
 {
     /// <summary>The most pages that are loaded together.</summary>
     public const int GroupPages = 512;
@@ -25,6 +26,11 @@ internal sealed class PageSet(IPageSource source, Guid id, long lastNumber)
 
     public int PageBytes { get; } = source.Policy.PageBytes;
 
+    /// <summary>Empty until the collection's first page is written.</summary>
+    public Guid Id { get; private set; } = id;
+
+    public PageHome Home => home;
+
     public long LastNumber { get; private set; } = lastNumber;
 
     /// <summary>The changed pages by number, with null for a deleted one. Their bytes may have been spilled.</summary>
@@ -36,7 +42,7 @@ internal sealed class PageSet(IPageSource source, Guid id, long lastNumber)
     /// <summary>Returns a stored page only if it needs no request.</summary>
     public TreePage? Find(PageLink link) => Changed.GetValueOrDefault(link.Number) is { } changed
         ? new TreePage(SpillFile.Load(changed.Bytes))
-        : source.Find(CollectionKeys.Page(id, link.Number), link.Checksum);
+        : source.Find(CollectionKeys.Page(Id, link.Number), link.Checksum);
 
     /// <summary>Returns the current content of a child only if it needs no request.</summary>
     public TreePage? Find(TreeChild child) => Find(child.Link) is { } stored ? child.WithChanges(stored) : null;
@@ -45,7 +51,7 @@ internal sealed class PageSet(IPageSource source, Guid id, long lastNumber)
     public TreePage? Request(PageLink link)
     {
         var page = Find(link);
-        if (page is null) source.Request(CollectionKeys.Page(id, link.Number));
+        if (page is null) source.Request(CollectionKeys.Page(Id, link.Number));
         return page;
     }
 
@@ -101,7 +107,7 @@ internal sealed class PageSet(IPageSource source, Guid id, long lastNumber)
     public PageLink Write(TreePage page, long? number)
     {
         if (_unspilledBytes > (long)SpillAfterPages * PageBytes) Spill();
-        var written = number ?? ++LastNumber;
+        var written = number ?? TakeNumber();
         Changed[written] = page;
         _unspilled.Add(written);
         _unspilledBytes += page.Bytes.Length;
@@ -130,6 +136,14 @@ internal sealed class PageSet(IPageSource source, Guid id, long lastNumber)
         }
 
         Delete(link.Number);
+    }
+
+    private long TakeNumber()
+    {
+        if (Id == Guid.Empty)
+            Id = KeySearch.FindId(CollectionKeys.AnchorPrefix, CollectionHead.DeriveId(source.NewId(), restore: 0), home.Contains);
+        LastNumber = KeySearch.FindNumber([.. CollectionKeys.Pages(Id), (byte)'/'], LastNumber + 1, home.Contains);
+        return LastNumber;
     }
 
     private void WaitForRequests()

@@ -182,6 +182,14 @@ internal sealed class PagedTree(TreePage root, PageSet pages, bool isBuffered)
         if (Root.BufferBytes > TreeFlusher.BufferBytesOf(pages.PageBytes)) _root = _balancer.BalanceRoot(Flush(_root));
     }
 
+    /// <summary>Runs one step of a <see cref="PageMover"/>. Returns true at the end of its pass.</summary>
+    public bool MovePagesHome(HashSet<long> finished)
+    {
+        var mover = new PageMover(pages, finished);
+        if (!Root.IsLeaf) _root = mover.Visit(_root);
+        return mover.IsPassComplete;
+    }
+
     private TreePage Flush(TreePage page) => isBuffered ? new TreeFlusher(pages, _balancer).Flush(page) : page;
 
     private void ApplyChanges()

@@ -11,6 +11,8 @@ internal static class TransactionKeys
 {
     public static ReadOnlySpan<byte> Prefix => ReservedKeys.TransactionPrefix;
 
+    public static ReadOnlyMemory<byte> ReceiptPrefix { get; } = (byte[])[.. Prefix, .. "receipt/"u8];
+
     public static ReadOnlyMemory<byte> DecisionPrefix { get; } = (byte[])[.. Prefix, .. "decision/"u8];
 
     /// <summary>Exists while a backup runs. The value starts with the snapshot's nonzero ID, in eight little-endian bytes.</summary>
@@ -33,11 +35,11 @@ internal static class TransactionKeys
 
     public static byte[] Decision(Guid id) => [.. DecisionPrefix.Span, .. Encoding.ASCII.GetBytes(id.ToString("N"))];
 
-    public static byte[] Receipt(Guid writer) => [.. Prefix, .. "receipt/"u8, .. Encoding.ASCII.GetBytes(writer.ToString("N"))];
+    public static byte[] Receipt(Guid writer) => [.. ReceiptPrefix.Span, .. Encoding.ASCII.GetBytes(writer.ToString("N"))];
 
-    /// <summary>Tells which revisions of a sorted set's key have only cleaned its index.</summary>
-    public static byte[] Cleanup(ReadOnlySpan<byte> key) =>
-        [.. Prefix, .. "cleanup/"u8, .. Encoding.ASCII.GetBytes(Convert.ToHexStringLower(SHA256.HashData(key)))];
+    /// <summary>The prefix of the key that tells which revisions of a collection have left its elements unchanged.</summary>
+    public static byte[] CleanupPrefix(ReadOnlySpan<byte> key) =>
+        [.. Prefix, .. "cleanup/"u8, .. Encoding.ASCII.GetBytes(Convert.ToHexStringLower(SHA256.HashData(key))), (byte)'/'];
 
     /// <summary>The ID in a decision key; null for any other key.</summary>
     public static Guid? DecisionOf(ReadOnlySpan<byte> key) =>

@@ -54,6 +54,8 @@ internal sealed class BlockingCall(RedisSession session, MultiKeyCommand command
         try
         {
             var reply = await RepeatAsync(waiter).ConfigureAwait(false);
+            if (reply.Cause == ErrorCause.Unavailable)
+                await Services.Cluster.DelayAsync(RedisFailures.WorkerDelayMilliseconds).ConfigureAwait(false);
             var isServed = !IsNil(reply) && !reply.IsError;
             if (!isServed && session.Connection.HasClientLeft) session.Connection.Close();
             return reply.IsClusterFailure ? ReportOutage(reply) : reply;

@@ -8,12 +8,11 @@ internal static class KeyCollections
 
     /// <summary>A missing key is an empty collection.</summary>
     public static StoredCollection Open(this KeyState key, CollectionType type) => !key.Exists ? key.Create(type)
-        : key.HeadType == type ? new(type, CollectionHead.Decode(key.Value), key.Pages) { ElementBytesLimit = key.ValueBytesLimit }
+        : key.HeadType == type ? key.Open(type, CollectionHead.Decode(key.Value))
         : throw new CommandException(RedisErrors.WrongType);
 
     /// <summary>An empty collection that can replace the key's value.</summary>
-    public static StoredCollection Create(this KeyState key, CollectionType type) =>
-        new(type, CollectionHead.Empty, key.Pages) { ElementBytesLimit = key.ValueBytesLimit };
+    public static StoredCollection Create(this KeyState key, CollectionType type) => key.Open(type, CollectionHead.Empty);
 
     /// <summary>Saves a collection if it has changed, and passes on the command's reply.</summary>
     public static RespValue Save(this KeyState key, StoredCollection collection, RespValue reply = default)
@@ -44,7 +43,7 @@ internal static class KeyCollections
 
         var original = source.Open(source.HeadType!.Value);
         var empty = CollectionHead.Empty with { IsBuffered = original.Tree.IsBuffered };
-        var copy = new StoredCollection(original.Type, empty, key.Pages);
+        var copy = key.Open(original.Type, empty);
         if (original.Tree.Root.Measure().Bytes > TransactionSize.Largest.PageBytes)
         {
             throw new CollectionException(
@@ -58,4 +57,7 @@ internal static class KeyCollections
         copy.Metadata = original.Metadata;
         key.Replace(copy, source.ExpiresAt);
     }
+
+    private static StoredCollection Open(this KeyState key, CollectionType type, CollectionHead head) =>
+        new(type, head, key.Pages, key.StoredKey.Span) { ElementBytesLimit = key.ValueBytesLimit };
 }

@@ -12,7 +12,7 @@ internal sealed record WatchedKeys(TransactionKey First, bool WasFirstMissing)
     /// <summary>The <see cref="KeyRead.Tag"/> of every key.</summary>
     public Dictionary<ReadOnlyMemory<byte>, ulong> Tags { get; } = new(KeyComparer.Instance);
 
-    /// <summary>True if one of the keys needed an <see cref="IndexCleanup"/>, whose writes do not count as changes.</summary>
+    /// <summary>True if one of the keys may get <see cref="CleanupRevisions"/>, which do not count as changes.</summary>
     public bool ExpectsCleanup { get; set; }
 
     /// <summary>Looks at all of the keys, even after one that has changed, so that a transaction loads them together.</summary>

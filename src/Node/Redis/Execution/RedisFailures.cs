@@ -10,6 +10,9 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class RedisFailures
 {
+    /// <summary>Queue workers repeat a failed command at once, so an immediate error would make them spin.</summary>
+    public const int WorkerDelayMilliseconds = 250;
+
     public static RespValue CrossSlot { get; } = RespValue.Error(
         "CROSSSLOT These keys cannot be used atomically. That needs transactions on all nodes, strong keys within a transaction's limits, "
         + "and no command on a whole database. Hash tags do not help. Nothing was changed.");
@@ -34,10 +37,15 @@ internal static class RedisFailures
     {
         RequestTimeout when isWrite => RespValue.Uncertain(
             "UNCERTAIN The write was not confirmed in time, and may or may not take effect. Read the key before you repeat the command."),
+        RequestTimeout { Cause: [_, ..] cause } =>
+            RespValue.Unavailable($"TRYAGAIN {cause} Try again, or run `akkakv status` to check the nodes."),
         RequestTimeout => RespValue.Unavailable(
             "TRYAGAIN The replicas did not respond in time. Try again, or run `akkakv status` to check the nodes."),
         NotEnoughReplicas { Cause: RegisterTally.ReadOnlyCause } =>
             RespValue.Unavailable($"NOREPLICAS {failure.Message} Nothing was changed."),
+        NotEnoughReplicas { IsOutage: true } few => RespValue.Unavailable(
+            $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. {few.Outage} Nothing was changed. "
+            + "Run `akkakv status` to check the nodes."),
         NotEnoughReplicas few => RespValue.Unavailable(
             $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. Nothing was changed. "
             + "Use another node, or run `akkakv status` to check the nodes."),

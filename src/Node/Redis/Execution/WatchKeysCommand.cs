@@ -68,7 +68,7 @@ internal static class WatchKeysCommand
         if (tag is null) return RedisFailures.ToError(new RequestTimeout(0, 0), isWrite: false);
         session.Transaction.Watched ??= new WatchedKeys(key, WasFirstMissing: read.Tag is null);
         session.Transaction.Watched.Tags[key.Stored] = tag.Value;
-        session.Transaction.Watched.ExpectsCleanup |= read.NeedsCleanup;
+        session.Transaction.Watched.ExpectsCleanup |= read.ExpectsCleanup;
         return reply;
     }
 

@@ -24,7 +24,7 @@ internal sealed class CommandForwarder
 
     private readonly Dictionary<(ReplicaId, Token), ForwardingQueue> _busy = [];
 
-    /// <summary>Queues are reused, because each leaves a receipt.</summary>
+    /// <summary>Queues are reused, because each leaves receipts.</summary>
     private readonly Stack<ForwardingQueue> _idle = new();
     private ImmutableHashSet<ReplicaId> _suspended = [];
     private ImmutableList<IReadOnlySet<ReadOnlyMemory<byte>>> _unsettled = [];

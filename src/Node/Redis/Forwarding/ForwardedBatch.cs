@@ -38,6 +38,7 @@ internal sealed class ForwardedBatch(RedisSession session) : IPipelineBatch
     /// <summary>Adds a call, unless it must run on this node or does not fit.</summary>
     public bool TryAdd(DataCall call)
     {
+        if (call.ExpectsOutage) return false;
         var keys = call.Keys.Select(use => use.Key).Take(Transaction.OrdinaryKeys).Where(key => !Keys.Contains(key)).ToList();
         var ring = session.Services.Cluster.Ring!;
         if (keys.Exists(key => TransactionView.Validate(key, ring) is not null) || ForwardingCodec.ToWire(call) is not { } wire)

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 
 /// <summary>The batches on their way to one executor, at most one for each connection. One request is in flight at a time.</summary>
 /// <remarks>
-/// The executor commits a request's replies in this queue's receipt. Without a response, this node <em>settles</em> the request by running
+/// The executor commits a request's replies in a receipt. Without a response, this node <em>settles</em> the request by running
 /// an empty one with the same stamp. That either finds the replies, or leaves a receipt which prevents the original from running.
 /// </remarks>
 internal sealed class ForwardingQueue(CommandForwarder forwarder)
@@ -14,7 +14,7 @@ internal sealed class ForwardingQueue(CommandForwarder forwarder)
     private const int GatherMilliseconds = 1;
     private const int SettlePauseMilliseconds = 100;
 
-    private readonly NodeWriter _writer = new(forwarder.Services.Cluster.Time, forwarder.Environment.NewId);
+    private readonly ReceiptWriters _writers = new(forwarder.Environment);
     private readonly List<ForwardedBatch> _waiting = [];
     private IEnumerable<string> _missingScripts = [];
 
@@ -103,7 +103,8 @@ internal sealed class ForwardingQueue(CommandForwarder forwarder)
 
     private Wire.ForwardCommands CreateRequest(List<ForwardedBatch> batches)
     {
-        var (id, scriptBytes) = (_writer.Next(), 0);
+        var id = _writers.Next(batches.SelectMany(batch => batch.Keys));
+        var scriptBytes = 0;
         var scripts = _missingScripts.Select(hash => Services.Scripts.Cache.Find(hash)).OfType<Script>()
             .TakeWhile(script => (scriptBytes += script.Source.Length) <= ForwardedSize.BytesLimit);
         return new Wire.ForwardCommands

@@ -20,6 +20,7 @@ internal sealed class BlockedCalls(RegisterCoordinator coordinator, Action reche
     public void Add(RegisterCall call, Intent intent)
     {
         _calls.Add(call);
+        call.Blocker = intent.Attempt;
         _blocker = intent.Attempt;
         StartTimer();
     }
@@ -29,6 +30,7 @@ internal sealed class BlockedCalls(RegisterCoordinator coordinator, Action reche
     public bool Release(Intent? current, List<RegisterCall> queue, int index)
     {
         if (IsEmpty || current?.Attempt == _blocker) return false;
+        foreach (var call in _calls) call.Blocker = null;
         queue.InsertRange(index, _calls.Where(call => !call.IsOver));
         _calls.Clear();
         _calls.TrimExcess();

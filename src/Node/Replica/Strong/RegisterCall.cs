@@ -27,6 +27,9 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <summary>True once a write may have taken effect: it is a client retry, or replicas were asked to accept it.</summary>
     public bool IsRepeated { get; private set; } = request is WriteRequest { WriteId.IsRetry: true };
 
+    /// <summary>The attempt for whose intent the request is waiting; null for none.</summary>
+    public AttemptId? Blocker { get; set; }
+
     /// <summary>The writer of a write or a reservation; null for a read.</summary>
     public Guid? Writer => (Request as WriteRequest)?.WriteId?.Source;
 

@@ -85,7 +85,8 @@ internal sealed class CollectionAccess(TransactionEngine engine)
         ClientReply Store(TransactionView view, PageFinder pages)
         {
             if (put.TimeToLive is not null && Cluster.ClockFault is { } fault) return fault;
-            var collection = part.Offset == 0 ? pages.Open(type, CollectionHead.Empty) : pages.Open(view.Get(put.Key));
+            var key = put.Key.Span;
+            var collection = part.Offset == 0 ? pages.Open(type, CollectionHead.Empty, key) : pages.Open(view.Get(put.Key), key);
             if (collection?.Type != type) return new BadRequest(CollectionElements.MissingPart);
             CollectionElements.Add(collection, part);
             if (type == CollectionType.SortedSet && part.HasMore)

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>A step in computing the <see cref="CollectionDigest"/> of a key.</summary>
 /// <param name="Sum">The digest of consecutive entries.</param>
 /// <param name="Next">The position of the following entries; 0 at the end.</param>
-/// <param name="Revision">The key's revision. The sums add up only if it is the same in all steps.</param>
+/// <param name="Revision">The revision of the key's last change. The sums add up only if it is the same in all steps.</param>
 internal sealed record PartialDigest(ulong Sum, long Next, ulong Revision) : ClientReply;
 
 /// <summary>Runs the transactions that a restore needs for collections, on an event loop.</summary>
@@ -39,6 +39,8 @@ internal sealed class CollectionRestore(TransactionEngine engine)
         {
             var pages = new PageFinder(engine, view);
             reply = CollectionAccess.Guard(pages, () => Digest(view.Read(key), pages, position));
+            // The pages of a restored collection may be gathered between two steps.
+            if (reply is PartialDigest digest) reply = digest with { Revision = CleanupRevisions.TagOfLastChange(view, key) / 2 };
             return null;
         }, reads: [key], writes: []).ConfigureAwait(false);
         return failure ?? reply!;

@@ -37,7 +37,8 @@ internal sealed class DeferredRoots(TransactionView view, PageFinder pages)
     private bool TryFlush(ReadOnlyMemory<byte> key)
     {
         // The call that has changed the key may have been undone.
-        if (!view.Writes.TryGet(key, out _) || view.Get(key) is not { } head || pages.Open(head) is not { } collection) return true;
+        if (!view.Writes.TryGet(key, out _) || view.Get(key) is not { } head) return true;
+        if (pages.Open(head, key.Span) is not { } collection) return true;
         try
         {
             collection.Tree.Flush();

@@ -11,7 +11,8 @@ internal sealed class IndexCleanup(TransactionEngine engine, ReadOnlyMemory<byte
     /// <summary>False if the last run of <see cref="Step"/> has left nothing to do, or has found a damaged page.</summary>
     public bool HasMore { get; private set; } = true;
 
-    public Transaction Step => new(RunAsync) { Reads = [key, TransactionKeys.Cleanup(key.Span)], Writes = [key] };
+    public Transaction Step =>
+        new(RunAsync) { Reads = [key, CleanupRevisions.KeyOf(key.Span, engine.Environment.Cluster.Ring!)], Writes = [key] };
 
     public static bool IsNeededBy(StoredValue value) => CollectionHead.HasBuffers(value.Bytes, value.ContentType)
         && CollectionTypes.Of(value.ContentType, CollectionForm.Head) == CollectionType.SortedSet
@@ -24,7 +25,7 @@ internal sealed class IndexCleanup(TransactionEngine engine, ReadOnlyMemory<byte
         var pages = new PageFinder(engine, view);
         try
         {
-            var set = new SortedSetTree(pages.Open(head)!);
+            var set = new SortedSetTree(pages.Open(head, key.Span)!);
             if (set.Stale.IsPausedAt(view.Now)) return ValueTask.CompletedTask;
             set.CleanIndex(PagesPerStep * set.Collection.PageBytes);
             var cleaned = set.Collection.Save(key, view.Set)!;

@@ -30,6 +30,7 @@ internal sealed class PageFinder(TransactionEngine engine, TransactionView? view
     public TreePolicy Policy => new(engine.Environment.Collections.PageBytes)
     {
         MayBuffer = engine.Environment.Cluster.Ring is { } ring && GatedFeature.BufferedCollections.IsEnabledIn(ring.Document),
+        Partitions = engine.Environment.HasLocalTransactions ? engine.Environment.Cluster.Ring!.Document.Partitions.Length : 0,
         DefersFlush = DefersFlush,
     };
 
@@ -69,12 +70,14 @@ internal sealed class PageFinder(TransactionEngine engine, TransactionView? view
     /// <summary>Gives the next call of a batch the whole limit on work.</summary>
     public void ResetWork() => _work = 0;
 
-    /// <summary>Opens the collection that a stored value heads; null for any other value.</summary>
-    public StoredCollection? Open(StoredValue? value) =>
-        CollectionTypes.Of(value?.ContentType, CollectionForm.Head) is { } type ? Open(type, CollectionHead.Decode(value!.Bytes)) : null;
+    /// <summary>Opens the collection that a stored value heads; null for any other value. Only a writer must pass its key.</summary>
+    public StoredCollection? Open(StoredValue? value, ReadOnlySpan<byte> key = default) =>
+        CollectionTypes.Of(value?.ContentType, CollectionForm.Head) is { } type
+            ? Open(type, CollectionHead.Decode(value!.Bytes), key)
+            : null;
 
-    public StoredCollection Open(CollectionType type, CollectionHead head) =>
-        new(type, head, this) { ElementBytesLimit = engine.Environment.Cluster.ValueBytesLimit };
+    public StoredCollection Open(CollectionType type, CollectionHead head, ReadOnlySpan<byte> key) =>
+        new(type, head, this, key) { ElementBytesLimit = engine.Environment.Cluster.ValueBytesLimit };
 
     /// <summary>Makes the transaction load the requested pages and run again. Returns false if there are none.</summary>
     public bool SubmitRequests()

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>Deletes the pages of collections that no key refers to anymore, and the subtrees that were trimmed away.</summary>
 /// <remarks>
 /// It deletes in transactions, so that a running backup keeps the pages of the heads that it copies.
-/// It also finds the sorted sets that need an <see cref="IndexCleanup"/>.
+/// It also finds the collections that need an <see cref="IndexCleanup"/> or a <see cref="PageGatherer"/>.
 /// </remarks>
 /// <param name="engine">The node's transactions.</param>
 /// <param name="hasRestoreEnded">True if the restore with this ID is known to have ended.</param>
@@ -91,12 +91,20 @@ internal sealed class PageSweeper(TransactionEngine engine, Func<uint, bool> has
     {
         var head = await ReadHeadAsync(engine, anchor).ConfigureAwait(false);
         if (await HasLostHeadAsync(engine, anchor, head).ConfigureAwait(false)) return await TryDeletePagesAsync(id).ConfigureAwait(false);
-        if (head is not Found { Versions: [var only] } || !IndexCleanup.IsNeededBy(new(only.Value, only.ContentType))) return false;
-        var cleanup = new IndexCleanup(engine, anchor.Row.Value);
+        if (head is not Found { Versions: [var only] }) return false;
+        var value = new StoredValue(only.Value, only.ContentType);
+        if (IndexCleanup.IsNeededBy(value)) await CleanIndexAsync(anchor.Row.Value).ConfigureAwait(false);
+        if (PageGatherer.IsNeeded(engine.Environment, anchor.Row.Versions[0], value))
+            await new PageGatherer(engine, anchor.Row.Value, id).RunAsync(TryCommitAsync).ConfigureAwait(false);
+        return false;
+    }
+
+    private async Task CleanIndexAsync(ReadOnlyMemory<byte> key)
+    {
+        var cleanup = new IndexCleanup(engine, key);
         var isCommitted = true;
         for (var steps = 0; steps < CleanupStepsPerPass && isCommitted && cleanup.HasMore; steps++)
             isCommitted = await TryCommitAsync(cleanup.Step).ConfigureAwait(false);
-        return false;
     }
 
     private async Task<bool> TryFenceAsync(uint restore)

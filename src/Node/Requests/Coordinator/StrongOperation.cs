@@ -63,7 +63,7 @@ internal sealed class StrongOperation : Operation
     public override ClientReply TimedOut()
     {
         var requirement = Ring.MajorityOf(Ring.PartitionOf(_token));
-        return requirement.TimedOut(requirement.Weakest(_ => 0));
+        return Explained(requirement.TimedOut(requirement.Weakest(_ => 0)));
     }
 
     public override void OnDeadline()
@@ -97,6 +97,17 @@ internal sealed class StrongOperation : Operation
         Found found when _request is Get { IsStrict: true } => found with { IsAgreed = true },
         NotEnoughReplicas { Cause: not RegisterTally.ReadOnlyCause } few =>
             few with { Cause = "The key is strong, so it needs a majority of its owners regardless of w and r." },
+        RequestTimeout timeout when _call?.Blocker is { } attempt => timeout with { Cause = DescribeLock(attempt) },
         _ => reply,
     };
+
+    private string DescribeLock(AttemptId attempt)
+    {
+        var partition = Ring.PartitionOf(Token.Of(TransactionKeys.Decision(attempt.Decision)));
+        var isReachable = Coordinator.Environment.IsReachable;
+        var locked = $"The key is locked by the transaction {attempt.Decision:N}/{attempt.Number}";
+        if (Ring.MajorityOf(partition).Unreachable(isReachable) is null) return $"{locked}.";
+        var missing = Ring.WriteOwnerIdsOf(partition).Where(owner => !isReachable(owner)).Select(Ring.NameOf);
+        return $"{locked}, whose outcome is stored on unreachable nodes: {string.Join(", ", missing.Order(StringComparer.Ordinal))}.";
+    }
 }

@@ -54,6 +54,16 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>Tells the client if the transaction has failed only because its receipt lacks a majority.</summary>
+    public RequestFailure Explain(RequestFailure failure)
+    {
+        // A retry must keep its write ID, because an earlier attempt may have committed.
+        if (failure is not NotEnoughReplicas { IsOutage: true } few || request.WriteId is not { IsRetry: false }) return failure;
+        var cluster = engine.Environment.Cluster;
+        var isOnlyReceipt = _receiptKey is not null && cluster.ExpectsOutage(_receiptKey) && !request.Keys.Any(cluster.ExpectsOutage);
+        return isOnlyReceipt ? few with { Cause = NotEnoughReplicas.UnavailableReceipt } : failure;
+    }
+
     private ClientReply Evaluate(TransactionView view)
     {
         var pages = new PageFinder(engine, view);

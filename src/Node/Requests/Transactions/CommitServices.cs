@@ -11,7 +11,7 @@ internal sealed record CommitServices
         Environment = environment;
         Steps = new StepSender(environment);
         Decisions = new DecisionPool(environment, Steps);
-        Snapshot = new SnapshotMarker(environment, Steps);
+        Snapshot = new SnapshotReader(environment, Steps);
         Contended = new ContendedKeys(environment);
         Pages = new PageCache(environment.Collections);
         Values = environment.Memory.Open("transaction-values", HeldBytesLimit);
@@ -30,7 +30,7 @@ internal sealed record CommitServices
     public DecisionPool Decisions { get; private init; }
 
     /// <summary>The loop's own.</summary>
-    public SnapshotMarker Snapshot { get; private init; }
+    public SnapshotReader Snapshot { get; private init; }
 
     public ContendedKeys Contended { get; }
 
@@ -49,6 +49,6 @@ internal sealed record CommitServices
     {
         Loop = loop,
         Decisions = new DecisionPool(Environment, Steps),
-        Snapshot = new SnapshotMarker(Environment, Steps),
+        Snapshot = new SnapshotReader(Environment, Steps),
     };
 }

@@ -24,7 +24,7 @@ internal sealed record Decision(ulong Attempt, IReadOnlyList<ReadOnlyMemory<byte
 
 /// <summary>The owner's side of a decision key, which records the outcome of one attempt at a time.</summary>
 /// <remarks>Every write is conditional on the previous one, so any node can abort the running attempt by deleting the key.</remarks>
-internal sealed class DecisionKey(TransactionEnvironment environment, StepSender steps)
+internal sealed class DecisionKey(TransactionEnvironment environment, StepSender steps, Guid id)
 {
     /// <summary>A running attempt rewrites the key after this long, to show that its owner is alive.</summary>
     public const int HeartbeatMilliseconds = 200;
@@ -33,7 +33,9 @@ internal sealed class DecisionKey(TransactionEnvironment environment, StepSender
     private Task _heartbeat = Task.CompletedTask;
     private bool _isUndecided;
 
-    public AttemptId Attempt { get; private set; } = new(environment.NewId(), 0);
+    public AttemptId Attempt { get; private set; } = new(id, 0);
+
+    public Token Token { get; } = Token.Of(TransactionKeys.Decision(id));
 
     /// <summary>When the last attempt or write began, in monotonic milliseconds.</summary>
     public long UsedAt { get; private set; }

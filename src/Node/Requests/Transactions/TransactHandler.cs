@@ -50,11 +50,11 @@ internal sealed class TransactHandler(TransactionEngine engine)
             {
                 // A transaction that locks its keys has lower limits. Beyond them, it runs without its reservation.
                 var failure = await reserved.ConfigureAwait(false);
-                if (!TransactionSize.IsExceededBy(failure)) return failure ?? await ReplyOfAsync(body).ConfigureAwait(false);
+                if (!TransactionSize.IsExceededBy(failure)) return await ReplyOfAsync(body, failure).ConfigureAwait(false);
             }
 
-            return await engine.RunAsync(body.ToTransaction(), timeout).ConfigureAwait(false)
-                ?? await ReplyOfAsync(body).ConfigureAwait(false);
+            var outcome = await engine.RunAsync(body.ToTransaction(), timeout).ConfigureAwait(false);
+            return await ReplyOfAsync(body, outcome).ConfigureAwait(false);
         }
         finally
         {
@@ -78,7 +78,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
         var committing = request.WriteId is { } id
             ? RunAfterEarlierAttemptsAsync((LoopOf(request), id.AsFirst()), body, timeout)
             : engine.RunAsync(body.ToTransaction(), timeout);
-        return await committing.ConfigureAwait(false) ?? await ReplyOfAsync(body).ConfigureAwait(false);
+        return await ReplyOfAsync(body, await committing.ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     /// <summary>A retry waits for the attempt that is still running, and then finds its receipt.</summary>
@@ -100,12 +100,14 @@ internal sealed class TransactHandler(TransactionEngine engine)
         }
     }
 
-    private async ValueTask<ClientReply> ReplyOfAsync(ClientTransaction committed)
+    private async ValueTask<ClientReply> ReplyOfAsync(ClientTransaction body, RequestFailure? failure)
     {
+        if (failure is not null) return body.Explain(failure);
+
         // The restore may or may not have kept the transaction's effects, so neither success nor running it again would be safe.
-        if (committed.Replaced is { } replaced && await engine.Environment.MayRestoreHaveUndoneAsync(replaced).ConfigureAwait(false))
+        if (body.Replaced is { } replaced && await engine.Environment.MayRestoreHaveUndoneAsync(replaced).ConfigureAwait(false))
             return new RequestTimeout(0, 0) { Cause = RequestTimeout.RestoredKeys };
-        return committed.Reply!;
+        return body.Reply!;
     }
 
     private RequestFailure? Validate(Transact request)

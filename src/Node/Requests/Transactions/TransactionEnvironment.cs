@@ -24,6 +24,9 @@ internal sealed record TransactionEnvironment(
 
     public SizeRules Sizes { get; init; } = new();
 
+    /// <summary>The same on all nodes.</summary>
+    public GlobalKeyCopies Copies { get; init; } = GlobalKeyCopies.Default;
+
     /// <summary>Where large transactions create their temporary files.</summary>
     public string SpillDirectory { get; init; } = Path.GetTempPath();
 
@@ -41,6 +44,8 @@ internal sealed record TransactionEnvironment(
 
     /// <summary>Receives an unexpected exception of background work.</summary>
     public required Action<Exception> Report { get; init; }
+
+    public bool HasLocalTransactions => Cluster.Ring is { } ring && GatedFeature.LocalTransactions.IsEnabledIn(ring.Document);
 
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => Cluster.Now;

@@ -161,7 +161,7 @@ internal sealed class TransactionExecutor(CommitServices services)
                 var half = batch.Count / 2;
                 await StepSender.ForEachAsync([batch[..half], batch[half..]], CommitAndResolveAsync).ConfigureAwait(false);
             }
-            else if (cause.IsTransient && !attempt.HasWaitedForMemory)
+            else if (cause is { IsTransient: true, IsOutage: false } && !attempt.HasWaitedForMemory)
             {
                 await services.Environment.Cluster.BackOffAsync(failures++).ConfigureAwait(false);
             }

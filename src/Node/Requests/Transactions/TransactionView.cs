@@ -13,6 +13,8 @@ internal sealed class TransactionView(BatchRun batch) : ITransactionKeys
 
     public long Now => batch.Now;
 
+    public Ring Ring => batch.Ring;
+
     /// <summary>Set once the body has used an ordinary key or exceeded a limit. Nothing is then committed, so it should stop.</summary>
     public RequestFailure? Failure => _failure ?? batch.AttemptFailure;
 

@@ -61,6 +61,8 @@ internal sealed class RouterGateway
     {
         public Ring? Ring => node.Context.Ring;
 
+        public DownMembers Down => node.Peers.Liveness.Down;
+
         public int ValueBytesLimit => node.Context.Settings.ValueBytesLimit;
 
         public TimeSpan RequestTimeout => node.Context.Settings.RequestTimeout;

@@ -16,6 +16,8 @@ public sealed class BatchLimitTests : IClusterClient, IDisposable
 
     Ring? IClusterClient.Ring => null;
 
+    DownMembers IClusterClient.Down => DownMembers.None;
+
     int IClusterClient.ValueBytesLimit => RequestLimits.DefaultValueBytes;
 
     TimeSpan IClusterClient.RequestTimeout => Eventually.Limit;

@@ -24,6 +24,8 @@ public sealed class FlushTests : IClusterClient, IRedisConnection, IDisposable
 
     Ring? IClusterClient.Ring => null;
 
+    DownMembers IClusterClient.Down => DownMembers.None;
+
     int IClusterClient.ValueBytesLimit => 1;
 
     TimeSpan IClusterClient.RequestTimeout => TimeSpan.Zero;

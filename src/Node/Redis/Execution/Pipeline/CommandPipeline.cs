@@ -23,9 +23,6 @@ internal sealed class CommandPipeline(RedisSession session)
     /// <summary>A batch of a few reads has no room for a reply of this size.</summary>
     private const int LargeReplyBytes = RegisterVectorQuery.MinimumRecordBytes;
 
-    /// <summary>Queue workers repeat a failed command at once, so an immediate error would make them spin.</summary>
-    private const int UnsettledDelayMilliseconds = 250;
-
     private readonly Queue<WaitingCall> _waiting = new();
     private int _running;
 
@@ -52,7 +49,7 @@ internal sealed class CommandPipeline(RedisSession session)
     private int _batchLimit = LargestBatch;
 
     /// <summary>
-    /// True after a failure, when no further call may run: it may depend on the failed one, as the release of a lock does on the write
+    /// True after a failed write, when no further call may run: it may depend on that one, as the release of a lock does on the write
     /// before it. The connection resets this once it has answered all of its input.
     /// </summary>
     public bool HasFailed { get; set; }
@@ -67,7 +64,7 @@ internal sealed class CommandPipeline(RedisSession session)
         if (HasFailed) return new(RedisFailures.Skipped);
         if (Services.Forwarder?.IsUnsettled(call) == true)
         {
-            HasFailed = Services.OrdersPipelines;
+            HasFailed = call.MayWrite && Services.OrdersPipelines;
             return RejectUnsettledAsync();
         }
 
@@ -105,7 +102,7 @@ internal sealed class CommandPipeline(RedisSession session)
 
     private async ValueTask<RespValue> RejectUnsettledAsync()
     {
-        await Services.Cluster.DelayAsync(UnsettledDelayMilliseconds).ConfigureAwait(false);
+        await Services.Cluster.DelayAsync(RedisFailures.WorkerDelayMilliseconds).ConfigureAwait(false);
         return RedisFailures.Unsettled;
     }
 
@@ -127,8 +124,8 @@ internal sealed class CommandPipeline(RedisSession session)
         try
         {
             var reply = await call.RunAloneAsync().ConfigureAwait(false);
-            hasFailed = reply.IsClusterFailure;
-            if (call.IsPlainRead && !hasFailed) _expectsLargeValue = reply.Bytes.Length >= LargeReplyBytes;
+            hasFailed = reply.IsClusterFailure && call.MayWrite;
+            if (call.IsPlainRead && !reply.IsClusterFailure) _expectsLargeValue = reply.Bytes.Length >= LargeReplyBytes;
             if (_batchLimit < LargestBatch) _batchLimit++;
             return reply;
         }
@@ -238,8 +235,9 @@ internal sealed class CommandPipeline(RedisSession session)
             {
                 var reply = await batch.ReplyAsync(replied).ConfigureAwait(false);
                 replied++;
-                HasFailed |= reply.IsClusterFailure && Services.OrdersPipelines;
-                _waiting.Dequeue().SetResult(reply);
+                var waiting = _waiting.Dequeue();
+                HasFailed |= reply.IsClusterFailure && waiting.Call.MayWrite && Services.OrdersPipelines;
+                waiting.SetResult(reply);
             }
         }
         catch (Exception e)

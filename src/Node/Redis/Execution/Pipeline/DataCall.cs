@@ -24,7 +24,10 @@ internal abstract class DataCall(RedisSession session) : ICall
     /// <summary>True if the call has joined the queues of its declared keys when <see cref="RunAloneAsync"/> returns.</summary>
     public virtual bool IsQueuedAtOnce => OnlyKey is not null;
 
-    public bool CanJoinBatch => Watched is null;
+    public bool CanJoinBatch => Watched is null && !ExpectsOutage;
+
+    /// <summary>True if the call names a key that probably lacks a majority. It runs alone, so that it also fails alone.</summary>
+    public bool ExpectsOutage => !session.Services.Cluster.Down.IsEmpty && Keys.Any(use => session.Services.Cluster.ExpectsOutage(use.Key));
 
     /// <summary>True for an attempt of a blocking command that takes an element. It must not commit once its client has left.</summary>
     public virtual bool NeedsClient => false;

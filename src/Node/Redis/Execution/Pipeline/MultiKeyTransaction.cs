@@ -74,6 +74,8 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
         _failure = await TransactAsync(Services.Transactions!).ConfigureAwait(false);
         if (_failure is not { } failure) return true;
         FailAll(call => RedisFailures.ToError(failure, call.MayWrite));
+        // An outage may concern only one of the calls.
+        if (failure.IsOutage) return Count == 1;
         return failure is RequestTimeout || !(TransactionSize.IsExceededBy(failure) || _hasOrdinaryKey);
     }
 

@@ -25,7 +25,7 @@ internal sealed class ReadBatch(RedisSession session, int expectedCalls) : Local
     /// <summary>Adds a call, unless it does more than read valid strong keys, or its keys do not fit.</summary>
     public bool TryAdd(DataCall call)
     {
-        if (!call.IsPlainRead || Services.Cluster.Ring is not { } ring) return false;
+        if (!call.IsPlainRead || call.ExpectsOutage || Services.Cluster.Ring is not { } ring) return false;
         var before = _keys.Count;
         if (call.OnlyKey is { } only ? TryAddKey(Session.StoredKey(only.Span), ring) : TryAddKeys(call, ring))
         {

@@ -102,13 +102,13 @@ internal sealed class TagOperation(byte[] key, ReadLevel level) : KeyOperation(k
     /// <inheritdoc cref="KeyView.TagOf"/>
     public ulong? Tag { get; private set; }
 
-    /// <inheritdoc cref="KeyView.NeedsCleanup"/>
-    public bool NeedsCleanup { get; private set; }
+    /// <inheritdoc cref="KeyView.ExpectsCleanup"/>
+    public bool ExpectsCleanup { get; private set; }
 
     public override ValueTask<CallResult> ApplyAsync(KeyView view)
     {
         Tag = view.TagOf(Key);
-        NeedsCleanup = view.NeedsCleanup(Key);
+        ExpectsCleanup = view.ExpectsCleanup(Key);
         return new(CallResult.Done(RespValue.Ok));
     }
 }

@@ -159,7 +159,7 @@ internal sealed class KeyQueue : OneKeyQueue
 
         // A lasting failure may concern only the first operation.
         var mayRepeat = failure.IsTransient || failure is PreconditionFailed or StaleWrite;
-        if (!mayRepeat || Cluster.Now >= _deadline)
+        if (!mayRepeat || failure.IsOutage || Cluster.Now >= _deadline)
         {
             _failures = 0;
             _waiting.Fail(mayRepeat ? _waiting.Count : 1, failure, isSent: false);

@@ -44,8 +44,8 @@ internal abstract class KeyView(KeyQueues queues)
     /// <summary>The <see cref="KeyRead.Tag"/> of a key, which <c>WATCH</c> compares; null if the read did not reveal it.</summary>
     public virtual ulong? TagOf(ReadOnlyMemory<byte> key) => null;
 
-    /// <summary>True if an <see cref="IndexCleanup"/> may change a key's tag.</summary>
-    public virtual bool NeedsCleanup(ReadOnlyMemory<byte> key) => false;
+    /// <inheritdoc cref="CleanupRevisions.MayFollow"/>
+    public virtual bool ExpectsCleanup(ReadOnlyMemory<byte> key) => false;
 
     /// <inheritdoc cref="CleanupRevisions.AreOnlyChangesSince"/>
     public virtual bool WasOnlyCleanedSince(ReadOnlyMemory<byte> key, ulong tag) => false;

@@ -41,8 +41,8 @@ internal sealed class OneKeyView(KeyQueues queues, byte[] onlyKey, KeySnapshot v
         return tag;
     }
 
-    public override bool NeedsCleanup(ReadOnlyMemory<byte> key) =>
-        Value.Exists && IndexCleanup.IsNeededBy(new(Value.Value, Value.ContentType));
+    public override bool ExpectsCleanup(ReadOnlyMemory<byte> key) =>
+        Value.Exists && CleanupRevisions.MayFollow(new(Value.Value, Value.ContentType));
 
     protected override ValueTask<CallResult> StartAsync(ICall call) => Queues.Slice.ApplyAsync(call, this, Value.Value.Length);
 

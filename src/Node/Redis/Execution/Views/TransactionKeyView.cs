@@ -49,7 +49,7 @@ internal sealed class TransactionKeyView(KeyQueues queues, TransactionView view)
 
     public override ulong? TagOf(ReadOnlyMemory<byte> key) => view.Read(key).Tag;
 
-    public override bool NeedsCleanup(ReadOnlyMemory<byte> key) => view.Get(key) is { } value && IndexCleanup.IsNeededBy(value);
+    public override bool ExpectsCleanup(ReadOnlyMemory<byte> key) => view.Get(key) is { } value && CleanupRevisions.MayFollow(value);
 
     public override bool WasOnlyCleanedSince(ReadOnlyMemory<byte> key, ulong tag) => CleanupRevisions.AreOnlyChangesSince(view, key, tag);
 

@@ -51,6 +51,8 @@ internal sealed record RequestRouterEnvironment(
     /// <summary>Whether every member of the ring supports a feature.</summary>
     public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
 
+    public Func<DownMembers> Down { get; init; } = () => DownMembers.None;
+
     /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests are hedged.</summary>
     public long FailoverAfterMilliseconds { get; init; } = 200;
 
@@ -534,6 +536,8 @@ internal sealed class RequestRouter<TClient>
         if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         _environment.Admission.Leave();
         _environment.Admission.RecordLatency(Now - routed.ReceivedAt);
+        if (reply is NotEnoughReplicas few && routed.Request is ClientRequest single && _ring!.Conflicts.IsStrong(single.Key.Span))
+            reply = _environment.Down().Explain(few, _ring, routed.Token);
         _port.Reply(routed.Client, reply);
     }
 }

@@ -62,9 +62,24 @@ internal sealed class AttemptSteps(CommitServices services, long deadline)
 
     public Task ResolvePreviousAsync() => Previous?.ResolveAsync() ?? Task.CompletedTask;
 
-    public async ValueTask RentDecisionAsync()
+    /// <summary>Fails before any intent is staged if one of the keys lacks a majority, so that the others are not blocked.</summary>
+    public async ValueTask CheckOutagesAsync(IEnumerable<ReadOnlyMemory<byte>> keys)
     {
-        (Decision, var failure) = await services.Decisions.RentAsync(Deadline).ConfigureAwait(false);
+        var cluster = Environment.Cluster;
+        if (HasFailed || cluster.Down.IsEmpty) return;
+        var suspect = keys.FirstOrDefault(cluster.ExpectsOutage);
+        if (suspect.IsEmpty) return;
+        var reply = await services.Steps.SendAsync(new ReadKey(suspect) { IsValidation = true }, Deadline).ConfigureAwait(false);
+        if (reply is RequestFailure { IsOutage: true } outage) Fail(outage);
+    }
+
+    /// <param name="keys">The keys that the attempt is going to stage or lock, as far as they are known.</param>
+    public async ValueTask RentDecisionAsync(IEnumerable<ReadOnlyMemory<byte>> keys)
+    {
+        // A receipt, or the page of a restored collection, can be anywhere.
+        var neighbors = keys.Where(static key => !TransactionKeys.Contains(key.Span));
+        if (!neighbors.Any()) neighbors = keys.DefaultIfEmpty(Environment.Copies.Snapshot.FindAvailable(Environment.Cluster));
+        (Decision, var failure) = await services.Decisions.RentAsync(neighbors, Deadline).ConfigureAwait(false);
         Decision?.IsLarge = Large is not null;
         Fail(failure);
     }

@@ -85,8 +85,7 @@ internal sealed class CommitAttempt
 
     private async ValueTask RunBodiesAsync(IReadOnlyList<ReadOnlyMemory<byte>> reads)
     {
-        if (_steps.IsLocking) await _steps.RentDecisionAsync().ConfigureAwait(false);
-        if (_steps is { IsLocking: true, FirstLock.IsEmpty: false }) await _reads.LoadAsync([_steps.FirstLock]).ConfigureAwait(false);
+        if (_steps.IsLocking) await BeginLockingAsync(reads).ConfigureAwait(false);
         var isReadOnly = _batch.All(static member => member.Transaction.Writes.Count == 0);
         await _reads.LoadAsync(reads, isSnapshot: isReadOnly && _steps.Previous is null).ConfigureAwait(false);
         for (var runs = 0; !_steps.HasFailed && Run?.HasGuessedRight != true; runs++)
@@ -106,6 +105,14 @@ internal sealed class CommitAttempt
         if (!_steps.HasFailed) _steps.Fail(Run!.Excess);
     }
 
+    private async ValueTask BeginLockingAsync(IReadOnlyList<ReadOnlyMemory<byte>> reads)
+    {
+        await _steps.CheckOutagesAsync(reads).ConfigureAwait(false);
+        if (_steps.HasFailed) return;
+        await _steps.RentDecisionAsync(reads.Concat(_batch.SelectMany(static member => member.Transaction.Writes))).ConfigureAwait(false);
+        if (!_steps.FirstLock.IsEmpty) await _reads.LoadAsync([_steps.FirstLock]).ConfigureAwait(false);
+    }
+
     private async ValueTask PrepareAsync(BatchRun run)
     {
         if (run.Writes.Count == 0)
@@ -115,18 +122,22 @@ internal sealed class CommitAttempt
             return;
         }
 
+        if (_steps.Large is null && !_memory.TryHold(run.WriteBytes)) _steps.Fail(ValueMemory.Scarce);
+        await _steps.CheckOutagesAsync(run.Writes.Keys).ConfigureAwait(false);
+        if (_steps is { HasFailed: false, Decision: null }) await _steps.RentDecisionAsync(run.Writes.Keys).ConfigureAwait(false);
+        if (_steps.HasFailed) return;
+
         // An outdated snapshot would cost a whole attempt.
-        if (_steps.Large is not null) await _services.Snapshot.ReadAsync().ConfigureAwait(false);
-        else if (!_memory.TryHold(run.WriteBytes)) _steps.Fail(ValueMemory.Scarce);
+        var near = _steps.Decision!.Token;
+        if (_steps.Large is not null) await _services.Snapshot.ReadAsync(near).ConfigureAwait(false);
         var snapshot = _services.Snapshot.LastSeen;
-        if (_steps is { HasFailed: false, Decision: null }) await _steps.RentDecisionAsync().ConfigureAwait(false);
         _steps.FailIfOverdue();
         if (_steps.HasFailed) return;
         if (_steps.Large is null) await StageAsync(run, snapshot).ConfigureAwait(false);
         else await StageInSlicesAsync(run, snapshot).ConfigureAwait(false);
         if (_steps.HasFailed) return;
 
-        var marker = _services.Snapshot.ReadAsync();
+        var marker = _services.Snapshot.ReadAsync(near);
         await _reads.ValidateAsync(run.Reads).ConfigureAwait(false);
         var reply = await marker.ConfigureAwait(false);
         if (reply is not KeyRead read) _steps.Fail((RequestFailure)reply);
@@ -174,7 +185,7 @@ internal sealed class CommitAttempt
 
         _keyLists = [];
         var attempt = _steps.Decision!.Attempt;
-        foreach (var (key, value) in KeyLists.Of(attempt, run.Writes.Keys, Environment.Sizes.KeyListBytes))
+        foreach (var (key, value) in KeyLists.Of(attempt, run.Writes.Keys, Environment.Sizes.KeyListBytes, run.Ring.OwnerSets))
         {
             if (_steps.HasFailed) return;
             _keyLists.Add(key);

@@ -22,15 +22,18 @@ internal static class KeyLists
 
     public static long BytesOf(ReadOnlyMemory<byte> key) => key.Length + NameOverheadBytes;
 
-    /// <summary>Lazily creates the key and the value of each list.</summary>
-    public static IEnumerable<(byte[] Key, StoredValue Value)> Of(AttemptId attempt, IEnumerable<ReadOnlyMemory<byte>> keys, int listBytes)
+    /// <summary>Lazily creates the key and the value of each list. The lists have the same owners as their decision key.</summary>
+    public static IEnumerable<(byte[] Key, StoredValue Value)> Of(
+        AttemptId attempt, IEnumerable<ReadOnlyMemory<byte>> keys, int listBytes, OwnerSets sets)
     {
-        var number = 0;
+        var name = string.Create(CultureInfo.InvariantCulture, $"{attempt.Decision:N}/{attempt.Number}/");
+        byte[] prefix = [.. _prefix, .. Encoding.ASCII.GetBytes(name)];
+        var wanted = sets.Of(TransactionKeys.Decision(attempt.Decision));
+        var number = -1L;
         foreach (var names in Slices.Split(keys, BytesOf, listBytes, keyLimit: () => int.MaxValue))
         {
-            var name = string.Create(CultureInfo.InvariantCulture, $"{attempt.Decision:N}/{attempt.Number}/{number}");
-            yield return ([.. _prefix, .. Encoding.ASCII.GetBytes(name)], new StoredValue(new Decision(attempt.Number, names).Encode()));
-            number++;
+            number = KeySearch.FindNumber(prefix, number + 1, token => sets.Of(token) == wanted);
+            yield return (KeySearch.Numbered(prefix, number), new StoredValue(new Decision(attempt.Number, names).Encode()));
         }
     }
 

@@ -22,18 +22,21 @@ internal sealed class LargeActivity(TransactionEnvironment environment, StepSend
 
     private int TimeoutMilliseconds => (int)environment.Cluster.RequestTimeout.TotalMilliseconds;
 
+    /// <summary>The nodes choose the same copy once they agree on which members are down.</summary>
+    private ReadOnlyMemory<byte> Key => environment.Cluster.ExpectsOutage(TransactionKeys.LargeActivity)
+        ? environment.Copies.LargeActivity.FindAvailable(environment.Cluster)
+        : TransactionKeys.LargeActivity;
+
     /// <summary>Renews the key whenever a transaction holds keys, until it has ended.</summary>
     public async Task AnnounceAsync(Task transaction, Func<bool> holdsKeys)
     {
-        var renewal = new Put(TransactionKeys.LargeActivity, ReadOnlyMemory<byte>.Empty)
-        {
-            TimeToLive = 1.5 * environment.Cluster.RequestTimeout,
-        };
         while (true)
         {
             await environment.Cluster.DelayAsync(TimeoutMilliseconds / RenewalsPerTimeout).ConfigureAwait(false);
             if (transaction.IsCompleted) return;
-            if (holdsKeys()) await steps.SendAsync(renewal, environment.DefaultDeadline).ConfigureAwait(false);
+            if (!holdsKeys()) continue;
+            var renewal = new Put(Key, ReadOnlyMemory<byte>.Empty) { TimeToLive = 1.5 * environment.Cluster.RequestTimeout };
+            await steps.SendAsync(renewal, environment.DefaultDeadline).ConfigureAwait(false);
         }
     }
 
@@ -51,7 +54,7 @@ internal sealed class LargeActivity(TransactionEnvironment environment, StepSend
         if (environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) != true) return false;
         if (environment.Now < Volatile.Read(ref _knownUntil)) return true;
         var deadline = environment.Now + (TimeoutMilliseconds / ReadsPerTimeout);
-        if (await steps.SendAsync(new Get(TransactionKeys.LargeActivity), deadline).ConfigureAwait(false) is not Found) return false;
+        if (await steps.SendAsync(new Get(Key), deadline).ConfigureAwait(false) is not Found) return false;
         Volatile.Write(ref _knownUntil, environment.Now + (TimeoutMilliseconds / RenewalsPerTimeout));
         return true;
     }

@@ -57,7 +57,7 @@ internal sealed class LargeExecutor(CommitServices services, SubmittedTransactio
             var failure = await AttemptAsync(attempt, reads).ConfigureAwait(false);
             if (failure is null) return await attempt.Task.ConfigureAwait(false);
             if (failure != AttemptSteps.Contended) faults++;
-            if (!failure.IsTransient || faults == FaultLimit || attempts == AttemptLimit) return failure;
+            if (!failure.IsTransient || failure.IsOutage || faults == FaultLimit || attempts == AttemptLimit) return failure;
             if (failure != AttemptSteps.Contended)
                 await Environment.Cluster.DelayAsync((int)Environment.Cluster.RequestTimeout.TotalMilliseconds / 10).ConfigureAwait(false);
             else if (!await TryWaitAfterConflictAsync().ConfigureAwait(false))

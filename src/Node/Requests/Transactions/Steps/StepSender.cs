@@ -51,6 +51,20 @@ internal sealed class StepSender(TransactionEnvironment environment)
         return cluster.SendWithRetriesAsync(step, deadline, tries, _writer);
     }
 
+    /// <summary>Sends a request for each key, until one gets a response that is not expected. Returns that response, or null.</summary>
+    public async ValueTask<ClientReply?> SendToEachAsync(
+        IReadOnlyList<ReadOnlyMemory<byte>> keys, Func<ReadOnlyMemory<byte>, ClientRequest> requestOf, Func<ClientReply, bool> isExpected)
+    {
+        ClientReply? unexpected = null;
+        await ForEachAsync(keys, async key =>
+        {
+            if (unexpected is not null) return;
+            var reply = await SendAsync(requestOf(key), environment.DefaultDeadline).ConfigureAwait(false);
+            if (!isExpected(reply)) unexpected ??= reply;
+        }).ConfigureAwait(false);
+        return unexpected;
+    }
+
     /// <summary>Returns the first attempt of a write.</summary>
     public WriteRequest Stamp(WriteRequest write, long deadline) =>
         write with { WriteId = _writer.Next(), Timeout = environment.Cluster.TimeoutUntil(deadline), IsFromNode = true };
@@ -135,5 +149,5 @@ internal sealed class StepSender(TransactionEnvironment environment)
         [.. Enumerable.Repeat(new StepResult(outcome), steps.Length)];
 
     private static bool MayWait(ClientRequest request) => request is StageIntent { Intent.StartedAt: not 0 }
-        || (request is ReadKey { IsValidation: false } && !request.Key.Span.SequenceEqual(TransactionKeys.Snapshot.Span));
+        || (request is ReadKey { IsValidation: false } && !request.Key.Span.StartsWith(TransactionKeys.Snapshot.Span));
 }

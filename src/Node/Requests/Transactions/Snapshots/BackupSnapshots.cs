@@ -6,11 +6,14 @@ namespace AkkaKv.Node;
 /// <summary>Begins, renews and ends the snapshot of a backup. It keeps no state, so any node can take the next step.</summary>
 /// <remarks>
 /// <para>Every write of the marker is conditional on the read before it, and each snapshot gets a new random ID. An ID therefore never
-/// returns, and a read that finds it proves that all before-images have been kept until then. The times affect only progress.</para>
+/// returns. If a read finds it, and its <see cref="SnapshotFlags"/> are intact afterward, all before-images have been kept until then. The
+/// times affect only progress.</para>
 /// <para>The snapshot 0 has no marker, and lasts until the cluster's first transaction. See docs/design/backup.md.</para>
 /// </remarks>
 internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSender steps)
 {
+    private readonly SnapshotFlags _flags = new(environment, steps);
+
     /// <summary>How long a snapshot outlives its last renewal, so that an interrupted backup can resume.</summary>
     public TimeSpan Lifetime { get; init; } = TimeSpan.FromMinutes(15);
 
@@ -29,9 +32,23 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         if (!HasTransactions) return 0;
         var read = await ReadAsync().ConfigureAwait(false);
         // An implicit snapshot is renewed only by exports, which can be slow.
-        if (Marker.Of(read) is { } other && IdleTimeOf(read) < IdleLimit * (other.IsImplicit ? 3 : 1)) throw SnapshotException.Busy();
-        var marker = new Marker(BinaryPrimitives.ReadUInt64LittleEndian(environment.NewId().ToByteArray()) | 1, Ring.Epoch, isImplicit);
-        return await TryReplaceAsync(read, marker).ConfigureAwait(false) ? marker.Id : throw SnapshotException.Busy();
+        if (SnapshotMarker.Of(read) is { } other && IdleTimeOf(read) < IdleLimit * (other.IsImplicit ? 3 : 1))
+            throw SnapshotException.Busy();
+
+        // The claim keeps other backups from overwriting the flags, and transactions from deleting them as leftovers.
+        var id = BinaryPrimitives.ReadUInt64LittleEndian(environment.NewId().ToByteArray()) | 1;
+        var claim = new SnapshotMarker(Id: 0, Ring.Epoch, IsImplicit: false) { Claimed = id };
+        if (!await TryReplaceAsync(read, claim).ConfigureAwait(false)) throw SnapshotException.Busy();
+        if (await _flags.SetAsync(id).ConfigureAwait(false) is { } failure)
+        {
+            await TryEndAsync(id).ConfigureAwait(false);
+            throw SnapshotException.Unavailable(failure);
+        }
+
+        read = await ReadAsync().ConfigureAwait(false);
+        if (SnapshotMarker.Of(read) != claim) throw SnapshotException.Busy();
+        var marker = new SnapshotMarker(id, claim.RingEpoch, isImplicit);
+        return await TryReplaceAsync(read, marker).ConfigureAwait(false) ? id : throw SnapshotException.Busy();
     }
 
     /// <summary>Checks that a snapshot has lasted until now, extends it, and returns its ID.</summary>
@@ -42,7 +59,7 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         if (snapshot is null or 0 && !HasTransactions) return 0;
         if (snapshot == 0) throw FirstTransaction();
         var read = await ReadAsync().ConfigureAwait(false);
-        if (Marker.Of(read) is not { } marker || !(snapshot is null ? marker.IsImplicit : marker.Id == snapshot))
+        if (SnapshotMarker.Of(read) is not { } marker || !(snapshot is null ? marker.IsImplicit : marker.Id == snapshot))
         {
             throw SnapshotException.Lost(snapshot is null
                 ? "the backup was idle for too long, or began before the cluster's first transaction"
@@ -63,7 +80,7 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         for (var deadline = environment.DefaultDeadline; environment.Now < deadline;)
         {
             var read = await ReadAsync().ConfigureAwait(false);
-            if (Marker.Of(read) is not { } marker || marker.Id != snapshot)
+            if (SnapshotMarker.Of(read) is not { } marker || marker.Id != snapshot)
                 throw SnapshotException.Lost("the backup was idle for too long");
             var next = marker with { Exported = unchecked(marker.Exported + ChecksumOf(first, last)) };
             if (await TryReplaceAsync(read, next).ConfigureAwait(false)) return snapshot;
@@ -77,18 +94,15 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
     public async Task<ulong> ConfirmAsync(ulong? snapshot)
     {
         var id = await RenewAsync(snapshot).ConfigureAwait(false);
-        if (snapshot is null && id != 0 && Marker.Of(await ReadAsync().ConfigureAwait(false))?.Exported != ChecksumOf(0, ulong.MaxValue))
+        if (id == 0)
         {
-            // A client that has lost its implicit snapshot continues under the next one, because nothing in its requests identifies it.
-            await TryEndAsync(id).ConfigureAwait(false);
-            throw SnapshotException.Lost("another backup overlapped with this one, or a response was lost");
+            await ConfirmNoTransactionsAsync().ConfigureAwait(false);
+            return id;
         }
 
-        if (id != 0 || environment.Cluster.Ring!.Conflicts is { HasStrong: false, HasBecoming: false }) return id;
-        // Members of earlier releases can serve a Get, but not a ReadKey.
-        var reply = await steps.SendAsync(new Get(TransactionKeys.Enabled), environment.DefaultDeadline).ConfigureAwait(false);
-        if (reply is RequestFailure failure) throw SnapshotException.Unavailable(failure);
-        return reply is NotFound ? id : throw FirstTransaction();
+        if (await FindLossAsync(id, isImplicit: snapshot is null).ConfigureAwait(false) is not { } reason) return id;
+        await TryEndAsync(id).ConfigureAwait(false);
+        throw SnapshotException.Lost(reason);
     }
 
     /// <summary>Ends a snapshot if it still exists, so that its before-images are discarded and the next backup can begin.</summary>
@@ -99,9 +113,10 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         var deadline = environment.DefaultDeadline;
         while (environment.Now < deadline && await steps.ReadAsync(TransactionKeys.Snapshot, deadline).ConfigureAwait(false) is { } read)
         {
-            if (Marker.Of(read)?.Id != snapshot) return true;
+            if (SnapshotMarker.Of(read)?.BelongsTo(snapshot) != true) return true;
+            await _flags.ClearAsync().ConfigureAwait(false);
             var delete = new Delete(TransactionKeys.Snapshot) { Condition = Unchanged(read) };
-            var reply = await steps.SendAsync(delete, deadline).ConfigureAwait(false);
+            var reply = await steps.SendAsync(delete, environment.DefaultDeadline).ConfigureAwait(false);
             if (reply is not PreconditionFailed) return reply is not RequestFailure;
         }
 
@@ -127,6 +142,26 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
     private TimeSpan IdleTimeOf(KeyRead read) =>
         (environment.Cluster.Time.GetUtcNow() + Lifetime - DateTimeOffset.FromUnixTimeMilliseconds(read.Value!.ExpiresAt ?? 0)).Duration();
 
+    /// <summary>Why the exports of a snapshot that still has its marker do not count; null if they do.</summary>
+    private async Task<string?> FindLossAsync(ulong id, bool isImplicit)
+    {
+        // A client that has lost its implicit snapshot continues under the next one, because nothing in its requests identifies it.
+        if (isImplicit && SnapshotMarker.Of(await ReadAsync().ConfigureAwait(false))?.Exported != ChecksumOf(0, ulong.MaxValue))
+            return "another backup overlapped with this one, or a response was lost";
+        var areIntact = await _flags.AreIntactAsync(id).ConfigureAwait(false);
+        return areIntact ? null : "some keys lacked a majority meanwhile, or a node of an earlier release began it";
+    }
+
+    private async Task ConfirmNoTransactionsAsync()
+    {
+        if (environment.Cluster.Ring!.Conflicts is { HasStrong: false, HasBecoming: false }) return;
+        // Members of earlier releases can serve a Get, but not a ReadKey.
+        ReadOnlyMemory<byte>[] keys = [TransactionKeys.Enabled, .. environment.Copies.Enabled.All];
+        var other = await steps.SendToEachAsync(keys, key => new Get(key), reply => reply is NotFound).ConfigureAwait(false);
+        if (other is RequestFailure failure) throw SnapshotException.Unavailable(failure);
+        if (other is not null) throw FirstTransaction();
+    }
+
     private async Task<KeyRead> ReadAsync()
     {
         if (!HasTransactions) throw SnapshotException.Unavailable(new NotReady("its ring does not have transactions yet"));
@@ -134,34 +169,10 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         return reply as KeyRead ?? throw SnapshotException.Unavailable((RequestFailure)reply);
     }
 
-    private async Task<bool> TryReplaceAsync(KeyRead read, Marker marker)
+    private async Task<bool> TryReplaceAsync(KeyRead read, SnapshotMarker marker)
     {
         var put = new Put(TransactionKeys.Snapshot, marker.Encode()) { TimeToLive = Lifetime, Condition = Unchanged(read) };
         var reply = await steps.SendAsync(put, environment.DefaultDeadline).ConfigureAwait(false);
         return reply is RequestFailure failure and not PreconditionFailed ? throw SnapshotException.Unavailable(failure) : reply is Written;
-    }
-
-    /// <summary>The value of <see cref="TransactionKeys.Snapshot"/>.</summary>
-    private sealed record Marker(ulong Id, long RingEpoch, bool IsImplicit)
-    {
-        private const int Bytes = 25;
-
-        /// <summary>For an implicit snapshot, the sum of the checksums of the exported ranges.</summary>
-        public ulong Exported { get; init; }
-
-        public static Marker? Of(KeyRead read) => read.Value is { Bytes.Span: { Length: >= Bytes } bytes }
-            ? new(TransactionKeys.SnapshotOf(read.Value), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]), bytes[16] != 0)
-            { Exported = BinaryPrimitives.ReadUInt64LittleEndian(bytes[17..]) }
-            : null;
-
-        public byte[] Encode()
-        {
-            var bytes = new byte[Bytes];
-            BinaryPrimitives.WriteUInt64LittleEndian(bytes, Id);
-            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), RingEpoch);
-            bytes[16] = IsImplicit ? (byte)1 : (byte)0;
-            BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(17), Exported);
-            return bytes;
-        }
     }
 }

@@ -1,0 +1,40 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The members that have been down for so long that requests no longer wait for them. Immutable.</summary>
+/// <remarks>
+/// In a partial network partition, another owner may still reach them. So this never rejects a request. It only ends the retries of one
+/// that has failed, and keeps other requests from depending on it.
+/// </remarks>
+internal sealed class DownMembers(IEnumerable<ReplicaId> members)
+{
+    private readonly HashSet<ReplicaId> _members = [.. members];
+
+    public static DownMembers None { get; } = new([]);
+
+    public bool IsEmpty => _members.Count == 0;
+
+    /// <summary>True if the strong keys with this token lack a majority without these members.</summary>
+    public bool CostMajority(Ring? ring, Token token)
+    {
+        if (IsEmpty || ring is null) return false;
+        foreach (var group in ring.MajorityOf(ring.PartitionOf(token)).Groups)
+        {
+            var remaining = 0;
+            foreach (var owner in group.Owners) remaining += _members.Contains(owner) ? 0 : 1;
+            if (remaining < group.Required) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Marks the failure of a strong key as an outage, if these members account for it.</summary>
+    public NotEnoughReplicas Explain(NotEnoughReplicas failure, Ring ring, Token token)
+    {
+        if (!CostMajority(ring, token)) return failure;
+        var names = ring.WriteOwnerIdsOf(ring.PartitionOf(token)).Where(_members.Contains).Select(ring.NameOf);
+        var outage = $"These nodes are down or unreachable: {string.Join(", ", names.Order(StringComparer.Ordinal))}.";
+        return failure with { Outage = outage, Cause = $"{failure.Cause} {outage}".TrimStart() };
+    }
+}

@@ -1,0 +1,43 @@
+using System.Buffers.Binary;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The value of <see cref="TransactionKeys.Snapshot"/>.</summary>
+/// <param name="Id">The running snapshot; 0 while one is only claimed.</param>
+/// <param name="RingEpoch">The ring epoch at its start.</param>
+/// <param name="IsImplicit">True if its client does not know about snapshots.</param>
+internal sealed record SnapshotMarker(ulong Id, long RingEpoch, bool IsImplicit)
+{
+    private const int Bytes = 25;
+    private const int ClaimBytes = Bytes + sizeof(ulong);
+
+    /// <summary>For an implicit snapshot, the sum of the checksums of the exported ranges.</summary>
+    public ulong Exported { get; init; }
+
+    /// <summary>The snapshot whose <see cref="SnapshotFlags"/> are being set; 0 once it runs.</summary>
+    public ulong Claimed { get; init; }
+
+    public static SnapshotMarker? Of(KeyRead read)
+    {
+        if (read.Value is not { Bytes.Span: { Length: >= Bytes } bytes }) return null;
+        return new(TransactionKeys.SnapshotOf(read.Value), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]), bytes[16] != 0)
+        {
+            Exported = BinaryPrimitives.ReadUInt64LittleEndian(bytes[17..]),
+            Claimed = bytes.Length >= ClaimBytes ? BinaryPrimitives.ReadUInt64LittleEndian(bytes[Bytes..]) : 0,
+        };
+    }
+
+    public bool BelongsTo(ulong snapshot) => snapshot == (Id == 0 ? Claimed : Id);
+
+    public byte[] Encode()
+    {
+        var bytes = new byte[Claimed == 0 ? Bytes : ClaimBytes];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, Id);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), RingEpoch);
+        bytes[16] = IsImplicit ? (byte)1 : (byte)0;
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(17), Exported);
+        if (Claimed != 0) BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(Bytes), Claimed);
+        return bytes;
+    }
+}
