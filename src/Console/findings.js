@@ -5,7 +5,7 @@ import { bytes, count, some, time } from './format.js';
 import { linkTo } from './routes.js';
 
 const CRITICAL = new Set(['no-write-quorum', 'disk', 'lost-rows', 'certificate-expired']);
-const NOTE = new Set(['node-waits', 'moves-paused', 'upgrade-not-finalized']);
+const NOTE = new Set(['node-waits', 'moves-paused', 'replacement-suspended', 'upgrade-not-finalized']);
 const kindOf = ({ kind }) => CRITICAL.has(kind) ? 'critical' : NOTE.has(kind) ? 'note' : 'warning';
 
 export function showFindings(status) {

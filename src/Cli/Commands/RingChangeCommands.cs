@@ -23,6 +23,7 @@ internal static class RingChangeCommands
             terminal, "partitions",
             "Stage a new partition count. Splitting takes one step; merging first moves adjacent partitions to the same owners.",
             ("count", "A power of two")),
+        Staging(terminal, "regroup", "Stage a placement in which each node shares its partitions with at most ten others."),
         Replicas(terminal),
         Staging(
             terminal, "rule", "Stage a consistency rule for a key prefix. The longest matching prefix applies.",
@@ -39,6 +40,10 @@ internal static class RingChangeCommands
         Simple(
             terminal, "cancel", "Cancel unfinished partition moves. The old owners keep the data.",
             HttpMethod.Post, "/cluster/moves:cancel"),
+        Simple(
+            terminal, "suspend-replacement", "Stop replacing members that stay down, for maintenance.",
+            HttpMethod.Post, "/cluster/replacement:suspend"),
+        Simple(terminal, "resume-replacement", "Resume replacing members that stay down.", HttpMethod.Post, "/cluster/replacement:resume"),
         Recover(terminal),
         AffectedKeysCommand.Create(terminal),
         FinalizeCommand.Create(terminal),
@@ -189,6 +194,11 @@ internal static class RingChangeCommands
                     break;
                 case JsonValueKind.Number when property.Name == "failuresSurvivable":
                     console.MarkupLineInterpolated($"failures survivable now: {property.Value.ToString()}");
+                    break;
+                case JsonValueKind.Number when property.Name.StartsWith("fatalPairShare", StringComparison.Ordinal):
+                    var when = property.Name == "fatalPairShare" ? "now" : "afterward";
+                    var share = property.Value.GetDouble().ToString("0%", CultureInfo.InvariantCulture);
+                    console.WriteLine($"node pairs that would cost a majority {when}: {share}");
                     break;
                 default:
                     console.MarkupLineInterpolated($"{Words(property.Name)}: {property.Value.ToString()}");

@@ -167,6 +167,12 @@ public sealed record RingDocument
     /// </summary>
     public ImmutableArray<NodeFeature> Features { get; init; } = [];
 
+    /// <summary>True if partitions that could not be redirected connect the cells of the latest plan.</summary>
+    internal bool NeedsRegrouping { get; init; }
+
+    /// <summary>True while an operator has suspended the automatic replacement of members.</summary>
+    internal bool SuspendsReplacement { get; init; }
+
     /// <summary>A rule change that waits for transactions; null for none.</summary>
     internal DeferredRules? DeferredRules { get; init; }
 

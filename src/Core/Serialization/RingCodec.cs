@@ -21,6 +21,8 @@ public static class RingCodec
             Generation = (uint)ring.Generation,
             RevisionFloor = (ulong)ring.RevisionFloor,
             PartitionsWanted = (uint)ring.PartitionsWanted,
+            NeedsRegrouping = ring.NeedsRegrouping,
+            SuspendsReplacement = ring.SuspendsReplacement,
             Access = ring.Access.IsEmpty ? null : AccessPolicyCodec.ToWire(ring.Access),
         };
         wire.Members.AddRange(ring.Members.Select(ToWire));
@@ -70,6 +72,8 @@ public static class RingCodec
                 RevisionFloor = (long)wire.RevisionFloor,
                 LostTokens = [.. wire.LostTokens],
                 PartitionsWanted = (int)wire.PartitionsWanted,
+                NeedsRegrouping = wire.NeedsRegrouping,
+                SuspendsReplacement = wire.SuspendsReplacement,
                 Features = [.. wire.Features.Select(feature => (NodeFeature)feature)],
                 Access = wire.Access is null ? AccessPolicy.Empty : AccessPolicyCodec.FromWire(wire.Access),
                 UnknownFields = Unknown(wire),

@@ -31,6 +31,7 @@ namespace AkkaKv.Node;
 ///     {session} ...            ClientLaneActor      one per client
 ///   load                       LoadReporterActor    reports this node's load to the autoscaler
 ///   findings                   FindingsActor        checks for conditions that need an operator's attention
+///   replacement                ReplacementActor     replaces a member that stays down
 ///   certificates               CertificateActor     reloads the TLS files when they change
 ///   disks                      DiskActor            monitors the stores: rebuilds lost rows, waits for disk space
 ///   repair-worker              RepairWorkerActor    runs exchanges and purge steps for repair jobs
@@ -113,6 +114,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");
         Context.ActorOf(LoadReporterActor.Props(parts), "load");
         Context.ActorOf(FindingsActor.Props(parts), "findings");
+        if (node.Settings.Cluster.ReplaceAfter is { } replaceAfter)
+            Context.ActorOf(ReplacementActor.Props(node, parts.Replacement, replaceAfter), "replacement");
         if (!parts.Certificates.Reloaders.IsEmpty) Context.ActorOf(CertificateActor.Props(node, parts.Certificates), "certificates");
     }
 

@@ -32,6 +32,11 @@ internal sealed record MemberStatistics
     [Description("Present if the autoscaler runs on this member.")]
     public AutoscalerInfo? Autoscaler { get; set; }
 
+    public IReadOnlyList<DowntimeInfo>? Down { get; set; }
+
+    [Description("Present while this member decides on the replacement of another.")]
+    public ReplacementInfo? Replacement { get; set; }
+
     public TransferLimitsInfo? TransferLimits { get; set; }
 
     public LoadHistoryInfo? History { get; set; }

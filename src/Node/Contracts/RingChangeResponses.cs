@@ -44,6 +44,15 @@ internal sealed record PlanResponse
     [Description("How many nodes can fail once the change is complete and all members are up.")]
     public int FailuresSurvivableAfterward { get; set; }
 
+    [Description("The share of the pairs of members whose failure would cost some partition its majority, from 0 to 1.")]
+    public double? FatalPairShare { get; set; }
+
+    [Description("The same share once the change is complete.")]
+    public double? FatalPairShareAfterward { get; set; }
+
+    [Description("The highest number of nodes in its data center with which a member will share partitions.")]
+    public int? MostPeersAfterward { get; set; }
+
     [Description("The resulting ring. Present if the request has ring=true.")]
     public ShortRingResponse? Ring { get; set; }
 }

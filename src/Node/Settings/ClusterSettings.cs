@@ -35,6 +35,9 @@ public sealed record ClusterSettings
     /// <summary>True if join requests are committed automatically, without an operator.</summary>
     public bool AutoCommit { get; init; }
 
+    /// <summary>How long a member may be down before it is replaced automatically; null for never.</summary>
+    internal TimeSpan? ReplaceAfter { get; init; }
+
     /// <summary>True if the first ring is finalized, provided that all of its members run this release.</summary>
     internal bool StartsFinalized { get; init; }
 
@@ -58,6 +61,7 @@ public sealed record ClusterSettings
             ReadQuorum = read.Number("akkakv.cluster.read-quorum", 1, most, Replicas),
             ConflictRules = ConflictRuleSettings.Read(read),
             AutoCommit = read.Switch("akkakv.cluster.auto-commit"),
+            ReplaceAfter = ReadReplaceAfter(read),
             StartsFinalized = read.Switch("akkakv.cluster.start-finalized"),
             StartsEnforced = ReadStartsEnforced(read),
         };
@@ -72,6 +76,13 @@ public sealed record ClusterSettings
         }
 
         return settings;
+    }
+
+    private static TimeSpan? ReadReplaceAfter(SettingsReader read)
+    {
+        const string Key = "akkakv.cluster.replace-after";
+        if (read.Text(Key).ToLowerInvariant() is "off" or "false") return null;
+        return read.Duration(Key, TimeSpan.FromSeconds(5), TimeSpan.FromDays(30));
     }
 
     private static bool ReadStartsEnforced(SettingsReader read)

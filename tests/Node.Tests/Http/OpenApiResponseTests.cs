@@ -154,11 +154,13 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(409, "POST /cluster/plan:replace?node=n2&with=n9");
         await CheckAsync(200, "POST /cluster/plan:replicas?count=2&ring=true");
         await CheckAsync(200, "POST /cluster/plan:weight?node=n1&weight=2&ring=true");
-        foreach (var edit in new[] { "move?node=n1&rack=r2", "partitions?count=128", "leave?node=n2", "remove?node=n3" })
+        foreach (var edit in new[] { "move?node=n1&rack=r2", "partitions?count=128", "leave?node=n2", "remove?node=n3", "regroup" })
             await CheckAsync(null, $"POST /cluster/plan:{edit}");
         foreach (var command in new[] { "plan:clear", "moves:pause", "moves:resume", "moves:cancel", "links:cut?node=n3", "links:restore" })
             await CheckAsync(200, $"POST /cluster/{command}");
         await CheckAsync(200, "POST /cluster/finalize");
+        await CheckAsync(200, "POST /cluster/replacement:suspend");
+        await CheckAsync(200, "POST /cluster/replacement:resume");
         await CheckAsync(202, "POST /cluster/akka:down-unreachable");
     }
 

@@ -17,9 +17,10 @@ internal sealed class AvailabilityRun(OutageCluster cluster)
 
     private Chance Chance => Simulation.Chance;
 
-    public static IReadOnlyDictionary<string, int> Run(int seed)
+    public static IReadOnlyDictionary<string, int> Run(int seed, Action<string>? trace)
     {
         using var cluster = new OutageCluster(seed, nodes: new Chance(seed).Between(5, 15));
+        if (trace is not null) cluster.TraceSteps(trace);
         var run = new AvailabilityRun(cluster);
         run.Run();
         return run._coverage;

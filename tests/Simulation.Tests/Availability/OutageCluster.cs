@@ -6,6 +6,8 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>A cluster of strong keys with Redis servers, in which chosen nodes fail. Its upgrade is not finalized at first.</summary>
 internal sealed class OutageCluster : IDisposable
 {
+    private const int SweepPasses = 6;
+
     private readonly Dictionary<SimNode, SimRedisServer> _servers = [];
     private readonly CancellationTokenSource _ended = new();
     private int _keys;
@@ -25,6 +27,13 @@ internal sealed class OutageCluster : IDisposable
 
     /// <summary>The nodes that <see cref="Fail"/> stops.</summary>
     public List<SimNode> Victims { get; } = [];
+
+    public void TraceSteps(Action<string> trace) => Simulation.InterceptStep = async (node, request, send) =>
+    {
+        var reply = await send(request);
+        trace($"{Simulation.Events.Now} {node} {Trace.Short(request)}: {Trace.Short(reply)}");
+        return reply;
+    };
 
     public void FinalizeUpgrade() => Change(Simulation.Ring.Document.Needing(NodeFeature.Version030));
 
@@ -65,8 +74,11 @@ internal sealed class OutageCluster : IDisposable
         DetectFailures();
     }
 
-    /// <summary>Runs one pass of the sweep, which also gathers pages.</summary>
-    public void Sweep() => Wait(new PageSweeper(AnyNode().Transactions.Engine, _ => true).RunAsync());
+    /// <summary>Runs the sweep, which also gathers pages. The simulated key indexes fail at random, so one pass may list nothing.</summary>
+    public void Sweep()
+    {
+        for (var pass = 0; pass < SweepPasses; pass++) Wait(new PageSweeper(AnyNode().Transactions.Engine, _ => true).RunAsync());
+    }
 
     public BackupSnapshots Snapshots()
     {

@@ -94,7 +94,7 @@ public sealed class ClaimPlannerTests
     }, iter: 40, threads: 1);
 
     [Fact]
-    public void Join_or_leave_should_move_at_most_10_percent_more_than_the_nodes_share()
+    public void Join_or_leave_within_a_cell_should_move_at_most_10_percent_more_than_the_nodes_share()
     {
         var forced = 0.0;
         var worst = (Ratio: 0.0, Shape: "");
@@ -119,8 +119,8 @@ public sealed class ClaimPlannerTests
 
         void Measure(Cluster before, Cluster after, string what)
         {
-            var previous = before.Claim();
-            var claim = ClaimPlanner.Claim(after.Members, before.Partitions, after.Replicas, previous);
+            var previous = ClaimPlanner.Claim(before.Members, before.Partitions, before.Replicas, mode: CellMode.Ignore);
+            var claim = ClaimPlanner.Claim(after.Members, before.Partitions, after.Replicas, previous, CellMode.Ignore);
             var moved = claim.Zip(previous, (now, then) => now.Except(then).Count()).Sum();
             var (had, has) = (before.Loads(previous), after.Loads(claim));
             // Every partition that a node gains has to move, so this is a lower bound for these loads.

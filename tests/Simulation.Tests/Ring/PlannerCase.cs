@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>One ring change: a node joins or leaves.</summary>
+/// <summary>One ring change within a cell: a node joins or leaves.</summary>
 /// <param name="Nodes">The node count before the change.</param>
 /// <param name="Racks">The number of racks, assigned round-robin.</param>
 /// <param name="HasWeights">True for weights that cycle from 1 to 8, false for equal weights.</param>
@@ -33,8 +33,8 @@ internal sealed record PlannerCase(int Nodes, int Racks, bool HasWeights, bool I
         ImmutableArray<DataCenterReplicas> replicas = [new("", Replicas)];
         var before = IsJoin ? members.RemoveAt(all - 1) : members;
         var after = IsJoin ? members : members.SetItem(all - 1, members[all - 1] with { State = RingMemberState.Leaving });
-        var previous = ClaimPlanner.Claim(before, Partitions, replicas);
-        var claim = ClaimPlanner.Claim(after, Partitions, replicas, previous);
+        var previous = ClaimPlanner.Claim(before, Partitions, replicas, mode: CellMode.Ignore);
+        var claim = ClaimPlanner.Claim(after, Partitions, replicas, previous, CellMode.Ignore);
 
         var has = Loads(claim, all);
         var active = Enumerable.Range(0, After).ToList();

@@ -18,6 +18,8 @@ spec:
               value: "3"
             - name: AKKAKV__AUTOSCALE__MOST
               value: "9"
+            - name: AKKAKV__CLUSTER__REPLACE_AFTER
+              value: 30m
             # Without a CPU limit, utilization is relative to the request instead of the whole machine.
             - name: AKKAKV_CPU_REQUEST_MILLICORES
               valueFrom:

@@ -44,7 +44,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<ulong, (NodeLoad Load, long At)> _reports = [];
 
-    /// <summary>The provider's target node count; null before this actor's first decision.</summary>
+    /// <summary>The provider's target node count; null unless a decision of this actor is being carried out.</summary>
     private int? _wanted;
 
     /// <summary>The member count that the growth in progress will reach; null if there is none.</summary>
@@ -163,6 +163,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         {
             case FleetStep.Stop { Name: var name }:
                 PublishState(ring, ScaleVerdict.Changing, $"{name} is being stopped");
+                _wanted = null;
                 Change(counted.Count, counted.Count - 1, $"{name} has left the ring");
                 break;
             case FleetStep.Join { Cards: var cards }:
@@ -177,6 +178,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
                 Decide(ring, reason, counted.Count);
                 break;
             default:
+                _wanted = null;
                 Decide(ring, null, counted.Count);
                 break;
         }
@@ -266,7 +268,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         Begin(description, async cancellation =>
         {
             await provider.ChangeAsync(from, to, reason, cancellation).ConfigureAwait(false);
-            return new Acted(description, null, to);
+            return new Acted(description, null, to > from ? to : null);
         });
     }
 

@@ -302,6 +302,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         ring.Partitions.Any(partition => partition.Phase != MovePhase.None)
         || RuleChange.PendingPrefixes(ring).Any()
         || ring.PartitionsWanted != 0
+        || ring.NeedsRegrouping
         || ring.Members.Any(member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
 
     private bool MayPropose => _disk.Ring.Failure is null && !_leadership.HasSteppedDown(Now);

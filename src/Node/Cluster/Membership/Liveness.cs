@@ -26,6 +26,9 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class Liveness
 {
+    /// <summary>Requests wait out a shorter downtime, such as a pause. In units of the time that a suspicion needs.</summary>
+    private const double OutageAfterSuspicions = 1.5;
+
     private readonly ReplicaId _self;
     private readonly LivenessSettings _settings;
     private readonly Lock _gate = new();
@@ -46,7 +49,7 @@ internal sealed class Liveness
     private Guid _cluster;
     private long? _lastTick;
     private int _suspicionOffset;
-    private volatile Verdicts _verdicts = new([], [], DownMembers.None);
+    private volatile Verdicts _verdicts = new([], [], DownMembers.None, []);
 
     /// <summary>Starts without any evidence.</summary>
     /// <param name="self">This node's replica ID.</param>
@@ -62,7 +65,9 @@ internal sealed class Liveness
     }
 
     // The results that all threads read without a lock. Always replaced as a whole.
-    private sealed record Verdicts(ImmutableArray<PeerHealth> AllHealth, FrozenSet<ReplicaId> Avoided, DownMembers Down);
+    private sealed record Verdicts(
+        ImmutableArray<PeerHealth> AllHealth, FrozenSet<ReplicaId> Avoided, DownMembers Down,
+        ImmutableDictionary<ReplicaId, TimeSpan> Downtimes);
 
     /// <summary>The pauses of this process, as the gaps between ticks show them.</summary>
     public PauseMonitor Pauses { get; }
@@ -70,7 +75,9 @@ internal sealed class Liveness
     /// <summary>The state of the other members at the latest <see cref="Tick"/>.</summary>
     public ImmutableArray<PeerHealth> AllHealth => _verdicts.AllHealth;
 
-    /// <summary>The members that are down, and have been silent for twice as long as a suspicion needs.</summary>
+    /// <summary>The members that are down, with their <see cref="PeerEvidence.DowntimeAt"/>.</summary>
+    public IReadOnlyDictionary<ReplicaId, TimeSpan> Downtimes => _verdicts.Downtimes;
+
     public DownMembers Down => _verdicts.Down;
 
     /// <summary>The members that must be sent a heartbeat after the latest <see cref="Tick"/>.</summary>
@@ -317,8 +324,10 @@ internal sealed class Liveness
     {
         _suspicions = [.. _peers.Where(peer => peer.Value.IsSuspected).Select(peer => peer.Value.SuspicionOf(peer.Key))];
         var avoided = _suspicions.Select(suspicion => suspicion.Subject).ToFrozenSet();
-        var down = avoided.Where(peer => _health[peer].Kind == HealthState.Down && now - _peers[peer].HeardAt > 2 * _settings.SuspectAfter);
-        _verdicts = new Verdicts([.. _health.Values], avoided, new DownMembers(down));
+        var downtimes = avoided.Where(peer => _health[peer].Kind == HealthState.Down)
+            .ToImmutableDictionary(peer => peer, peer => TimeSpan.FromMilliseconds(_peers[peer].DowntimeAt(now)));
+        var down = downtimes.Keys.Where(peer => downtimes[peer].TotalMilliseconds > OutageAfterSuspicions * _settings.SuspectAfter);
+        _verdicts = new Verdicts([.. _health.Values], avoided, new DownMembers(down), downtimes);
     }
 
     private PeerHealth Evaluate(

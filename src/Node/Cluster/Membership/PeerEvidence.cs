@@ -31,6 +31,7 @@ internal sealed class PeerEvidence
     private readonly List<int> _systems = [];
 
     private Incarnation _suspectedAs;
+    private long _suspectedAt;
     private bool _isLaneOpen;
     private bool _wasLaneOpen;
     private bool _supportsGossip;
@@ -144,6 +145,7 @@ internal sealed class PeerEvidence
         HeardAt = Math.Min(now, HeardAt + milliseconds);
         RespondedAt = Math.Min(now, RespondedAt + milliseconds);
         _closedAt = Math.Min(now, _closedAt + milliseconds);
+        _suspectedAt = Math.Min(now, _suspectedAt + milliseconds);
         Monitor.ExtendDeadlines(milliseconds, now);
     }
 
@@ -177,12 +179,16 @@ internal sealed class PeerEvidence
     {
         if (IsSuspected) return;
         (IsSuspected, _suspectedAs, _healthySince) = (true, Known, null);
+        _suspectedAt = now;
         RecordLoss(now);
     }
 
     /// <summary>A human-readable description of what is wrong with the member; empty if nothing is.</summary>
     public string Describe(long now) =>
         WhyOverdue(now, _settings.LateAfter) ?? (IsSuspected ? "it is responding again, but has not been stable for long enough" : "");
+
+    /// <summary>For how many milliseconds the member has been both suspected and silent. Any message starts it over.</summary>
+    public long DowntimeAt(long now) => IsSuspected ? now - Math.Max(HeardAt, _suspectedAt) : 0;
 
     private void RecordLoss(long now)
     {

@@ -11,8 +11,8 @@ namespace AkkaKv.Node;
 /// node. The settings keep the two thresholds far enough apart to prevent flapping.</para>
 /// <para>Invariants: no decision is made while a change is in progress or a member's load is unknown. A threshold must be crossed
 /// continuously for <c>grow-after</c> or <c>shrink-after</c>. Every change is followed by <c>cool-down</c>, which also applies after the
-/// autoscaler moves to another node and loses its history. Below the minimum size, the cluster grows immediately unless a change is in
-/// progress.</para>
+/// autoscaler moves to another node and loses its history. Below the minimum size, or if a replacement needs a spare, the cluster grows
+/// immediately unless a change is in progress.</para>
 /// </remarks>
 /// <param name="settings">Thresholds, limits and durations.</param>
 internal sealed class Autoscaler(AutoscaleSettings settings)
@@ -54,6 +54,10 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
             return new ScaleDecision(
                 ScaleVerdict.Grow, settings.Least, Text($"the node count ({load.Nodes}) is below the minimum of {settings.Least}"));
         }
+
+        // The member that is down does not count toward the maximum.
+        if (load is { Missing: [var down] } && load.Nodes <= settings.Most && load.Reports.Any(report => report.NeedsSpareFor == down))
+            return new ScaleDecision(ScaleVerdict.Grow, load.Nodes + 1, $"{down} has stayed down, and must be replaced by a new node");
 
         if (!load.Missing.IsEmpty)
         {

@@ -37,7 +37,7 @@ internal static class Fleet
     /// <param name="count">How many nodes the provider is told to run.</param>
     /// <param name="nameOf">The names of the provider's nodes, by number.</param>
     /// <param name="outside">Nodes that run and are not in the ring.</param>
-    /// <param name="wanted">How many nodes this autoscaler has decided on; null if it has not decided yet.</param>
+    /// <param name="wanted">How many nodes this autoscaler has decided on; null if that decision has been carried out.</param>
     public static FleetStep Next(
         RingDocument ring, int count, Func<int, string> nameOf, IReadOnlyCollection<MemberCard> outside, int? wanted)
     {
@@ -46,11 +46,15 @@ internal static class Fleet
             return new FleetStep.Stop(last);
 
         var absent = Enumerable.Range(0, count).Where(number => LatestOf(ring, nameOf(number)) is not { IsPresent: true }).ToList();
+        // A provider cannot stop a lost node that has a member after it. The node may never return, so nothing waits for it.
+        var lastMember = Enumerable.Range(0, count).Except(absent).DefaultIfEmpty().Max();
+        var gaps = absent.FindAll(number => number < lastMember && LatestOf(ring, nameOf(number)) is not null);
         var joiners = absent
-            .Where(number => number < wanted || LatestOf(ring, nameOf(number)) is null)
+            .Where(number => number < wanted || gaps.Contains(number) || LatestOf(ring, nameOf(number)) is null)
             .Select(number => outside.LastOrDefault(card => card.Name == nameOf(number)))
             .OfType<MemberCard>().ToImmutableArray();
         if (joiners.Length > 0) return new FleetStep.Join(joiners);
+        absent.RemoveAll(gaps.Contains);
         var names = string.Join(", ", absent.Select(nameOf));
         if (absent.Count > 0) return new FleetStep.Wait($"{names} {(absent.Count == 1 ? "is" : "are")} not in the ring yet");
 

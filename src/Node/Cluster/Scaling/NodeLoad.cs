@@ -21,6 +21,9 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
     /// <summary>The key with the most requests; null if no key stands out.</summary>
     public HotKeyInfo? HottestKey { get; init; }
 
+    /// <summary>The member whose replacement is due, but lacks a new node; usually null.</summary>
+    public string? NeedsSpareFor { get; init; }
+
     /// <summary>The fraction of usable disk space that the stores occupy, from 0 to 1. Other data on the disk is excluded.</summary>
     public double? UsedSpace => DataBytes + FreeBytes <= 0 ? 0 : (double)DataBytes / (DataBytes + FreeBytes);
 
@@ -41,6 +44,7 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
             return new NodeLoad(name, reads.PerSecond + writes.PerSecond, p99, space.TableBytes + space.MemtableBytes, space.FreeBytes)
             {
                 CpuUtilization = statistics.Process?.CpuCores / cpus,
+                NeedsSpareFor = statistics.Replacement is { NeedsSpare: true, SecondsLeft: 0 } due ? due.Member : null,
                 CpuCount = cpus,
                 LoopUtilization = statistics.Process?.LoopUtilization,
                 HottestKey = load.HotKeys is [var hottest, ..] ? hottest : null,

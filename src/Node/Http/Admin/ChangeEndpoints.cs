@@ -33,6 +33,7 @@ internal static class ChangeEndpoints
             () => [MemberName, new("rack", "The new rack."), new("dataCenter", "The new data center.")]),
         Stage("partitions", (_, request) => new PartitionsEdit(Number(request, "count")),
             "stagePartitions", "Stage a new partition count", () => [Required("count", "A power of two.", ApiType.Integer)]),
+        Stage("regroup", (_, _) => new RegroupEdit(), "stageRegroup", "Stage a placement that limits each node's peers", () => []),
         Stage("replicas", (_, request) => Replicas(request), "stageReplicas", "Stage a new replication factor",
             () => [Required("count", "A count for every data center, or NAME=COUNT repeated for each data center.", ApiType.Array)]),
         Stage("rule", (_, request) => Rule(request.HttpContext), "stageRule", "Stage a consistency rule for a key prefix", () =>
@@ -44,6 +45,10 @@ internal static class ChangeEndpoints
             "commit", "Commit the changes staged on this node", () => []),
         Change("POST /cluster/moves:cancel", (http, node, _) => node.RingChanges.ProposeAsync(CancelMoves, http.RequestAborted),
             "cancelMoves", "Cancel all pending partition moves", () => []),
+        Change("POST /cluster/replacement:suspend", (http, node, _) => SuspendReplacementAsync(http, node, isSuspended: true),
+            "suspendReplacement", "Stop replacing members that stay down", () => []),
+        Change("POST /cluster/replacement:resume", (http, node, _) => SuspendReplacementAsync(http, node, isSuspended: false),
+            "resumeReplacement", "Resume replacing members that stay down", () => []),
         Change("POST /cluster/recover", (http, node, ring) => Task.FromResult(Recover(http, node, ring)),
             "recover", "Force a new ring after losing a majority or restoring a backup", () =>
             [
@@ -121,6 +126,10 @@ internal static class ChangeEndpoints
             return plan.Obstacle is { } obstacle ? throw new RingChangeException(obstacle) { IsIncomplete = true } : plan.After;
         }
     }
+
+    /// <summary>It always holds a vote, because this node's ring may be outdated.</summary>
+    private static Task<RingDocument> SuspendReplacementAsync(HttpContext http, NodeParts node, bool isSuspended) =>
+        node.RingChanges.ProposeAsync(ring => ring with { Epoch = ring.Epoch + 1, SuspendsReplacement = isSuspended }, http.RequestAborted);
 
     private static RingDocument? CancelMoves(RingDocument ring) =>
         ring.Partitions.Any(partition => partition.Phase == MovePhase.Pending) ? RingChange.Cancelled(ring) : null;

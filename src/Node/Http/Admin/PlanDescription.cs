@@ -19,6 +19,8 @@ internal static class PlanDescription
             WarningOf(plan) ?? PlannedReceiver.SpaceWarning(receivers, partition),
             ToleranceWarning(RingMoves.FailuresSurvivedAfterMoves(plan.Before), survivableAfterward),
         ];
+        var risk = PairRisk.Of(plan.Before);
+        var riskAfterward = PairRisk.Of(plan.After);
         return new PlanResponse
         {
             RingEpoch = plan.Before.Epoch,
@@ -50,6 +52,9 @@ internal static class PlanDescription
             FailuresSurvivable = Math.Min(survivableNow, survivable),
             FailuresSurvivableMeanwhile = Math.Min(survivableDuringMoves, survivable),
             FailuresSurvivableAfterward = survivableAfterward,
+            FatalPairShare = risk.FatalShare,
+            FatalPairShareAfterward = riskAfterward.FatalShare,
+            MostPeersAfterward = riskAfterward.MostPeers,
             Ring = withRing ? ShortRing.Of(plan.After) : null,
         };
     }

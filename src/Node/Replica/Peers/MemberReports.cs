@@ -21,6 +21,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
     private ImmutableDictionary<ReplicaId, SecurityInfo> _security = [];
     private ImmutableDictionary<ReplicaId, SpaceInfo> _space = [];
     private ImmutableDictionary<ReplicaId, AutoscalerInfo> _autoscalers = [];
+    private ImmutableDictionary<ReplicaId, ReplacementInfo> _replacements = [];
     private volatile RequestMemberReport _ask = (_, _) => Task.FromResult<NodeReport?>(null);
 
     /// <summary>The latest decision of an autoscaler that runs on a peer; null if none has been reported.</summary>
@@ -33,6 +34,10 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
             Signals = [],
         })
         .MaxBy(info => info.DecidedAt);
+
+    /// <summary>The replacement on which a reachable peer is deciding; null if none has been reported.</summary>
+    public ReplacementInfo? PeerReplacement =>
+        Volatile.Read(ref _replacements).FirstOrDefault(report => report.Key != node.Self && peers.IsReachable(report.Key)).Value;
 
     /// <summary>Sends later queries through a new actor system.</summary>
     public void Attach(RequestMemberReport ask) => _ask = ask;
@@ -88,6 +93,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
         ImmutableInterlocked.Update(ref _security, known => Sections("security", ring, reports, known));
         ImmutableInterlocked.Update(ref _space, known => Sections("space", ring, reports, known));
         ImmutableInterlocked.Update(ref _autoscalers, known => Sections("autoscaler", ring, reports, known));
+        ImmutableInterlocked.Update(ref _replacements, known => Sections("replacement", ring, reports, known));
         return reports;
     }
 

@@ -42,6 +42,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The certificates and open listeners of each member, as of its latest report.</summary>
     public ImmutableArray<(string Name, SecurityInfo Info)> Security { get; init; } = [];
 
+    /// <summary>The automatic replacement of an absent member; null if there is none.</summary>
+    public ReplacementInfo? Replacement { get; init; }
+
     /// <summary>The restore that is running or was interrupted; null if there is none.</summary>
     public RestoreState? UnfinishedRestore { get; init; }
 
@@ -92,6 +95,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
                 ? node.Reclaim.Blockers.Current(ring)
                 : null,
             Security = [.. SecurityOf(node, ring)],
+            Replacement = node.Replacement.Latest ?? node.Reports.PeerReplacement,
             UnfinishedRestore = node.Backups.LastRestore.Unfinished,
             Now = context.Time.GetUtcNow(),
             Moves = node.Moves.Statistics,

@@ -23,7 +23,7 @@ internal static class Findings
     [
         .. Keys(view), .. Members(view), .. Disks(view), .. RestoreFindings.Of(view), .. Clocks(view), .. Failures(view),
         .. Copies(view.Ring.Document), .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view),
-        .. Waiting(view), .. KeyIndexes(view),
+        .. ReplacementFindings.Of(view), .. Waiting(view), .. KeyIndexes(view),
     ];
 
     /// <summary>Reports data centers that have fewer replicas than configured.</summary>

@@ -20,6 +20,12 @@ internal static class SelfReport
         report.Process = Process(node);
         report.Security = Security(node);
         report.Autoscaler = node.Autoscaler.Latest;
+        report.Replacement = node.Replacement.Latest;
+        report.Down =
+        [
+            .. node.Peers.Liveness.Downtimes
+                .Select(down => new DowntimeInfo { ReplicaId = down.Key.ToString(), Seconds = (long)down.Value.TotalSeconds }),
+        ];
         report.TransferLimits = TransferLimits(node);
         if (withHistory) report.History = History(node.Traffic.History);
         return ApiJson.Serialize(report);

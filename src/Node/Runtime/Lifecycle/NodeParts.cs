@@ -22,6 +22,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Traffic = new Traffic(context, disk, Memory);
         Lifecycle = new NodeLifecycle(context, disk, Peers);
         Reports = new MemberReports(context, Peers);
+        Replacement = new MemberReplacement(context, Peers, Reports, RingChanges);
         Findings = new FindingLog(context.Time);
         Explainer = new KeyExplainer(context.Self, Replicas.AskAsync);
         Background = new BackgroundScheduler(context.Settings.Transfers.IsAdaptive ? Traffic.Load.IdleShare : null, context.Time);
@@ -66,6 +67,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public ReplicaLink Replicas { get; } = new();
 
     public MemberReports Reports { get; }
+
+    public MemberReplacement Replacement { get; }
 
     public FindingLog Findings { get; }
 

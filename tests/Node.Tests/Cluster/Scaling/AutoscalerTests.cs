@@ -131,6 +131,18 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
+    public void Replacement_that_lacks_a_spare_should_add_one_node_even_at_the_maximum()
+    {
+        var load = Load(5, requests: 0) with { Nodes = 6, Missing = ["n6"] };
+        load = load with { Reports = load.Reports.SetItem(0, load.Reports[0] with { NeedsSpareFor = "n6" }) };
+
+        var decision = Decide(load);
+
+        Assert.Equal((ScaleVerdict.Grow, 7), (decision.Verdict, decision.Nodes));
+        Assert.Equal(ScaleVerdict.MissingReports, Decide(load with { Missing = ["n5", "n6"] }).Verdict);
+    }
+
+    [Fact]
     public void Missing_load_report_should_prevent_scaling()
     {
         PassCoolDown();

@@ -43,5 +43,14 @@ public sealed class FleetTests
             Fleet.Next(RingChange.Apply(four, [new LeaveEdit("n4")]), 4, NameOf, [], 4)).Reason);
     }
 
+    [Fact]
+    public void Lost_node_before_other_members_should_not_be_waited_for_but_may_rejoin()
+    {
+        var ring = Three with { Members = Three.Members.SetItem(1, Three.Members[1] with { State = RingMemberState.Removed }) };
+
+        Assert.IsType<FleetStep.Ready>(Fleet.Next(ring, 3, NameOf, [], null));
+        Assert.IsType<FleetStep.Join>(Fleet.Next(ring, 3, NameOf, [Card(1, 9)], null));
+    }
+
     private static string NameOf(int number) => string.Create(CultureInfo.InvariantCulture, $"n{number + 1}");
 }

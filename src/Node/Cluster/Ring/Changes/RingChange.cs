@@ -52,21 +52,23 @@ internal static class RingChange
         foreach (var rule in edits.OfType<RuleEdit>()) next = RuleChange.Apply(next, rule);
         if (RingTooLarge.Of(next.Partitions.Length, next.Replicas) is { } tooLarge) throw new RingChangeException(tooLarge.Message);
         var isRebalanced = edits.Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit));
+        if (edits.Any(edit => edit is RegroupEdit)) next = next with { NeedsRegrouping = true };
         return RingSize.Marked(Planned(next, isRebalanced));
     }
 
     /// <summary>
     /// Plans new owners for partitions that have a leaving or lost owner, have too few or too many owners, or must merge with partitions
-    /// that have different owners. Nothing else moves. Returns null if there is nothing to plan.
+    /// that have different owners. Nothing else moves, except for a postponed regrouping. Returns null if there is nothing to plan.
     /// </summary>
     public static RingDocument? Replanned(RingDocument ring)
     {
         var possible = RingCopies.Possible(ring);
-        var isDue = PartitionCut.IsDue(ring)
+        var regroups = ring.NeedsRegrouping && ring.Partitions.All(partition => partition.Phase != MovePhase.Moved);
+        var isDue = regroups || PartitionCut.IsDue(ring)
             || ring.Partitions.Any(partition => partition.Phase != MovePhase.Moved && !IsRight(ring, possible, partition.Target));
         if (!isDue || possible.IsEmpty || PlacementError.Of(ClaimantsOf(ring), possible) is not null) return null;
-        var next = Planned(ring with { Epoch = ring.Epoch + 1 }, isRebalanced: false);
-        return next.Partitions.SequenceEqual(ring.Partitions) ? null : next;
+        var next = Planned(ring with { Epoch = ring.Epoch + 1 }, isRebalanced: regroups);
+        return !regroups && next.Partitions.SequenceEqual(ring.Partitions) ? null : next;
     }
 
     /// <summary>
@@ -88,8 +90,8 @@ internal static class RingChange
             RingMemberState.Joining when !owners.Contains(index) => member with { State = RingMemberState.Removed },
             _ => member,
         };
-        return RingCopies.AsHeld(
-            ring with { Epoch = epoch, Members = [.. ring.Members.Select(Kept)], Partitions = partitions, PartitionsWanted = 0 });
+        var next = ring with { Epoch = epoch, Members = [.. ring.Members.Select(Kept)], Partitions = partitions };
+        return RingCopies.AsHeld(next with { PartitionsWanted = 0, NeedsRegrouping = false });
     }
 
     /// <summary>
@@ -116,13 +118,13 @@ internal static class RingChange
         ];
         if (!members.Any(member => member.TakesShare))
             throw new RingChangeException("Cannot mark every member as lost. At least one member must remain.");
-        var next = ring with { Epoch = epoch, Members = members, PartitionsWanted = 0 };
+        var next = ring with { Epoch = epoch, Members = members, PartitionsWanted = 0, NeedsRegrouping = false };
         var possible = RingCopies.Possible(next);
         ImmutableArray<Partition> Left(ImmutableArray<Partition> partitions) =>
             [.. partitions.Select(partition => new Partition([.. partition.Readers.Where(index => members[index].IsPresent)], epoch))];
 
         var left = Left(ring.Partitions);
-        var lists = Claimed(next, possible, [.. left.Select(partition => partition.Owners)]);
+        var lists = Claimed(next, possible, [.. left.Select(partition => partition.Owners)], CellMode.Ignore);
         next = next with
         {
             Partitions = [.. left.Select((partition, index) => partition.Owners.IsEmpty
@@ -143,6 +145,9 @@ internal static class RingChange
                 return With(members, name, member => member.IsPresent
                     ? member with { State = RingMemberState.Leaving }
                     : throw new RingChangeException($"'{name}' has already left the ring."));
+            case RemoveEdit { Name: var name, Replica: { } replica }:
+                var lost = IndexOf(members, member => member.ReplicaId == replica, name);
+                return members.SetItem(lost, members[lost] with { State = RingMemberState.Lost });
             case RemoveEdit { Name: var name }:
                 return With(members, name, member => member with { State = RingMemberState.Lost });
             case WeightEdit { Name: var name, Weight: var weight }:
@@ -150,7 +155,7 @@ internal static class RingChange
                 return With(members, name, member => member with { Weight = weight });
             case PlaceEdit { Name: var name, DataCenter: var dataCenter, Rack: var rack }:
                 return With(members, name, member => member with { DataCenter = dataCenter, Rack = rack });
-            case PartitionsEdit or ReplicasEdit or RuleEdit:
+            case PartitionsEdit or ReplicasEdit or RuleEdit or RegroupEdit:
                 return members;
             case AddressEdit address:
                 var at = IndexOf(members, member => member.ReplicaId == address.Replica, address.Replica.ToString());
@@ -214,17 +219,27 @@ internal static class RingChange
         var group = PartitionCut.GroupOf(ring);
         var possible = RingCopies.Possible(ring);
         var isComplete = lists.All(list => IsRight(ring, possible, list)) && PartitionCut.AreAlike(lists, group);
-        if (isRebalanced || !isComplete)
-            lists = PartitionCut.Spread(Claimed(ring, possible, group == 1 ? lists : PartitionCut.Merged(lists, group)), group);
-        return Marked(ring with
-        {
-            Partitions =
-            [
-                .. ring.Partitions.Select((partition, index) =>
-                    partition.Phase == MovePhase.Moved ? partition : MovedTo(partition, lists[index], ring.Epoch)),
-            ],
-        });
+        if (isComplete && !isRebalanced) return Directed(ring, lists);
+
+        var merged = group == 1 ? lists : PartitionCut.Merged(lists, group);
+        var mode = ring.NeedsRegrouping ? CellMode.Regroup : CellMode.Keep;
+        lists = PartitionCut.Spread(Claimed(ring, possible, merged, mode, unmerged: lists), group);
+        var next = Directed(ring, lists);
+        if (ring.Partitions.All(partition => partition.Phase != MovePhase.Moved)) return next with { NeedsRegrouping = false };
+        var planned = ClaimPlanner.CountNodesInLargeCells(ClaimantsOf(ring), possible, lists);
+        var actual = ClaimPlanner.CountNodesInLargeCells(ClaimantsOf(ring), possible, next.Partitions.Select(each => each.Target));
+        return next with { NeedsRegrouping = actual > planned };
     }
+
+    /// <summary>Gives the partitions their target owners, except those in the <em>moved</em> phase.</summary>
+    private static RingDocument Directed(RingDocument ring, ImmutableArray<ImmutableArray<int>> lists) => Marked(ring with
+    {
+        Partitions =
+        [
+            .. ring.Partitions.Select((partition, index) =>
+                partition.Phase == MovePhase.Moved ? partition : MovedTo(partition, lists[index], ring.Epoch)),
+        ],
+    });
 
     /// <summary>True if no owner in a list is leaving or lost, and the list has as many owners as possible.</summary>
     private static bool IsRight(RingDocument ring, ImmutableArray<DataCenterReplicas> possible, ImmutableArray<int> owners) =>
@@ -256,12 +271,13 @@ internal static class RingChange
     ];
 
     private static ImmutableArray<ImmutableArray<int>> Claimed(
-        RingDocument ring, ImmutableArray<DataCenterReplicas> replicas, IReadOnlyList<ImmutableArray<int>> previous)
+        RingDocument ring, ImmutableArray<DataCenterReplicas> replicas, IReadOnlyList<ImmutableArray<int>> previous, CellMode mode,
+        IReadOnlyList<ImmutableArray<int>>? unmerged = null)
     {
         var claimants = ClaimantsOf(ring);
         if (replicas.IsEmpty) throw new RingChangeException("No member would remain to own partitions. Add a node first.");
         if (PlacementError.Of(claimants, replicas) is { } error) throw new RingChangeException(error.Message);
-        return ClaimPlanner.Claim(claimants, previous.Count, replicas, previous);
+        return ClaimPlanner.Claim(claimants, previous.Count, replicas, previous, mode, unmerged);
     }
 
     /// <summary>The planner's view of the members. A single-data-center ring ignores their data center names.</summary>

@@ -38,6 +38,9 @@ internal sealed record LeaveEdit(string Name) : RingEdit
 /// <param name="Name">The member's name.</param>
 internal sealed record RemoveEdit(string Name) : RingEdit
 {
+    /// <summary>Selects the member if a successor may have the same name; null for the latest member with that name.</summary>
+    public ReplicaId? Replica { get; init; }
+
     /// <inheritdoc/>
     public override string Text => $"{Name} is removed as lost";
 }
@@ -85,6 +88,13 @@ internal sealed record PartitionsEdit(int Partitions) : RingEdit
 {
     /// <inheritdoc/>
     public override string Text => $"there are {Partitions} partitions";
+}
+
+/// <summary>Moves partitions so that each node shares them with few others (<see cref="CellMode.Regroup"/>).</summary>
+internal sealed record RegroupEdit : RingEdit
+{
+    /// <inheritdoc/>
+    public override string Text => "the nodes are regrouped into small cells";
 }
 
 /// <summary>Changes the number of replicas. W and R change with it, so that reads still see all acknowledged writes.</summary>
