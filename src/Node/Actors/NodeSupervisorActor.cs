@@ -134,7 +134,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var settler = new RegisterSettler(_path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
         var repair = new NodeRepair(
             node, disk, _parts.Repairs, _parts.Background, replicas, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
-        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair.Exchange, replicas), "handoff");
+        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair.Exchange, replicas, _parts.Background), "handoff");
         var antiEntropy = Context.ActorOf(AntiEntropyActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas), "repair");
         Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");
         _parts.Reclaim.Compaction.Attach(

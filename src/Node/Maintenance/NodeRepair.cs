@@ -77,6 +77,10 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         _replicaClient.AskAsync(_node.Self, store, ringEpoch, cancellation);
 
     /// <inheritdoc/>
+    public Task<ReplicaReply[]> StoreAllAsync(IReadOnlyList<ReplicaStore> stores, long ringEpoch, CancellationToken cancellation) =>
+        _replicaClient.AskLocalAsync(stores, ringEpoch, cancellation);
+
+    /// <inheritdoc/>
     public Task<ReplicaReply[]> RemoveAsync(IReadOnlyList<RemoveRequest> requests, CancellationToken cancellation) =>
         _replicaClient.AskLocalAsync(requests, cancellation);
 

@@ -10,8 +10,9 @@ internal sealed record ScaleOptions
               [--set KEY=VALUE] [--warm-up N] [--limit N] [--cleanup N] [--keep DIR] [--port N] [--json FILE] [--directory DIR]
           --rows         Number of rows on each of the three nodes (default: 1 GB of keys and values)
           --value-bytes  Size of each random value (default 1,000)
-          --only         Run one part: idle (the CPU of a join), loaded (a join under saturating load), or faults, which runs only on
-                         request (a join, a replacement, a leave and a rebuild under that load, each with two killed nodes)
+          --only         Run one part: idle (the CPU of a join), loaded (a join under saturating load), or one that runs only on
+                         request: faults (a join, a replacement, a leave and a rebuild under that load, each with two killed nodes) or
+                         outage (a node catches up after 30 seconds of downtime, under saturating writes)
           --writes       Percentage of writes in that load (default 0)
           --release      Also measure another build (akkakv.dll or akkakv). Every run starts from a copy of the same rows
           --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, instead of this build
@@ -65,7 +66,7 @@ internal sealed record ScaleOptions
             {
                 ("--rows", { } text) => options with { Rows = Number(text, 1_000) },
                 ("--value-bytes", { } text) => options with { ValueBytes = Number(text, LargeRows.MinimumValueBytes) },
-                ("--only", ("idle" or "loaded" or "faults") and var part) => options with { Parts = [part] },
+                ("--only", ("idle" or "loaded" or "faults" or "outage") and var part) => options with { Parts = [part] },
                 ("--writes", { } text) => options with { WritePercent = Number(text, 0, 100) },
                 ("--release", { } path) => options with { ReleaseProgram = ExistingFile(path) },
                 ("--program", { } path) => options with { Program = ExistingFile(path) },

@@ -55,7 +55,7 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
         var log = new FigureLog(report, system, options.JsonFile) { Table = part };
         using var provider = new ScaleProvider(options.FirstPort + 10);
         var program = system == "release" ? options.ReleaseProgram : options.Program;
-        await using var cluster = await StartAsync(program, (part == "faults" ? "" : provider.Settings) + options.Settings, log);
+        await using var cluster = await StartAsync(program, (part is "faults" or "outage" ? "" : provider.Settings) + options.Settings, log);
         for (var row = 0; row < options.Rows; row++)
             cluster.Rows.EndWrite(row, version: 1);
         (cluster.Client.Count, cluster.Client.IsStrict) = (options.Rows, true);
@@ -66,6 +66,7 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
         {
             "idle" => scaleOut.RunIdleAsync(),
             "loaded" => scaleOut.RunLoadedAsync(),
+            "outage" => new OutageRecovery(cluster, options, log).RunAsync(),
             _ => new MoveFaults(cluster, options, log).RunAsync(),
         });
         await cluster.VerifyAsync("afterward", isSettled: part == "idle");

@@ -38,6 +38,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         _handoff = new Handoff(_replica.Hints, this, AskAsync, this)
         {
             Time = node.Time,
+            Streams = Simulation.Faults.ReplaceAfterMilliseconds > 0 ? 3 : 1,
             NewestRing = () => node.Ring,
             PurgeNumberOf = range => _replica.Purges.Of(TokenRange.Of(range)).Number,
             AdoptPurge = (range, number) => _replica.Purges.Adopt(TokenRange.Of(range), number),
@@ -108,7 +109,8 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld, CancellationToken cancellation) =>
         _hints.ReadAsync(from, until, Math.Min(limitRows, 2), limitBytes, isWithheld, cancellation);
 
-    public Task<ReplicaReply> SettleAsync(RemoveHintRequest settle, CancellationToken cancellation) => AskOwnAsync(settle);
+    public Task<ReplicaReply[]> SettleAsync(IReadOnlyList<RemoveHintRequest> removals, CancellationToken cancellation) =>
+        Task.WhenAll(removals.Select(AskOwnAsync));
 
     /// <summary>Sends a request to the local replica.</summary>
     public Task<ReplicaReply> AskOwnAsync(ReplicaRequest request)

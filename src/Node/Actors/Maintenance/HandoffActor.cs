@@ -28,6 +28,9 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     private const long BackOffMilliseconds = 100;
 
+    /// <summary>The window is divided into streams of this size. A larger push would delay the client requests behind it.</summary>
+    private const int PushBytes = 256 * 1024;
+
     /// <summary>
     /// The delay before retrying a hinted range that contains an undeliverable record. Each attempt reads all local records in the range.
     /// </summary>
@@ -51,7 +54,9 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isCollapsing;
     private bool _isClearing;
 
-    public HandoffActor(NodeContext node, NodeDisk disk, PeerTable peers, IPartitionExchange exchange, ReplicaClient replicaClient)
+    public HandoffActor(
+        NodeContext node, NodeDisk disk, PeerTable peers, IPartitionExchange exchange, ReplicaClient replicaClient,
+        BackgroundScheduler scheduler)
     {
         _node = node;
         _disk = disk;
@@ -61,11 +66,13 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _reports = new HintReports(disk.Hints);
         _handoff = new Handoff(
             disk.Hints,
-            new StoredHints(disk.Stores, (settle, stop) => _replicaClient.AskAsync(node.Self, settle, stop)),
+            new StoredHints(disk.Stores, _replicaClient.AskLocalAsync),
             _replicaClient.AskAsync,
             new ByteRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time))
         {
             Time = node.Time,
+            Scheduler = scheduler,
+            Streams = Math.Max(1, node.Settings.Hints.WindowBytes / PushBytes),
             NewestRing = () => node.Ring,
             PurgeNumberOf = range => disk.Directory.Purges.Of(TokenRange.Of(range)).Number,
             AdoptPurge = (range, number) => disk.Directory.Purges.Adopt(TokenRange.Of(range), number),
@@ -104,8 +111,10 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, IPartitionExchange exchange, ReplicaClient replicaClient) =>
-        Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, exchange, replicaClient));
+    public static Props Props(
+        NodeContext node, NodeDisk disk, PeerTable peers, IPartitionExchange exchange, ReplicaClient replicaClient,
+        BackgroundScheduler scheduler) =>
+        Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, exchange, replicaClient, scheduler));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -150,7 +159,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         var isMember = ring.MemberOf(target) is not null;
         if (isMember && !_peers.IsReachable(target)) return;
         if (!_windows.TryGetValue(target, out var window))
-            _windows.Add(target, window = new HandoffWindow(_node.Settings.Hints.WindowBytes, BackOffMilliseconds));
+            _windows.Add(target, window = new HandoffWindow(_node.Settings.Hints.WindowBytes / _handoff.Streams, BackOffMilliseconds));
         if (now < window.NextAt || !_running.Add(target)) return;
         var (self, stopping) = (_self, _stopping.Token);
         var shape = new LeafShape(_node.Settings.Repair.LeafBits);

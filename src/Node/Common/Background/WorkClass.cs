@@ -5,7 +5,7 @@ internal enum WorkClass
 {
     Move = 0,
 
-    /// <summary>Restores a lost replica or lost rows, or moves partitions off a disk that is nearly full.</summary>
+    /// <summary>Restores a lost replica or lost rows, replays hints, or moves partitions off a disk that is nearly full.</summary>
     Recovery = 1,
 
     Backup = 2,

@@ -13,6 +13,10 @@ internal interface IRecordWriter
     /// <param name="ringEpoch">The sender's ring epoch. The record is rejected if the owners have changed since then.</param>
     /// <param name="cancellation">Stops the wait.</param>
     Task<ReplicaReply> StoreAsync(ReplicaStore store, long ringEpoch, CancellationToken cancellation);
+
+    /// <summary>Stores many records, and returns the responses in the same order.</summary>
+    Task<ReplicaReply[]> StoreAllAsync(IReadOnlyList<ReplicaStore> stores, long ringEpoch, CancellationToken cancellation) =>
+        Task.WhenAll(stores.Select(store => StoreAsync(store, ringEpoch, cancellation)));
 }
 
 /// <summary>Serves local and remote anti-entropy requests from this node's Merkle tree and rows.</summary>
@@ -284,9 +288,8 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         // A node that receives a partition adopts its purge number with the first rows.
         var partition = TokenRange.Of(push.Range);
         if (push.PurgeNumber > Purges.Of(partition).Number) Purges.Adopt(partition, push.PurgeNumber);
-        var replies = await Task.WhenAll(push.Rows.Select(row => writer.StoreAsync(
-            new ReplicaStore(RowKey.KeyOf(row.RowKey), row.Record) { PurgeNumber = push.PurgeNumber }, ringEpoch, cancellation)))
-            .ConfigureAwait(false);
+        var stores = push.Rows.Select(row => new ReplicaStore(RowKey.KeyOf(row.RowKey), row.Record) { PurgeNumber = push.PurgeNumber });
+        var replies = await writer.StoreAllAsync([.. stores], ringEpoch, cancellation).ConfigureAwait(false);
         if (Settler is { } settler && replies.Any(IsForbidden))
         {
             var forbidden = push.Rows.Where((_, index) => IsForbidden(replies[index])).Select(row => RowKey.KeyOf(row.RowKey));

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
@@ -34,8 +35,8 @@ internal interface IHintSide
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld,
         CancellationToken cancellation);
 
-    /// <summary>Removes a hint that its target has acknowledged. Returns <see cref="ReplicaStored"/> once the removal is durable.</summary>
-    Task<ReplicaReply> SettleAsync(RemoveHintRequest settle, CancellationToken cancellation);
+    /// <summary>Removes acknowledged hints. Returns <see cref="ReplicaStored"/> for each one whose removal is durable.</summary>
+    Task<ReplicaReply[]> SettleAsync(IReadOnlyList<RemoveHintRequest> removals, CancellationToken cancellation);
 }
 
 /// <summary>The result of replaying one target's hints.</summary>
@@ -43,14 +44,18 @@ internal interface IHintSide
 /// <param name="Failure">The rejection that ended the replay early, or null.</param>
 /// <param name="Withheld">Records that could not be delivered although others could.</param>
 /// <param name="Because">The error for the first withheld record.</param>
-internal readonly record struct HandoffReport(long Records, ReplicaRefusal? Failure, int Withheld = 0, string Because = "");
+internal readonly record struct HandoffReport(long Records, ReplicaRefusal? Failure, int Withheld = 0, string Because = "")
+{
+    public HandoffReport Add(HandoffReport later) =>
+        new(Records + later.Records, Failure ?? later.Failure, Withheld + later.Withheld, Withheld > 0 ? Because : later.Because);
+}
 
 /// <summary>
 /// Replays hints to one target, partition by partition: sends the current records, waits until they are durable on the target, then removes
 /// the hints. Has no disk or network dependencies of its own.
 /// </summary>
 /// <remarks>
-/// <para>One push is in flight at a time. Its size (<see cref="HandoffWindow"/>) grows while the target accepts pushes and halves on
+/// <para>Each stream has one push in flight. Its size (<see cref="HandoffWindow"/>) grows while the target accepts pushes and halves on
 /// failure, so that hint replay does not overload the target (scylladb#7886). Unacknowledged records are resent later.</para>
 /// <para>A record that is unreadable or is rejected because of its content does not block the others (<see cref="RowDelivery"/>). Its hint
 /// is withheld (<see cref="HintIndex.Withhold"/>).</para>
@@ -64,6 +69,11 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
 {
     /// <summary>The clock that decides when withheld hints are tried again.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>The number of partitions that are replayed at once, so that the waits for the disks of both nodes overlap.</summary>
+    public int Streams { get; init; } = 1;
+
+    public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
 
     /// <summary>The node's current ring. Records that were in flight during an ownership change are resent.</summary>
     public Func<Ring?> NewestRing { get; init; } = () => null;
@@ -86,55 +96,66 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
     public async Task<HandoffReport> RunAsync(
         ReplicaId target, ReplicaId self, Ring ring, LeafShape shape, HandoffWindow window, CancellationToken cancellation)
     {
-        var (records, withheld, because) = (0L, 0, "");
-        var partitions = ring.Document.Partitions.Length;
-        foreach (var partition in index.PartitionsOf(target, partitions))
+        var partitions = new ConcurrentQueue<int>(index.PartitionsOf(target, ring.Document.Partitions.Length));
+        var run = new Run(target, self, ring, shape, window);
+        var reports = await Task.WhenAll(Enumerable.Range(0, Streams).Select(_ => StreamAsync(run, partitions, cancellation)))
+            .ConfigureAwait(false);
+        return reports.Aggregate((total, report) => total.Add(report));
+    }
+
+    /// <summary>Replays the next partition until none is left. A failure also ends the other streams, after their partitions.</summary>
+    private async Task<HandoffReport> StreamAsync(Run run, ConcurrentQueue<int> partitions, CancellationToken cancellation)
+    {
+        var total = new HandoffReport(0, null);
+        while (total.Failure is null && partitions.TryDequeue(out var partition))
         {
-            var leaves = shape.RangeOf(partition, partitions);
-            var range = shape.RepairRangeOf(leaves);
-            var recipients = HintRecipients.Of(ring, partition, target, self);
-            ReadOnlyMemory<byte> from = HintRow.First(target, ring.StartOf(partition));
-            var last = partition == partitions - 1 ? new Token(ulong.MaxValue) : new Token(ring.StartOf(partition + 1).Value - 1);
-            var until = HintRow.EndOf(target, last);
+            ReadOnlyMemory<byte> from = HintRow.First(run.Target, run.Ring.StartOf(partition));
             while (!from.IsEmpty)
             {
-                // Read the purge number before the records: a stale one only causes a retry, but a newer one could resurrect a purged key.
-                var purgeNumber = PurgeNumberOf(range);
-                HintPage page;
-                try
-                {
-                    page = await local.ReadAsync(
-                        from, until, window.Rows, window.Bytes,
-                        token => index.IsWithheld(target, token, Monotonic.Milliseconds(Time)), cancellation).ConfigureAwait(false);
-                }
-                catch (RefusalException e)
-                {
-                    return Report(e.Refusal);
-                }
-
-                var errors = page.Hints.Where(hint => hint.Error is not null)
-                    .ToDictionary(hint => Token.Of(hint.Key.Span), hint => hint.Error!);
-                var refusal = await SendAsync(page.Hints, range, purgeNumber, recipients, errors, cancellation).ConfigureAwait(false);
-                if (refusal is not null) return Report(refusal);
-                if (HintRecipients.HaveChanged(ring, partition, NewestRing()))
-                    return Report(new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed"));
-                foreach (var (token, error) in errors)
-                {
-                    if (withheld++ == 0) because = error;
-                    index.Withhold(target, token, error, Monotonic.Milliseconds(Time));
-                }
-
-                var delivered = errors.Count == 0 ? page.Hints : page.Hints.RemoveAll(hint => errors.ContainsKey(Token.Of(hint.Key.Span)));
-                if (!delivered.IsEmpty) window.Succeeded();
-                if (await SettleAsync(target, delivered, cancellation).ConfigureAwait(false) is { } failure) return Report(failure);
-                records += delivered.Length;
+                var page = await ReplayPageAsync(run, partition, from, cancellation).ConfigureAwait(false);
+                await rateLimiter.SpendAsync(page.SentBytes, cancellation).ConfigureAwait(false);
+                total = total.Add(page.Report);
                 from = page.Next;
             }
         }
 
-        return Report(null);
+        partitions.Clear();
+        return total;
+    }
 
-        HandoffReport Report(ReplicaRefusal? failure) => new(records, failure, withheld, because);
+    private async Task<PageResult> ReplayPageAsync(Run run, int partition, ReadOnlyMemory<byte> from, CancellationToken cancellation)
+    {
+        using var slice = await Scheduler.BeginAsync(WorkClass.Recovery, cancellation).ConfigureAwait(false);
+        var range = run.Shape.RepairRangeOf(run.Shape.RangeOf(partition, run.Ring.Document.Partitions.Length));
+
+        // Read the purge number before the records: a stale one only causes a retry, but a newer one could resurrect a purged key.
+        var purgeNumber = PurgeNumberOf(range);
+        HintPage page;
+        try
+        {
+            page = await local.ReadAsync(
+                from, HintRow.EndOf(run.Target, run.Ring.RangeOf(partition).Last), run.Window.Rows, run.Window.Bytes,
+                token => index.IsWithheld(run.Target, token, Monotonic.Milliseconds(Time)), cancellation).ConfigureAwait(false);
+        }
+        catch (RefusalException e)
+        {
+            return new(new(0, e.Refusal));
+        }
+
+        var recipients = HintRecipients.Of(run.Ring, partition, run.Target, run.Self);
+        var errors = page.Hints.Where(hint => hint.Error is not null).ToDictionary(hint => Token.Of(hint.Key.Span), hint => hint.Error!);
+        var refusal = await SendAsync(page.Hints, range, purgeNumber, recipients, errors, cancellation).ConfigureAwait(false);
+        if (refusal is not null) return new(new(0, refusal));
+        if (HintRecipients.HaveChanged(run.Ring, partition, NewestRing()))
+            return new(new(0, new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed")));
+        foreach (var (token, error) in errors) index.Withhold(run.Target, token, error, Monotonic.Milliseconds(Time));
+
+        var delivered = errors.Count == 0 ? page.Hints : page.Hints.RemoveAll(hint => errors.ContainsKey(Token.Of(hint.Key.Span)));
+        if (!delivered.IsEmpty) run.Window.Succeeded();
+        var failure = await SettleAsync(run.Target, delivered, cancellation).ConfigureAwait(false);
+        var report = new HandoffReport(failure is null ? delivered.Length : 0, failure, errors.Count, errors.Values.FirstOrDefault(""));
+        var sentBytes = recipients.Length * delivered.Sum(hint => (long)hint.Key.Length + hint.Record.Length);
+        return new(report, sentBytes, failure is null ? page.Next : default);
     }
 
     /// <summary>Sends the deliverable records and adds the errors for the rest to <paramref name="errors"/>, keyed by token.</summary>
@@ -157,8 +178,6 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
                 return reply as ReplicaRefusal
                     ?? new ReplicaRefusal(RefusalReason.NotComparable, $"unexpected response {reply.GetType().Name}");
             }
-
-            await rateLimiter.SpendAsync(rows.Sum(row => (long)row.RowKey.Length + row.Record.Length), cancellation).ConfigureAwait(false);
         }
 
         return null;
@@ -166,9 +185,13 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
 
     private async Task<ReplicaRefusal?> SettleAsync(ReplicaId target, ImmutableArray<HintedRecord> hints, CancellationToken cancellation)
     {
-        var replies = await Task.WhenAll(hints.Select(
-            hint => local.SettleAsync(new RemoveHintRequest(hint.Key, target, hint.HintHash, hint.RecordHash), cancellation)))
-            .ConfigureAwait(false);
+        var removals = hints.Select(hint => new RemoveHintRequest(hint.Key, target, hint.HintHash, hint.RecordHash));
+        var replies = await local.SettleAsync([.. removals], cancellation).ConfigureAwait(false);
         return replies.FirstOrDefault(reply => reply is not ReplicaStored) as ReplicaRefusal;
     }
+
+    private sealed record Run(ReplicaId Target, ReplicaId Self, Ring Ring, LeafShape Shape, HandoffWindow Window);
+
+    /// <summary><paramref name="Next"/> is empty after a partition's last page, and after a failure.</summary>
+    private readonly record struct PageResult(HandoffReport Report, long SentBytes = 0, ReadOnlyMemory<byte> Next = default);
 }

@@ -2,13 +2,14 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The size of the next push to one target, and the backoff after a failure. Not thread-safe.</summary>
+/// <summary>The size of the next push to one target, and the backoff after a failure.</summary>
+/// <remarks>The streams of a replay may call <see cref="Succeeded"/> concurrently. A race only slows the growth.</remarks>
 /// <param name="maximumBytes">The maximum size of a push.</param>
 /// <param name="backOff">The initial backoff, in milliseconds. It doubles with each failure, up to 64 times this value.</param>
 internal sealed class HandoffWindow(int maximumBytes, long backOff)
 {
     private const int LeastRows = 8;
-    private const int MostRows = 512;
+    private const int MostRows = RecordPush.MaximumRows;
     private const int LeastBytes = 4096;
 
     private int _failures;

@@ -6,9 +6,9 @@ namespace AkkaKv.Node;
 
 /// <summary>The hints in a node's stores. Reads the disk on the calling thread.</summary>
 /// <param name="stores">The node's stores, selected by a token's low bits.</param>
-/// <param name="settle">Sends a request to the key's store.</param>
+/// <param name="settle">Sends requests to the stores of their keys.</param>
 internal sealed class StoredHints(
-    ImmutableArray<IStorageEngine> stores, Func<RemoveHintRequest, CancellationToken, Task<ReplicaReply>> settle)
+    ImmutableArray<IStorageEngine> stores, Func<IReadOnlyList<RemoveHintRequest>, CancellationToken, Task<ReplicaReply[]>> settle)
     : IHintSide
 {
     private readonly StoreRows _records = new(stores);
@@ -29,7 +29,8 @@ internal sealed class StoredHints(
     }
 
     /// <inheritdoc/>
-    public Task<ReplicaReply> SettleAsync(RemoveHintRequest settled, CancellationToken cancellation) => settle(settled, cancellation);
+    public Task<ReplicaReply[]> SettleAsync(IReadOnlyList<RemoveHintRequest> removals, CancellationToken cancellation) =>
+        settle(removals, cancellation);
 
     private HintPage Read(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld)

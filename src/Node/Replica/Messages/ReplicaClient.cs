@@ -24,10 +24,15 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
         AskAsync(new ReplicaClientRequest(replica, request, timeout) { RingEpoch = ringEpoch }, cancellation);
 
     /// <summary>Sends many requests to this node's stores in one message. Returns the responses in the same order.</summary>
-    public async Task<ReplicaReply[]> AskLocalAsync(IReadOnlyList<ReplicaRequest> requests, CancellationToken cancellation)
+    public Task<ReplicaReply[]> AskLocalAsync(IReadOnlyList<ReplicaRequest> requests, CancellationToken cancellation) =>
+        AskLocalAsync(requests, long.MaxValue, cancellation);
+
+    /// <summary>The same on behalf of another node, which made the requests under the ring with this epoch.</summary>
+    public async Task<ReplicaReply[]> AskLocalAsync(IReadOnlyList<ReplicaRequest> requests, long ringEpoch, CancellationToken cancellation)
     {
         if (requests.Count == 0) return [];
-        var batch = new Batch<ReplicaClientRequest>([.. requests.Select(request => new ReplicaClientRequest(node.Self, request, timeout))]);
+        var batch = new Batch<ReplicaClientRequest>(
+            [.. requests.Select(request => new ReplicaClientRequest(node.Self, request, timeout) { RingEpoch = ringEpoch })]);
         actor.Tell(batch, ActorRefs.NoSender);
         var replies = new ReplicaReply[requests.Count];
         try

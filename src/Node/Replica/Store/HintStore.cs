@@ -55,6 +55,16 @@ internal sealed class HintStore(HintIndex index, ReplicaId self, Func<Token, boo
         if (index.Put(target, token, hint)) round.Batch.Put(HintRow.Of(target, key.Span), HintRow.ValueOf(hint));
     }
 
+    /// <summary>
+    /// Adds the removal of an unchanged hint on an owner to a commit. Returns false in any other case, which requires the key's row.
+    /// </summary>
+    public bool TryRemoveWithoutRow(CommitRound round, Token token, RemoveHintRequest settle)
+    {
+        if (!isOwned(token) || index.HashOf(settle.Target, token) != settle.HintHash) return false;
+        if (index.Settle(settle, held: 0, isOwned: true).RemovesHint) round.Batch.Delete(HintRow.Of(settle.Target, settle.Key.Span));
+        return true;
+    }
+
     /// <summary>Adds the removal of a hint to a commit, and that of the local copy if nothing else needs it.</summary>
     /// <param name="round">The commit.</param>
     /// <param name="row">The key's row, already loaded.</param>

@@ -133,7 +133,7 @@ internal sealed class RoundWriter(
             }
 
             watch.Note(row.Key.Span);
-            if (pending.TryParkBehind(write) || !EnsureLoaded(round, write, row)) return;
+            if (pending.TryParkBehind(write) || TryRemoveHintWithoutRow(round, write) || !EnsureLoaded(round, write, row)) return;
             // Only new writes expire here. A replicated record is stored even if it is late, or a hint would have to deliver it again.
             if (_now >= write.Work.Deadline && write.Work.Request is AssignDotRequest)
                 ReplyNow(write, new ReplicaRefusal(RefusalReason.Expired, "the request's deadline has passed"));
@@ -376,6 +376,15 @@ internal sealed class RoundWriter(
         foreach (var target in hints.Targets)
             Hints?.Store(round, hints.Store.Key, target, row.Record!, isHeld ? 0 : hints.Store.Record.Length);
         round.ReplyAfterCommit(write, Stored);
+    }
+
+    /// <summary>Saves hint replay a second read of each record.</summary>
+    private bool TryRemoveHintWithoutRow(CommitRound round, in PendingWrite write)
+    {
+        if (write.Work.Request is not RemoveHintRequest removal || Hints?.TryRemoveWithoutRow(round, write.Row.Token, removal) != true)
+            return false;
+        round.ReplyAfterCommit(write, Stored);
+        return true;
     }
 
     private void RemoveHint(CommitRound round, in PendingWrite write, RoundRow row, RemoveHintRequest removal)

@@ -108,7 +108,17 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
     {
         const string Metric = "dotnet_gc_heap_total_allocated_bytes_total";
         using var http = new HttpClient();
-        var texts = await Task.WhenAll(HttpAddresses.Take(_launch.Nodes).Select(node => http.GetStringAsync(new Uri(node, "metrics"), stop)));
+        string[] texts;
+        try
+        {
+            texts = await Task.WhenAll(HttpAddresses.Take(_launch.Nodes).Select(node => http.GetStringAsync(new Uri(node, "metrics"), stop)));
+        }
+        catch (HttpRequestException)
+        {
+            // A node is down on purpose, or still starting.
+            return null;
+        }
+
         return texts.Sum(text => text.Split('\n').Where(line => line.StartsWith(Metric, StringComparison.Ordinal))
             .Sum(line => (long)double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture)));
     }

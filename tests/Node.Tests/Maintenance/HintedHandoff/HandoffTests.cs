@@ -82,11 +82,15 @@ public sealed class HandoffTests : IHintSide, IRateLimiter
         return Task.FromResult(new HintPage([.. page], rows.Count > limitRows ? rows[limitRows].Row : default));
     }
 
-    Task<ReplicaReply> IHintSide.SettleAsync(RemoveHintRequest settle, CancellationToken cancellation)
+    Task<ReplicaReply[]> IHintSide.SettleAsync(IReadOnlyList<RemoveHintRequest> removals, CancellationToken cancellation)
     {
-        _hints.Settle(settle, held: 1, isOwned: true);
-        _rows.Remove(Encoding.UTF8.GetString(settle.Key.Span));
-        return Task.FromResult<ReplicaReply>(new ReplicaStored());
+        foreach (var removal in removals)
+        {
+            _hints.Settle(removal, held: 1, isOwned: true);
+            _rows.Remove(Encoding.UTF8.GetString(removal.Key.Span));
+        }
+
+        return Task.FromResult<ReplicaReply[]>([.. removals.Select(_ => new ReplicaStored())]);
     }
 
     ValueTask IRateLimiter.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;

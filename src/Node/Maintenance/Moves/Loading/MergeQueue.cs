@@ -28,8 +28,7 @@ internal sealed class MergeQueue(IRecordWriter writer)
         ReplicaRefusal? rejection = null;
         foreach (var writes in _writes.Chunk(ConcurrentWrites))
         {
-            var replies = await Task.WhenAll(writes.Select(write => writer.StoreAsync(write, long.MaxValue, cancellation)))
-                .ConfigureAwait(false);
+            var replies = await writer.StoreAllAsync(writes, long.MaxValue, cancellation).ConfigureAwait(false);
             // Changed means that a promise forbids storing a strong key's record. The caller settles that key.
             foreach (var refusal in replies.OfType<ReplicaRefusal>().Where(refusal => refusal.Reason != RefusalReason.Changed))
             {
