@@ -65,13 +65,13 @@ internal sealed class OutageCluster : IDisposable
     public void Fail()
     {
         foreach (var node in Victims) node.Crash();
-        DetectFailures();
+        Simulation.DetectFailures();
     }
 
     public void Recover()
     {
         foreach (var node in Victims) node.Start();
-        DetectFailures();
+        Simulation.DetectFailures();
     }
 
     /// <summary>Runs the sweep, which also gathers pages. The simulated key indexes fail at random, so one pass may list nothing.</summary>
@@ -108,13 +108,5 @@ internal sealed class OutageCluster : IDisposable
     {
         Simulation.Ring = new Ring(ring with { Epoch = ring.Epoch + 1 });
         foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
-    }
-
-    private void DetectFailures()
-    {
-        foreach (var node in Simulation.Nodes)
-        {
-            foreach (var other in Simulation.Nodes) node.Believe(other, other.IsUp);
-        }
     }
 }

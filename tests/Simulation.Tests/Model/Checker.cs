@@ -157,7 +157,7 @@ internal sealed class Checker
     {
         // A previous owner keeps a partition until some time after the move completes.
         var hasMoved = _simulation.Nodes.Any(node => node.Ring.Epoch > 1);
-        foreach (var node in _simulation.Nodes)
+        foreach (var node in _simulation.Nodes.Where(node => !node.IsRetired))
         {
             if (node.Replica.Hints.Targets.Count > 0 || node.Disk.Hints.Count > 0 || node.Disk.HintRanges.Count > 0)
             {

@@ -12,6 +12,23 @@ public sealed class CellPlacementTests(ITestOutputHelper output)
     private const int Replicas = 3;
 
     [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Growth_to_30_nodes_should_limit_peers(int racks)
+    {
+        var ring = Found(nodes: 3, racks, heaviest: 1, partitions: 512);
+        for (var node = 3; node < 30; node++)
+        {
+            ring = Settled(RingChange.Apply(ring, [new JoinEdit(CardOf(node, racks, heaviest: 1))]));
+            AssertGood(ring);
+        }
+
+        AssertGood(Settled(RingChange.Apply(Found(nodes: 30, racks, heaviest: 1, partitions: 512, CellMode.Ignore), [new RegroupEdit()])));
+    }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     [InlineData(1, 1)]
     [InlineData(2, 1)]
     [InlineData(3, 1)]
@@ -41,6 +58,8 @@ public sealed class CellPlacementTests(ITestOutputHelper output)
     }
 
     [Theory]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Soak")]
     [InlineData(1)]
     [InlineData(3)]
     public void Founded_and_regrouped_rings_should_limit_peers(int racks)

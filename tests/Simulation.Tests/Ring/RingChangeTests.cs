@@ -28,8 +28,8 @@ public sealed class RingChangeTests
     [InlineData(3, 256)]
     [InlineData(4, 256)]
     [InlineData(7, 256)]
-    [InlineData(12, 256)]
-    public void Join_and_leave_should_move_little_more_than_the_share(int nodes, int partitions)
+    [InlineData(10, 256)]
+    public void Join_and_leave_within_one_cell_should_move_little_more_than_the_share(int nodes, int partitions)
     {
         var ring = RingOf(nodes, partitions);
         var joined = RingChange.Apply(ring, [new JoinEdit(Card(nodes + 1))]);

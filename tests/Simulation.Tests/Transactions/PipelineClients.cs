@@ -18,6 +18,9 @@ internal sealed class PipelineClients(TransactionRun run)
     private long _lastValue;
     private int _unanswered;
 
+    /// <summary>True if every error is a fault.</summary>
+    public bool MustSucceed { get; set; }
+
     private Chance Chance => run.Simulation.Chance;
 
     public Task SendAsync() => SendAsync(run.Workload.HasCollections
@@ -48,6 +51,8 @@ internal sealed class PipelineClients(TransactionRun run)
             var reply = pending.IsCompleted ? await pending : "Error UNCERTAIN";
             var outcome = reply.Split(' ') is ["Error", var code, ..] ? code : "answered";
             run.Cover($"pipelined: {outcome}");
+            if (MustSucceed && outcome is "TRYAGAIN" or "NOREPLICAS" or "LOADING" or "UNCERTAIN")
+                throw new SimulationFault($"{command.Lines} failed although its keys have a majority: {reply}");
             if (outcome != "UNCERTAIN") _unanswered--;
             if (outcome is "TRYAGAIN" or "NOREPLICAS" or "LOADING") continue;
             var isKnown = outcome != "UNCERTAIN";

@@ -24,17 +24,20 @@ internal sealed class TransactionRun
         var spares = shape.Of(0.25) ? 2 : 0;
         var faults = (shape.Of(0.5) ? StrongShape.DrawFaults(shape) : Faults.None with { SuspicionEveryMilliseconds = 2_000 }) with
         {
-            ClockJumpEveryMilliseconds = shape.Of(0.15) ? shape.Between(50, 400) : 0,
+            ClockJumpEveryMilliseconds = shape.Of(0.15) && !workload.ReplacesMembers ? shape.Between(50, 400) : 0,
             IsOneClockWrong = shape.Of(0.5),
-            RingChangeEveryMilliseconds = spares > 0 ? shape.Between(100, 600) : 0,
+            RingChangeEveryMilliseconds = spares > 0 && !workload.ReplacesMembers ? shape.Between(100, 600) : 0,
+            ReplaceAfterMilliseconds = workload.ReplacesMembers ? shape.Between(30, 100) : 0,
         };
-        var nodes = workload.LosesMarker ? shape.Between(5, 7) : shape.Between(3, 4);
-        Simulation = Simulation.With(faults, seed, nodes, isTraced: isTraced, spares: spares, isModelled: false);
+        var nodes = workload.ReplacesMembers ? SimReplacement.DrawNodes(shape) : workload.LosesMarker ? shape.Between(5, 7) : shape.Between(3, 4);
+        var partitions = workload.ReplacesMembers && nodes < 10 ? 8 : 16;
+        Simulation = Simulation.With(faults, seed, nodes, isTraced: isTraced, spares: spares, isModelled: false, partitions: partitions);
         Simulation.Moves.MaximumPartitions = 16;
         Simulation.Ring = new Ring(Simulation.Ring.Document with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
         if (workload.HasTinyLimits) UseTinyLimits(shape, workload.HasCollections);
         var options = new Chance(seed ^ 0x10ca1);
-        if (workload.LosesMarker || (bug == TransactionBug.None && options.Of(0.5)))
+        if (workload.ReplacesMembers) Simulation.KeyCopies = new GlobalKeyCopies(Simulation.Ring.Document.Partitions.Length);
+        if (workload.LosesMarker || workload.ReplacesMembers || (bug == TransactionBug.None && options.Of(0.5)))
             Simulation.Ring = new Ring(Simulation.Ring.Document.Needing(NodeFeature.Version030));
         Simulation.ReportsOutages = bug == TransactionBug.None && options.Of(0.5);
         foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
@@ -104,6 +107,7 @@ internal sealed class TransactionRun
         {
             null => all[seed % all.Count],
             "outages" => TransactionWorkload.Outages,
+            "healing" => TransactionWorkload.Healing(seed),
             "large" => TransactionWorkload.Large(seed),
             _ => all.Append(TransactionWorkload.Collections).Single(one => one.Name == workload),
         };
@@ -126,7 +130,13 @@ internal sealed class TransactionRun
 
     public long NextBit() => 1L << _bits++;
 
-    public SimNode AnyNode() => Workload.PrefersOneNode && Chance.Of(0.95) ? Simulation.Members[0] : Chance.OneOf(Simulation.Members);
+    public SimNode AnyNode()
+    {
+        if (Workload.PrefersOneNode && Chance.Of(0.95)) return Simulation.Members[0];
+        if (!Workload.ReplacesMembers) return Chance.OneOf(Simulation.Members);
+        // This includes a replaced node that still considers itself a member.
+        return Chance.OneOf([.. Simulation.Nodes.Where(node => node.IsUp && node.Ring.MemberOf(node.Id) is not null).DefaultIfEmpty(Simulation.Nodes[0])]);
+    }
 
     public Task DelayAsync(int milliseconds)
     {
@@ -208,7 +218,7 @@ internal sealed class TransactionRun
         if (Workload.BacksUp) tasks.Add(new SimBackup(this).RunAsync());
         if (Workload.ChangesRule) tasks.Add(MakeOrdinaryAsync());
         var work = Task.WhenAll(tasks);
-        Wait(Task.WhenAny(work, DelayAsync(2_500)));
+        Wait(Task.WhenAny(work, DelayAsync(Workload.ReplacesMembers ? 800 : 2_500)));
 
         IsHealed = true;
         Simulation.Wait(5);
@@ -219,7 +229,10 @@ internal sealed class TransactionRun
         Wait(work);
         if (hadClockFaults) Simulation.Wait(8_000);
         CheckGarbage();
-        CheckHistory();
+        ReadAllKeys();
+        if (Workload.ReplacesMembers) Wait(new AvailabilityCheck(this).RunAsync());
+        if (!History.IsStrictlySerializable()) throw new SimulationFault($"The history is not strictly serializable:\n{History}");
+        foreach (var (what, times) in Simulation.Checker.Coverage.Where(pair => pair.Key.StartsWith("replace", StringComparison.Ordinal))) _coverage[what] = times;
         _coverage["partition pulled"] = Simulation.Checker.Coverage.GetValueOrDefault("partition pulled");
         _coverage["vector read from disk"] = Simulation.Checker.Coverage.GetValueOrDefault("vector read from disk");
     }
@@ -260,7 +273,7 @@ internal sealed class TransactionRun
         return copy.HiddenKeys;
     }
 
-    private void CheckHistory()
+    private void ReadAllKeys()
     {
         foreach (var (index, key) in Keys.Index())
         {
@@ -276,8 +289,6 @@ internal sealed class TransactionRun
             Wait(read);
             if (read.Result is not (Found or NotFound)) throw new SimulationFault($"{key} cannot be read after the faults: {read.Result}");
         }
-
-        if (!History.IsStrictlySerializable()) throw new SimulationFault($"The history is not strictly serializable:\n{History}");
     }
 
     private void Every(int milliseconds, Action action) => Simulation.Events.After(Chance.Between(0, milliseconds * 2_000), () =>

@@ -66,6 +66,13 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 
     public static TransactionWorkload Outages { get; } = All.Single(one => one.Name == "backup") with { Name = "outages", LosesMarker = true };
 
+    /// <summary>The workloads with backups and pipelines in turn, while members are replaced.</summary>
+    public static TransactionWorkload Healing(int seed)
+    {
+        string[] names = ["backup", "counters", "pipelines", "backup", "counters", "collections"];
+        return All.Append(Collections).Single(one => one.Name == names[seed % names.Length]) with { ReplacesMembers = true, CallsPerClient = 3 };
+    }
+
     /// <summary>Alternates between collections and the other workloads, with limits that make most transactions large.</summary>
     public static TransactionWorkload Large(int seed) => (seed % 2 == 0 ? Collections : All[seed / 2 % All.Count]) with { HasTinyLimits = true };
 
@@ -87,6 +94,9 @@ internal sealed record TransactionWorkload(string Name, params CallKind[] Calls)
 
     /// <summary>True for a larger cluster, in which one node finds that the marker of backups lacks a majority.</summary>
     public bool LosesMarker { get; init; }
+
+    /// <summary>True for 5 to 15 nodes with automatic replacement. The run ends with an <see cref="AvailabilityCheck"/>.</summary>
+    public bool ReplacesMembers { get; init; }
 
     public bool BacksUp { get; init; }
 

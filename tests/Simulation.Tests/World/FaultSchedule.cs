@@ -12,6 +12,7 @@ internal sealed class FaultSchedule
     /// Nodes that a peer suspects although the link is healthy. A paused node stays suspected for a while after it resumes.
     /// </summary>
     private readonly HashSet<(SimNode By, SimNode Node)> _doubted = [];
+    private SimReplacement? _replacement;
     private bool _isOver;
 
     public FaultSchedule(Simulation simulation) => _simulation = simulation;
@@ -39,12 +40,18 @@ internal sealed class FaultSchedule
         Every(faults.RingChangeEveryMilliseconds, _simulation.Moves.Edit);
         if (faults.RingChangeEveryMilliseconds > 0) Every(15, _simulation.Moves.Step);
         if (!faults.AreNone) Every(20, () => Notice(chance: 0.5));
+        if (faults.ReplaceAfterMilliseconds == 0) return;
+        _replacement = new SimReplacement(_simulation);
+        _simulation.Events.After(Chance.Between(0, 50_000), _replacement.IsolateOneNode);
+        Every(8 * faults.ReplaceAfterMilliseconds, _replacement.IsolateOneNode);
+        Every(15, _replacement.Tick);
     }
 
     /// <summary>Starts every node, heals every link and updates every node's view of its peers.</summary>
     public void End()
     {
         _isOver = true;
+        _replacement?.End();
         foreach (var from in Nodes)
         {
             foreach (var to in Nodes) _simulation.Network.Heal(from, to);

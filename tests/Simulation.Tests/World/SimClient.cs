@@ -147,11 +147,14 @@ internal sealed class SimClient
         ? TimeSpan.FromMilliseconds(Chance.OneOf([1, 30, 100, 300, 1_000, 3_000, 600_000]))
         : null;
 
+    /// <summary>A write that only a replaced node has stored must be salvaged.</summary>
+    private Consistency LowestLevel => _simulation.Faults.ReplaceAfterMilliseconds > 0 ? Consistency.Of(2) : Consistency.One;
+
     private Consistency UsualLevel => _isWeak ? Consistency.One : Consistency.Default;
 
     private Consistency Level() => _simulation.HasShortHistories && Chance.Of(0.8) ? UsualLevel : Chance.OneOf<Consistency>(
     [
         Consistency.Default, Consistency.Default, Consistency.Default,
-        Consistency.One, Consistency.Quorum, Consistency.All, Consistency.Of(2), Consistency.LocalQuorum, Consistency.EachQuorum,
+        LowestLevel, Consistency.Quorum, Consistency.All, Consistency.Of(2), Consistency.LocalQuorum, Consistency.EachQuorum,
     ]);
 }

@@ -104,8 +104,12 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>The hints that peers have reported holding for this node (<see cref="Simulation.TellsHints"/>).</summary>
     public CatchUp CatchUp { get; private set; } = new(isRestart: false);
 
+    /// <summary>True if the node has been replaced, and never starts again.</summary>
+    public bool IsRetired { get; private set; }
+
     public void Start()
     {
+        if (IsRetired) return;
         if (!Disk.IsCleanlyStopped && Simulation.Bug != PlantedBug.EpochNotRaisedAfterCrash) Disk.Epoch++;
         Disk.IsCleanlyStopped = false;
         (_mover, _transactions) = (null, null);
@@ -202,6 +206,12 @@ internal sealed class SimNode : ICoordinatorPort
         Replica.Crash();
         End();
         Simulation.Trace.Add($"{this} crashes");
+    }
+
+    public void Retire()
+    {
+        Crash();
+        IsRetired = true;
     }
 
     public void StopCleanly()

@@ -191,9 +191,9 @@ internal sealed class Simulation
     /// <summary>A cluster with the given faults, for a test that supplies its own clients.</summary>
     public static Simulation With(
         Faults faults, int seed, int nodes, int replicas = 3, PlantedBug bug = PlantedBug.None, bool isTraced = false, int spares = 0, bool isModelled = true,
-        WatchShape? watches = null) =>
+        WatchShape? watches = null, int partitions = 16) =>
         new(seed, faults, Names(nodes + spares), replicas, writeQuorum: 2, readQuorum: 2, bug, isTraced, isScripted: false, spares: spares, isModelled: isModelled,
-            watches: watches);
+            watches: watches, partitions: partitions);
 
     /// <summary>A, B, C and so on.</summary>
     public static IReadOnlyList<string> Names(int count) =>
@@ -251,6 +251,16 @@ internal sealed class Simulation
         if (bug != PlantedBug.None) return Run(simulation, trace);
         (simulation.Moves.EditsAtOnce, simulation.Moves.ReplaceChance) = (shape.OneOf([1, 1, 4]), shape.OneOf([0, 0, 0.3]));
         if (shape.Of(0.2)) simulation.Moves.Uninformed = [simulation.Nodes[^1]];
+        return Run(simulation, trace);
+    }
+
+    /// <summary>Runs a seed in which members are replaced automatically. Only what clients observe is checked.</summary>
+    public static IReadOnlyDictionary<string, int> RunReplacing(int seed, Action<string>? trace)
+    {
+        var shape = new Chance(seed ^ 0x5eed);
+        var faults = (shape.Of(0.5) ? Faults.Draw(new Chance(seed)) : Faults.None) with { ReplaceAfterMilliseconds = shape.Between(30, 100) };
+        var simulation = With(faults, seed, SimReplacement.DrawNodes(shape), isTraced: trace is not null, spares: shape.Between(0, 2), isModelled: false);
+        simulation.HasShortHistories = true;
         return Run(simulation, trace);
     }
 
@@ -363,6 +373,15 @@ internal sealed class Simulation
         for (var events = 0; !isSo(); events++)
         {
             if (events > MaximumEvents || !Events.Step()) throw new SimulationFault($"The expected condition was never reached: {what}.");
+        }
+    }
+
+    /// <summary>Tells every node which nodes are up.</summary>
+    public void DetectFailures()
+    {
+        foreach (var node in Nodes)
+        {
+            foreach (var other in Nodes) node.Believe(other, other.IsUp);
         }
     }
 
