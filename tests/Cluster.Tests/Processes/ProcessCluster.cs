@@ -52,6 +52,18 @@ internal sealed class ProcessCluster : IAsyncDisposable
         return cluster;
     }
 
+    /// <summary>Starts a cluster whose first ring has all the given nodes, and waits until they are ready.</summary>
+    public static async Task<ProcessCluster> FoundAsync(int nodes, Func<int, string> hoconOf)
+    {
+        var cluster = new ProcessCluster(nodes);
+        int[] all = [.. Enumerable.Range(0, nodes)];
+        foreach (var node in all) cluster.WriteConfiguration(node, $"akkakv.cluster.expect = {nodes}\n{hoconOf(node)}");
+        await cluster.StartAsync(all);
+        await cluster.UntilReadyAsync(all);
+        await cluster.WarmUpAsync(all);
+        return cluster;
+    }
+
     /// <summary>Starts three nodes of a release (<see cref="ReleasedBuild"/>) and waits until they serve.</summary>
     /// <param name="release">The release's commit.</param>
     /// <param name="hocon">Additional settings.</param>

@@ -1,0 +1,54 @@
+using System.Text.Json;
+using AkkaKv.Cli.Tests;
+
+namespace AkkaKv.Cluster.Tests;
+
+[Trait("Category", "Slow")]
+[Trait("Category", "Soak")]
+public sealed class SalvageTests
+{
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+
+    [Fact]
+    public async Task Replaced_node_should_bring_nothing_back_and_keep_its_own_writes_for_salvage()
+    {
+        await using var cluster = await ProcessCluster.FoundAsync(4, _ => "akkakv.cluster { partitions = 16, replace-after = 5s }");
+        await RunAsync(3, "put", "replicated", "old", "-w", "all");
+        await cluster.KillAsync(0, 1, 2);
+        foreach (var key in new[] { "only-here", "deleted", "overwritten" }) await RunAsync(3, "put", key, "old", "-w", "1");
+        await cluster.KillAsync(3);
+
+        await cluster.StartAsync(0, 1, 2);
+        await Eventually.HoldsAsync(Limit, IsHealedAsync, "n3 has been replaced");
+        await RunAsync(0, "put", "overwritten", "new");
+        await RunAsync(0, "put", "deleted", "new");
+        await RunAsync(0, "delete", "deleted");
+        var aside = Path.Combine(cluster.PathOf("n3"), "aside-1");
+        cluster.Begin(3);
+        await Eventually.HoldsAsync(Limit, () => File.Exists(Path.Combine(aside, "retired")), "n3 has moved its data aside");
+
+        var salvaged = await RunAsync(0, "salvage", aside);
+        Assert.Equal("only-here", salvaged.Json.GetProperty("key").GetString());
+        Assert.Contains("overwritten", (await RunAsync(0, "salvage", aside, "--all")).Text, StringComparison.Ordinal);
+        await File.WriteAllBytesAsync(cluster.PathOf("salvaged.jsonl"), salvaged.Output);
+        await RunAsync(0, "import", cluster.PathOf("salvaged.jsonl"));
+        Assert.Equal("old", (await RunAsync(0, "get", "only-here")).Text.Trim());
+        Assert.Equal("new", (await RunAsync(0, "get", "overwritten")).Text.Trim());
+        Assert.Equal(Cli.ExitCode.NotFound, (await CliRun.Of("get", "deleted", "--server", cluster.AddressOf(0).ToString())).ExitCode);
+
+        async Task<CliRun> RunAsync(int node, params string[] args)
+        {
+            var run = await CliRun.Of([.. args, "--server", cluster.AddressOf(node).ToString(), "--timeout", "1m"]);
+            Assert.True(run.ExitCode == Cli.ExitCode.Success, run.Error);
+            return run;
+        }
+
+        async Task<bool> IsHealedAsync()
+        {
+            using var http = new HttpClient();
+            var ring = JsonElement.Parse(await http.GetStringAsync(cluster.HttpOf(0, "/cluster/ring?form=short")));
+            return ring.GetProperty("owners").EnumerateArray().SelectMany(owners => owners.EnumerateArray())
+                .Select(owner => owner.ToString()).Distinct().Count() == 3;
+        }
+    }
+}
