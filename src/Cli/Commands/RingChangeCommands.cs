@@ -152,7 +152,7 @@ internal static class RingChangeCommands
             {
                 // Prints whichever fields the node sent, so the output is complete for both older and newer releases.
                 var fields = AdminQuery.Read<JsonElement>(response);
-                if (IsEmptyPlan(fields)) console.WriteLine("Nothing is staged.");
+                if (IsEmptyPlan(fields)) PrintEmptyPlan(fields, console);
                 else Print(fields, console);
                 if (fields.TryGetProperty("progress", out _) && AdminQuery.Read<MovesResponse>(response).Progress is { } progress)
                     MoveProgressView.Print(progress, console);
@@ -165,6 +165,15 @@ internal static class RingChangeCommands
         });
         return command;
     }
+
+    private static void PrintEmptyPlan(JsonElement fields, IAnsiConsole console)
+    {
+        console.WriteLine("Nothing is staged.");
+        if (fields.TryGetProperty("fatalPairShare", out var share)) PrintFatalPairs("now", share, console);
+    }
+
+    private static void PrintFatalPairs(string when, JsonElement share, IAnsiConsole console) => console.WriteLine(
+        $"node pairs that would cost a majority {when}: {share.GetDouble().ToString("0%", CultureInfo.InvariantCulture)}");
 
     private static bool IsEmptyPlan(JsonElement fields) => fields.TryGetProperty("edits", out var edits) && edits.GetArrayLength() == 0;
 
@@ -196,9 +205,7 @@ internal static class RingChangeCommands
                     console.MarkupLineInterpolated($"failures survivable now: {property.Value.ToString()}");
                     break;
                 case JsonValueKind.Number when property.Name.StartsWith("fatalPairShare", StringComparison.Ordinal):
-                    var when = property.Name == "fatalPairShare" ? "now" : "afterward";
-                    var share = property.Value.GetDouble().ToString("0%", CultureInfo.InvariantCulture);
-                    console.WriteLine($"node pairs that would cost a majority {when}: {share}");
+                    PrintFatalPairs(property.Name == "fatalPairShare" ? "now" : "afterward", property.Value, console);
                     break;
                 default:
                     console.MarkupLineInterpolated($"{Words(property.Name)}: {property.Value.ToString()}");

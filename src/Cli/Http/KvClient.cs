@@ -116,6 +116,9 @@ internal sealed class KvClient : IDisposable
                     continue;
             }
 
+            if (!isUncertain && attempt.Response?.NeedsAnotherWriter() == true)
+                request = request with { WriteId = new WriteIdSource().NextStamp() };
+
             if (request.IsLongRunning && attempt.Outcome == AttemptOutcome.Unknown && extensions < ExtensionLimit)
             {
                 extensions++;

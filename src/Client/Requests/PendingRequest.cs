@@ -9,8 +9,10 @@ namespace AkkaKv.Protocol;
 /// </remarks>
 internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline)
 {
+    private const int OutageReportLimit = 3;
     private const int ExtensionLimit = 2;
 
+    private int _outageReports;
     private int _extensions;
     private CancellationTokenRegistration _cancellation;
     private Action<PendingRequest>? _cancelled;
@@ -128,6 +130,14 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     /// <summary>Undoes <see cref="MayHaveTakenEffect"/> after a hedge that had no effect.</summary>
     public void Restore(HedgedRequest attempt) => (Body, IsUncertain) = (attempt.Body, false);
+
+    /// <summary>
+    /// Counts a report that the key's replicas are down. One is not enough, because its node may be cut off from them. An uncertain write
+    /// keeps waiting for its outcome.
+    /// </summary>
+    public bool ConfirmsOutage(RequestFailure failure) =>
+        failure is NotEnoughReplicas few && few.Cause.Contains(NotEnoughReplicas.DownNodes, StringComparison.Ordinal)
+        && !IsUncertain && ++_outageReports >= OutageReportLimit;
 
     /// <summary>Gives a rejected write a later ID. False if the caller set the ID, or an earlier attempt may have taken effect.</summary>
     public bool TryRestamp(StaleWrite stale)

@@ -142,6 +142,23 @@ public class ClientDispatcherTests
     }
 
     [Fact]
+    public void Outage_should_be_reported_before_the_timeout_when_other_nodes_confirm_it()
+    {
+        var nodes = FakeNodes.Linked(Options, A, B);
+        var outage = new NotEnoughReplicas(2, 1) { Cause = $"{NotEnoughReplicas.DownNodes}n4, n5." };
+        var put = nodes.Put(0, 2);
+        foreach (var node in new[] { A, B, A })
+        {
+            var attempt = nodes.Next<Put>();
+            Assert.Equal(node, attempt.Node);
+            nodes.Respond(attempt, outage);
+            nodes.Advance(TimeSpan.FromMilliseconds(60));
+        }
+
+        Assert.Equal(outage, FakeNodes.ReplyOf(put));
+    }
+
+    [Fact]
     public void Overload_should_be_reported_immediately_when_the_retry_budget_is_spent()
     {
         var nodes = FakeNodes.Linked(Options, A, B);

@@ -40,6 +40,9 @@ public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFai
     /// <summary>The <see cref="Cause"/> of a transaction that would succeed with a write ID of another writer.</summary>
     internal const string UnavailableReceipt = "The replicas that store the result of this write ID are down, so use a new write ID.";
 
+    /// <summary>Begins the <see cref="Outage"/>. Clients recognize it in the <see cref="Cause"/>.</summary>
+    internal const string DownNodes = "These nodes are down or unreachable: ";
+
     /// <summary>The requested consistency level.</summary>
     public Consistency Level { get; init; }
 

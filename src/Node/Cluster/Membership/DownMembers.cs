@@ -34,7 +34,7 @@ internal sealed class DownMembers(IEnumerable<ReplicaId> members)
     {
         if (!CostMajority(ring, token)) return failure;
         var names = ring.WriteOwnerIdsOf(ring.PartitionOf(token)).Where(_members.Contains).Select(ring.NameOf);
-        var outage = $"These nodes are down or unreachable: {string.Join(", ", names.Order(StringComparer.Ordinal))}.";
+        var outage = $"{NotEnoughReplicas.DownNodes}{string.Join(", ", names.Order(StringComparer.Ordinal))}.";
         return failure with { Outage = outage, Cause = $"{failure.Cause} {outage}".TrimStart() };
     }
 }
