@@ -36,6 +36,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("eefd9e50")]
     [InlineData("414b4482")]
     [InlineData("51d89d26")]
+    [InlineData("7b832ec1")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -106,6 +107,11 @@ public sealed class GoldenDirectoryTests
                 await CheckBufferedCollectionsAsync(node);
                 await CheckInterruptedLargeTransactionAsync(node);
                 break;
+            case "7b832ec1":
+                Assert.True(node.Running.Parts.Context.Ring!.Document.SuspendsReplacement);
+                await CheckBufferedCollectionsAsync(node);
+                await CheckPlacedListAsync(node);
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -157,6 +163,18 @@ public sealed class GoldenDirectoryTests
         var numbers = Enumerable.Range(0, 1_200).ToList();
         var values = await client.CallAsync(["MGET", .. numbers.Select(number => $"large/{number:D250}")]);
         Assert.Equal(numbers.Select(number => $"Bulk {number}"), values.Items.ToArray().Select(value => value.ToString()));
+    }
+
+    /// <summary>The list was trimmed during a backup, whose flags are still set.</summary>
+    private static async Task CheckPlacedListAsync(TestNode node)
+    {
+        using var client = await node.ConnectRedisAsync();
+        Assert.Equal("Integer 1001", await client.TextAsync("RPUSH", "placed", $"{6_000:D200}"));
+        var elements = (await client.CallAsync("LRANGE", "placed", 0, -1)).Items.ToArray();
+        Assert.Equal(
+            Enumerable.Range(5_000, 1_001).Select(number => $"{number:D200}"), elements.Select(element => Encoding.UTF8.GetString(element.Bytes.Span)));
+        foreach (var flag in GlobalKeyCopies.Default.Snapshot.All)
+            Assert.Contains(node.Running.Parts.Disk.Stores, store => store.Get(RowKey.Of(flag.Span)) is not null);
     }
 
     private static async Task CheckUsersAsync(TestNode node)
