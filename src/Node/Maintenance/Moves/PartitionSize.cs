@@ -8,25 +8,25 @@ namespace AkkaKv.Node;
 /// <param name="Rows">The number of rows.</param>
 internal readonly record struct PartitionSize(long Bytes, long Rows)
 {
-    private const int SampledPartitions = 16;
-    private const int RowsPerPartition = 256;
-    private const int BytesPerPartition = 2 << 20;
+    private const int SampledRows = 4_096;
+    private const int SampledBytes = 32 << 20;
+    private const int LeastRowsPerPartition = 16;
 
     /// <summary>
-    /// Estimates the mean size from the first rows of a few of this node's partitions. Tokens are uniformly distributed, so the share of
-    /// the token space that those rows cover is also their share of the data. Reads from disk on the calling thread.
+    /// Estimates the mean size from the first rows of this node's partitions. Each is estimated alone, because large collections make them
+    /// unequal. Reads from disk on the calling thread.
     /// </summary>
     /// <returns>The estimate; zero if the node owns no readable partition.</returns>
     public static PartitionSize Sample(IReplicaRows stores, Ring ring, ReplicaId self)
     {
-        var (bytes, rows, covered) = (0L, 0L, 0.0);
-        var owned = Enumerable.Range(0, ring.Document.Partitions.Length).Where(partition => ring.OwnerIdsOf(partition).Contains(self));
-        foreach (var tokens in owned.Take(SampledPartitions).Select(ring.RangeOf))
+        var owned = Enumerable.Range(0, ring.Document.Partitions.Length).Where(partition => ring.OwnerIdsOf(partition).Contains(self))
+            .Take(SampledRows / LeastRowsPerPartition).ToList();
+        List<(long Bytes, long Rows, double Share)> samples = [];
+        foreach (var partition in owned.TakeWhile(_ => samples.Sum(sample => sample.Bytes) < SampledBytes))
         {
             try
             {
-                var sample = Read(stores, tokens);
-                (bytes, rows, covered) = (bytes + sample.Bytes, rows + sample.Rows, covered + sample.Share);
+                samples.Add(Read(stores, ring.RangeOf(partition), SampledRows / owned.Count, SampledBytes / owned.Count));
             }
             catch (Exception e) when (e is StorageException or IOException)
             {
@@ -34,18 +34,23 @@ internal readonly record struct PartitionSize(long Bytes, long Rows)
             }
         }
 
-        return covered == 0 ? default : new PartitionSize((long)(bytes / covered), (long)(rows / covered));
+        return samples.Count == 0 ? default : new PartitionSize(
+            (long)samples.Average(sample => sample.Bytes / sample.Share), (long)samples.Average(sample => sample.Rows / sample.Share));
     }
 
-    private static (long Bytes, long Rows, double Share) Read(IReplicaRows stores, TokenRange tokens)
+    /// <summary>Tokens are uniform within a partition, so the rows' share of its tokens is also their share of its data.</summary>
+    private static (long Bytes, long Rows, double Share) Read(IReplicaRows stores, TokenRange tokens, int limitRows, int limitBytes)
     {
         var (bytes, rows) = (0L, 0L);
         foreach (var row in stores.Scan(RowKey.First(tokens.First), RowKey.EndOf(tokens.Last)))
         {
+            if (rows >= limitRows || (rows >= LeastRowsPerPartition && bytes >= limitBytes))
+            {
+                var read = RowKey.TokenOf(row.Key.Span).Value - tokens.First.Value;
+                return (bytes, rows, (read + 1.0) / (tokens.Last.Value - tokens.First.Value + 1.0));
+            }
+
             (bytes, rows) = (bytes + row.Key.Length + row.Value.Length, rows + 1);
-            if (rows < RowsPerPartition && bytes < BytesPerPartition) continue;
-            var read = RowKey.TokenOf(row.Key.Span).Value - tokens.First.Value;
-            return (bytes, rows, (read + 1.0) / (tokens.Last.Value - tokens.First.Value + 1.0));
         }
 
         return (bytes, rows, 1);

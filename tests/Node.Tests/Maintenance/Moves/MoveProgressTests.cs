@@ -106,6 +106,14 @@ public sealed class MoveProgressTests
     }
 
     [Fact]
+    public void Sample_should_count_a_large_collection_among_empty_partitions()
+    {
+        var ring = new Ring(Before);
+        var size = PartitionSize.Sample(new UniformRows(160_000, ring.RangeOf(9)), ring, N1);
+        Assert.InRange(16 * size.Rows, 8_000, 12_000);
+    }
+
+    [Fact]
     public void Meter_should_ignore_the_wait_for_the_first_byte_and_fall_to_zero_in_a_stall()
     {
         var meter = new TransferMeter();
@@ -128,13 +136,14 @@ public sealed class MoveProgressTests
         return MoveProgressDescription.Of(Join.After, reports);
     }
 
-    private sealed class UniformRows(int count) : IReplicaRows
+    private sealed class UniformRows(int count, TokenRange? within = null) : IReplicaRows
     {
         private readonly List<byte[]> _keys =
             [.. Enumerable.Range(0, count).Select(key => RowKey.Of(Encoding.UTF8.GetBytes($"{key:D8}"))).OrderBy(key => RowKey.TokenOf(key).Value)];
 
         public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => _keys
             .Where(key => key.AsSpan().SequenceCompareTo(from.Span) >= 0 && key.AsSpan().SequenceCompareTo(until.Span) < 0)
+            .Where(key => within?.Contains(RowKey.TokenOf(key)) != false)
             .Select(key => new StorageRow(key, new byte[100]));
 
         public ReadOnlyMemory<byte>? Get(ReadOnlyMemory<byte> rowKey) => throw new NotSupportedException();
