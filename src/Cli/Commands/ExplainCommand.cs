@@ -16,17 +16,24 @@ internal static class ExplainCommand
             (parsed, response, console) => Print(key.Read(parsed), response, console));
     }
 
+    private static string Summary(ExplainResponse response)
+    {
+        if (response.Replicas.All(replica => replica.State == "nothing")) return "No replica has this key.";
+        if (response.OwnersAgree) return "[green]All replicas are in sync.[/]";
+        if (response.AgreedRevision is { } revision)
+            return string.Create(CultureInfo.InvariantCulture, $"[green]A majority of the replicas agrees on revision {revision}.[/]");
+        var owners = response.Replicas.Where(replica => replica.Role == "owner").ToList();
+        return response.Conflicts == "strong" && 2 * owners.Count(owner => owner.State is "held" or "nothing") <= owners.Count
+            ? "[red]This strong key is unavailable, because no majority of its owners responded.[/]"
+            : "[yellow]Some replicas are out of sync or did not respond.[/] Read repair or anti-entropy will fix any differences.";
+    }
+
     private static void Print(ReadOnlySpan<byte> key, ExplainResponse response, IAnsiConsole console)
     {
         var shown = KvJson.Display(key);
         console.MarkupLineInterpolated(
             $"[bold]{shown}[/]: token {response.Token}, partition {response.Partition} of ring epoch {response.RingEpoch}");
-        console.MarkupLine(response.Replicas.All(replica => replica.State == "nothing") ? "No replica has this key."
-            : response.OwnersAgree
-            ? "[green]All replicas are in sync.[/]"
-            : response.AgreedRevision is { } revision
-                ? string.Create(CultureInfo.InvariantCulture, $"[green]A majority of the replicas agrees on revision {revision}.[/]")
-            : "[yellow]Some replicas are out of sync or did not respond.[/] Read repair or anti-entropy will fix any differences.");
+        console.MarkupLine(Summary(response));
         var table = new Table().Border(TableBorder.Rounded);
         table.AddColumns("Replica", "Role", "Holds", "Bytes", "Vector", "Versions");
         table.Columns[3].RightAligned();

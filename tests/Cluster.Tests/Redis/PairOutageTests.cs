@@ -44,6 +44,8 @@ public sealed class PairOutageTests(ITestOutputHelper output)
                 await AddWithCliAsync(cluster.AddressOf(survivor), keys[true].First(_counts.ContainsKey));
             }
 
+            if (keys[false].FirstOrDefault() is { } unavailable)
+                await CheckReportsAsync(cluster, nodes.Except(pair).First(), unavailable, names);
             await cluster.StartAsync(pair);
             await cluster.UntilReadyAsync(nodes);
         }
@@ -87,6 +89,15 @@ public sealed class PairOutageTests(ITestOutputHelper output)
             Assert.True(await transaction.ExecuteAsync());
             Assert.Equal(Array.ConvertAll(group, key => ++_counts[key]), await Task.WhenAll(counts));
         }
+    }
+
+    private async Task CheckReportsAsync(ProcessCluster cluster, int node, string unavailable, string[] names)
+    {
+        var explained = await CliRun.Of("explain", $"redis/0/{unavailable}", "--server", cluster.AddressOf(node).ToString());
+        Assert.Contains("strong key is unavailable", explained.Text, StringComparison.Ordinal);
+        await using var connection = await RedisNodes.ConnectAsync(_ports[node]);
+        var error = await Assert.ThrowsAsync<RedisServerException>(() => connection.GetDatabase().ExecuteAsync("SCAN", 0));
+        Assert.Contains(string.Join(", ", names), error.Message, StringComparison.Ordinal);
     }
 
     /// <summary>The CLI keeps its first writer, so some pair holds the majority of that writer's receipt.</summary>

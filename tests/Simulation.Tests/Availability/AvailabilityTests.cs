@@ -1,4 +1,3 @@
-using AkkaKv.Node;
 using AkkaKv.Protocol;
 using Xunit.Abstractions;
 

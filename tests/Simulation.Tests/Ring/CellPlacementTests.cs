@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Numerics;
-using AkkaKv.Node;
 using AkkaKv.Protocol;
 using Xunit.Abstractions;
 

@@ -42,6 +42,8 @@ internal sealed class CollectionModel(TransactionRun run)
             8 when Type == CollectionType.List => Move(one, other),
             9 => Multi([Pop(one, 1), .. Add(other)]),
             10 => Multi([.. Add(one), Trim(one, Chance.Between(8, 18))]),
+            // Only a trim of whole pages leaves stale members.
+            8 or 11 when Type == CollectionType.SortedSet && run.Workload.HasTinyLimits => Multi([.. Add(one), .. Add(one), Trim(one, 18)]),
             _ => Type == CollectionType.Stream ? Multi(Add(one)) : Add(one)[0],
         };
     }

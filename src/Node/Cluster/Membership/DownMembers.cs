@@ -29,8 +29,16 @@ internal sealed class DownMembers(IEnumerable<ReplicaId> members)
         return false;
     }
 
-    /// <summary>Marks the failure of a strong key as an outage, if these members account for it.</summary>
-    public NotEnoughReplicas Explain(NotEnoughReplicas failure, Ring ring, Token token)
+    /// <summary>Marks the failure of a listing or of a request for a strong key as an outage, if these members account for it.</summary>
+    public NotEnoughReplicas Explain(NotEnoughReplicas failure, Ring ring, IProtocolMessage request) => request switch
+    {
+        ClientRequest single when ring.Conflicts.IsStrong(single.Key.Span) => Explain(failure, ring, Token.Of(single.Key.Span)),
+        ListKeys or Scan => Enumerable.Range(0, ring.Document.Partitions.Length)
+            .Select(partition => Explain(failure, ring, ring.StartOf(partition))).FirstOrDefault(explained => explained.IsOutage, failure),
+        _ => failure,
+    };
+
+    private NotEnoughReplicas Explain(NotEnoughReplicas failure, Ring ring, Token token)
     {
         if (!CostMajority(ring, token)) return failure;
         var names = ring.WriteOwnerIdsOf(ring.PartitionOf(token)).Where(_members.Contains).Select(ring.NameOf);

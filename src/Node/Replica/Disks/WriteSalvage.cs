@@ -6,8 +6,8 @@ namespace AkkaKv.Node;
 
 /// <summary>Finds the writes in a stopped node's data directory that may not have reached another node.</summary>
 /// <remarks>
-/// A coordinator stores a write first, so a write with a single copy has this node's dot. It also has a hint, unless the node stopped before
-/// it noticed that the other replicas did not respond. Strong keys never have a single copy.
+/// A coordinator stores a write first, so a write with a single copy has this node's dot. It also has a hint, unless the node stopped
+/// before it noticed that the other replicas did not respond. Strong keys never have a single copy.
 /// </remarks>
 public static class WriteSalvage
 {

@@ -29,6 +29,21 @@ public sealed class LivenessTests : IDisposable
     }
 
     [Fact]
+    public void Downtime_should_start_over_with_any_message()
+    {
+        var liveness = _node.Parts.Peers.Liveness;
+        for (var tick = 0; tick < 240; tick++) Tick(TimeSpan.FromMilliseconds(250));
+        Assert.InRange(liveness.Downtimes[LoneNode.Second].TotalSeconds, 45, 60);
+        Assert.False(liveness.Down.IsEmpty);
+
+        Hear(LoneNode.Second);
+        for (var tick = 0; tick < 40; tick++) Tick(TimeSpan.FromMilliseconds(250));
+
+        Assert.InRange(liveness.Downtimes[LoneNode.Second].TotalSeconds, 1, 10);
+        Assert.InRange(liveness.Downtimes[LoneNode.Third].TotalSeconds, 55, 70);
+    }
+
+    [Fact]
     public void Time_of_a_verdict_should_be_the_same_in_every_report()
     {
         while (_node.Parts.Peers.Liveness.IsRoutable(LoneNode.Second)) Tick(TimeSpan.FromMilliseconds(250));

@@ -536,8 +536,7 @@ internal sealed class RequestRouter<TClient>
         if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         _environment.Admission.Leave();
         _environment.Admission.RecordLatency(Now - routed.ReceivedAt);
-        if (reply is NotEnoughReplicas few && routed.Request is ClientRequest single && _ring!.Conflicts.IsStrong(single.Key.Span))
-            reply = _environment.Down().Explain(few, _ring, routed.Token);
+        if (reply is NotEnoughReplicas few) reply = _environment.Down().Explain(few, _ring!, routed.Request);
         _port.Reply(routed.Client, reply);
     }
 }
