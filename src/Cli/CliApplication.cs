@@ -77,7 +77,6 @@ internal static class CliApplication
         DevCommand.Create(terminal),
         VerifyCommand.Create(terminal),
         InspectCommand.Create(terminal),
-        SalvageCommand.Create(terminal),
         BenchCommand.Create(terminal),
         TourCommand.Create(terminal),
         CompletionCommand.Create(terminal),

@@ -23,7 +23,7 @@ internal static class RingChangeCommands
             terminal, "partitions",
             "Stage a new partition count. Splitting takes one step; merging first moves adjacent partitions to the same owners.",
             ("count", "A power of two")),
-        Staging(terminal, "regroup", "Stage a placement in which each node shares its partitions with at most ten others."),
+        Staging(terminal, "regroup", "Stage a placement with at most ten peers per node."),
         Replicas(terminal),
         Staging(
             terminal, "rule", "Stage a consistency rule for a key prefix. The longest matching prefix applies.",
@@ -42,15 +42,19 @@ internal static class RingChangeCommands
             HttpMethod.Post, "/cluster/moves:cancel"),
         Simple(
             terminal, "suspend-replacement", "Stop replacing members that stay down, for maintenance.",
-            HttpMethod.Post, "/cluster/replacement:suspend"),
-        Simple(terminal, "resume-replacement", "Resume replacing members that stay down.", HttpMethod.Post, "/cluster/replacement:resume"),
+            HttpMethod.Post, "/cluster/replacement:suspend", "Replacement is suspended. Afterward, run `akkakv cluster resume-replacement`."),
+        Simple(
+            terminal, "resume-replacement", "Resume replacing members that stay down.",
+            HttpMethod.Post, "/cluster/replacement:resume", "Replacement is no longer suspended."),
         Recover(terminal),
         AffectedKeysCommand.Create(terminal),
+        SalvageCommand.Create(terminal),
         FinalizeCommand.Create(terminal),
     ];
 
-    private static Command Simple(Terminal terminal, string name, string description, HttpMethod method, string target) =>
-        WithRequest(terminal, new Command(name, description), _ => (method, target));
+    private static Command Simple(
+        Terminal terminal, string name, string description, HttpMethod method, string target, string? nextStep = null) =>
+        WithRequest(terminal, new Command(name, description), _ => (method, target), nextStep);
 
     private static Command Staging(
         Terminal terminal, string name, string description, params (string Name, string Description)[] parameters)

@@ -13,10 +13,11 @@ public sealed class SalvageTests
     public async Task Replaced_node_should_bring_nothing_back_and_keep_its_own_writes_for_salvage()
     {
         await using var cluster = await ProcessCluster.FoundAsync(4, _ => "akkakv.cluster { partitions = 16, replace-after = 5s }");
-        await RunAsync(3, "put", "replicated", "old", "-w", "all");
+        foreach (var key in new[] { "replicated", "only-here", "deleted-here" }) await RunAsync(3, "put", key, "first", "-w", "all");
         await cluster.KillAsync(0, 1, 2);
-        foreach (var key in new[] { "only-here", "deleted", "overwritten" }) await RunAsync(3, "put", key, "old", "-w", "1");
-        await cluster.KillAsync(3);
+        foreach (var key in new[] { "only-here", "created", "deleted", "overwritten" }) await RunAsync(3, "put", key, "old", "-w", "1");
+        await RunAsync(3, "delete", "deleted-here", "-w", "1");
+        cluster[3].Pause();
 
         await cluster.StartAsync(0, 1, 2);
         await Eventually.HoldsAsync(Limit, IsHealedAsync, "n3 has been replaced");
@@ -24,12 +25,14 @@ public sealed class SalvageTests
         await RunAsync(0, "put", "deleted", "new");
         await RunAsync(0, "delete", "deleted");
         var aside = Path.Combine(cluster.PathOf("n3"), "aside-1");
-        cluster.Begin(3);
+        cluster[3].Continue();
         await Eventually.HoldsAsync(Limit, () => File.Exists(Path.Combine(aside, "retired")), "n3 has moved its data aside");
 
-        var salvaged = await RunAsync(0, "salvage", aside);
+        var salvaged = await RunAsync(0, "cluster", "salvage", aside);
         Assert.Equal("only-here", salvaged.Json.GetProperty("key").GetString());
-        Assert.Contains("overwritten", (await RunAsync(0, "salvage", aside, "--all")).Text, StringComparison.Ordinal);
+        Assert.Contains("deleted-here", salvaged.Error, StringComparison.Ordinal);
+        Assert.Contains("created", (await RunAsync(0, "cluster", "salvage", aside, "--absent")).Text, StringComparison.Ordinal);
+        Assert.Contains("overwritten", (await RunAsync(0, "cluster", "salvage", aside, "--all")).Text, StringComparison.Ordinal);
         await File.WriteAllBytesAsync(cluster.PathOf("salvaged.jsonl"), salvaged.Output);
         await RunAsync(0, "import", cluster.PathOf("salvaged.jsonl"));
         Assert.Equal("old", (await RunAsync(0, "get", "only-here")).Text.Trim());

@@ -18,7 +18,7 @@ internal sealed class ReplacementActor : ReceiveActor, IWithTimers
             ScheduleCheck();
             if (done.Error is { } error) log.Warning("Cannot replace a member that is down; will retry: {0}", error);
             if (done.Replaced is not { } name) return;
-            log.Warning("{0} was down for {1} (akkakv.cluster.replace-after) and has been declared lost", name, replaceAfter);
+            log.Warning("{0} was down for more than {1} (akkakv.cluster.replace-after) and has been declared lost", name, replaceAfter);
             node.Events.Add("member-replaced", $"{name} stayed down and was declared lost automatically");
         });
     }

@@ -18,10 +18,10 @@ internal sealed record ReplacementEvidence(
     /// <summary>The mean size of one replica of a partition on disk.</summary>
     public long PartitionBytes => Reports.Values.Sum(report => report.DataBytes) / Math.Max(1, Reports.Keys.Sum(Ring.PartitionsOf));
 
-    /// <summary>For how long a majority of the members has seen a member down; zero if there is no such majority.</summary>
+    /// <summary>For how long a majority of the other members has seen a member down; zero if there is no such majority.</summary>
     public TimeSpan DowntimeOf(RingMember member) => Reports.Values
         .Select(report => report.Downtimes?.GetValueOrDefault(member.ReplicaId) ?? TimeSpan.Zero)
-        .OrderDescending().ElementAtOrDefault(Ring.Members.Count() / 2);
+        .OrderDescending().ElementAtOrDefault((Ring.Members.Count() - 1) / 2);
 
     public long? AvailableBytesOf(ReplicaId node) => Reports.TryGetValue(node, out var report)
         ? report.AvailableBytes

@@ -104,7 +104,9 @@ internal sealed class ReplacementPolicy(ReplacementEvidence evidence, TimeSpan r
             var receiver = plan.After.Members[index];
             var available = evidence.AvailableBytesOf(receiver.ReplicaId);
             if (available is null) return $"the free disk space of {receiver.Name} is unknown";
-            if (available <= partitions * partitionBytes) return $"{receiver.Name} lacks the disk space for its part of the data";
+            var needed = (long)(partitions * partitionBytes);
+            if (available <= needed)
+                return $"{receiver.Name} needs {1 + (needed >> 20)} MiB of disk space beyond its reserve, but has {available >> 20}";
         }
 
         return null;

@@ -166,6 +166,9 @@ internal sealed class NodeLifecycle
     /// <param name="startsAgain">False if the node was removed while serving. It then stays stopped until an operator starts it.</param>
     public void Retire(string why, bool startsAgain = true)
     {
+        // No operator is involved in an automatic replacement, so the node returns as a spare.
+        startsAgain |= _context.Settings.Cluster.ReplaceAfter is not null
+            && _context.Ring?.StateOf(_context.Self) == RingMemberState.Member;
         var path = _context.Settings.DataDirectory;
         try
         {

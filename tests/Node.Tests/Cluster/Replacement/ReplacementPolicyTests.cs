@@ -37,6 +37,15 @@ public sealed class ReplacementPolicyTests
     }
 
     [Fact]
+    public void Fourth_node_that_has_just_joined_should_not_restart_the_countdown()
+    {
+        var ring = RingOf(nodes: 4);
+        _reports[new(4)] = Witness(TimeSpan.FromSeconds(1));
+
+        Assert.NotNull(Decide(ring).Plan);
+    }
+
+    [Fact]
     public void Spare_on_the_same_rack_should_receive_all_copies()
     {
         _spares.Add(new(new MemberCard("elsewhere", 8, "host", 8, "", "r2", 1), 100 * Gigabyte));
@@ -93,7 +102,10 @@ public sealed class ReplacementPolicyTests
         var ring = RingOf(nodes: 5);
         _reports[new(3)] = Witness(ReplaceAfter) with { AvailableBytes = Gigabyte };
 
-        AssertBlocked(ring, "n3 lacks the disk space for its part of the data", needsSpare: true);
+        var verdict = Decide(ring);
+
+        Assert.Matches(@"^n3 needs \d{4} MiB of disk space beyond its reserve, but has \d+$", verdict.Info.Obstacle);
+        Assert.Equal((true, null), (verdict.Info.NeedsSpare, verdict.Plan));
     }
 
     private static WitnessReport Witness(TimeSpan downtime) =>

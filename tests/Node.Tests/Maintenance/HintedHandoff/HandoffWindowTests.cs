@@ -7,9 +7,9 @@ public sealed class HandoffWindowTests
     {
         var window = new HandoffWindow(maximumBytes: 64 * 1024, backOff: 100);
         for (var push = 0; push < 10; push++) window.Succeeded();
-        Assert.Equal((512, 64 * 1024), (window.Rows, window.Bytes));
+        Assert.Equal((1024, 64 * 1024), (window.Rows, window.Bytes));
         window.Failed(now: 1000, chance: 1);
-        Assert.Equal((256, 32 * 1024, 1100L), (window.Rows, window.Bytes, window.NextAt));
+        Assert.Equal((512, 32 * 1024, 1100L), (window.Rows, window.Bytes, window.NextAt));
         for (var push = 0; push < 20; push++) window.Failed(now: 1000, chance: 0);
         Assert.Equal((8, 4096, 1000L + 3200), (window.Rows, window.Bytes, window.NextAt));
         window.Succeeded();
