@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text;
 
 namespace AkkaKv.Node.Tests;
 
@@ -29,7 +28,7 @@ public sealed class SelfHealingTests
 
         Assert.All(acknowledged, Assert.NotEmpty);
         foreach (var path in acknowledged.SelectMany(paths => paths))
-            Assert.Equal(path, Encoding.UTF8.GetString((await survivors[2].Http.GetAsync(path)).Body));
+            Assert.Equal(path, (await survivors[2].Http.GetAsync(path)).Json.GetProperty("value").GetString());
         Assert.Equal(HttpStatusCode.NoContent, (await http.DeleteAsync("/kv/deleted")).Status);
         var rowKey = RowKey.Of("deleted"u8);
         var partition = survivors[0].Running.Parts.Context.Ring!.PartitionOf(RowKey.TokenOf(rowKey));
