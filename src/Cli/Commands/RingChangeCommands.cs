@@ -42,7 +42,8 @@ internal static class RingChangeCommands
             HttpMethod.Post, "/cluster/moves:cancel"),
         Simple(
             terminal, "suspend-replacement", "Stop replacing members that stay down, for maintenance.",
-            HttpMethod.Post, "/cluster/replacement:suspend", "Replacement is suspended. Afterward, run `akkakv cluster resume-replacement`."),
+            HttpMethod.Post, "/cluster/replacement:suspend",
+            "Replacement is suspended. Afterward, run `akkakv cluster resume-replacement`."),
         Simple(
             terminal, "resume-replacement", "Resume replacing members that stay down.",
             HttpMethod.Post, "/cluster/replacement:resume", "Replacement is no longer suspended."),
