@@ -66,7 +66,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _reports = new HintReports(disk.Hints);
         _handoff = new Handoff(
             disk.Hints,
-            new StoredHints(disk.Stores, _replicaClient.AskLocalAsync),
+            new StoredHints(disk.Stores, _replicaClient.AskLocalAsync) { ReadAhead = 31 },
             _replicaClient.AskAsync,
             new ByteRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time))
         {

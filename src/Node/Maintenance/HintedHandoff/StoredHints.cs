@@ -13,6 +13,9 @@ internal sealed class StoredHints(
 {
     private readonly StoreRows _records = new(stores);
 
+    /// <summary>The number of further records whose disk reads start before a record is read.</summary>
+    public int ReadAhead { get; init; }
+
     /// <inheritdoc/>
     public Task<HintPage> ReadAsync(
         ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, int limitRows, int limitBytes, Func<Token, bool> isWithheld,
@@ -37,19 +40,43 @@ internal sealed class StoredHints(
     {
         var hints = ImmutableArray.CreateBuilder<HintedRecord>();
         var bytes = 0;
-        foreach (var row in StoreScan.Of(stores, from, until))
+        foreach (var group in Scan(from, until, isWithheld).Chunk(ReadAhead + 1))
         {
-            if (!HintRow.TryRead(row.Key, out _, out var token, out var key) || key.IsEmpty) continue;
-            if (!HintRow.TryReadValue(row.Value.Span, out var hint)) continue;
-            if (isWithheld(token)) continue;
-            if (hints.Count == limitRows || bytes >= limitBytes) return new HintPage(hints.ToImmutable(), row.Key);
-            // Read the record after the hint, so that it is at least as new as the hint.
-            var hinted = ReadRecord(key, hint);
-            hints.Add(hinted);
-            bytes += key.Length + hinted.Record.Length;
+            foreach (var later in group.Skip(1)) Prefetch(later.Key);
+            foreach (var (rowKey, key, hint) in group)
+            {
+                if (hints.Count == limitRows || bytes >= limitBytes) return new HintPage(hints.ToImmutable(), rowKey);
+                // Read the record after the hint, so that it is at least as new as the hint.
+                var hinted = ReadRecord(key, hint);
+                hints.Add(hinted);
+                bytes += key.Length + hinted.Record.Length;
+            }
         }
 
         return new HintPage(hints.ToImmutable(), default);
+    }
+
+    private IEnumerable<(ReadOnlyMemory<byte> RowKey, ReadOnlyMemory<byte> Key, HintValue Hint)> Scan(
+        ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, Func<Token, bool> isWithheld)
+    {
+        foreach (var row in StoreScan.Of(stores, from, until))
+        {
+            if (!HintRow.TryRead(row.Key, out _, out var token, out var key) || key.IsEmpty) continue;
+            if (HintRow.TryReadValue(row.Value.Span, out var hint) && !isWithheld(token)) yield return (row.Key, key, hint);
+        }
+    }
+
+    /// <summary>On Linux, a lookup that misses the page cache starts the disk read.</summary>
+    private void Prefetch(ReadOnlyMemory<byte> key)
+    {
+        try
+        {
+            stores[StoreIndex.Of(Token.Of(key.Span), stores.Length)].TryGetFromMemory(RowKey.Of(key.Span), out _);
+        }
+        catch (Exception e) when (e is StorageException or IOException)
+        {
+            // The read itself reports the error.
+        }
     }
 
     private HintedRecord ReadRecord(ReadOnlyMemory<byte> key, HintValue hint)
