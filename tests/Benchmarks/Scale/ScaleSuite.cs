@@ -39,7 +39,8 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
     private async Task LoadAsync()
     {
         var log = new FigureLog(report, "setup", jsonFile: null) { Table = $"{options.Rows} rows" };
-        await using (var cluster = await StartAsync(options.Program, "", log))
+        // A release cannot open the directories of a later build.
+        await using (var cluster = await StartAsync(options.ReleaseProgram ?? options.Program, "", log))
         {
             log.Progress("loading");
             await cluster.SweepAsync(options.Rows, LoadLimit, row => cluster.Client.InsertAsync(row));
