@@ -55,7 +55,18 @@ internal sealed class SimBackup(TransactionRun run)
         foreach (var (index, key) in run.Keys.Index())
         {
             await PauseAsync();
-            if (await copy.ReadAsync(key) is not { } elements) return null;
+            List<string>? elements;
+            try
+            {
+                elements = await copy.ReadAsync(key);
+            }
+            catch (SimulationFault torn)
+            {
+                // A snapshot that has lost a flag may tear. The history fails only if such a snapshot is confirmed.
+                return [new($"torn backup: {torn.Message}", began, Simulation.Events.Now, _ => false)];
+            }
+
+            if (elements is null) return null;
             calls.Add(new($"backup {key} {string.Join(' ', elements)}", began, Simulation.Events.Now, values => run.Collections.ElementsOf(values[index]).SequenceEqual(elements)));
         }
 
