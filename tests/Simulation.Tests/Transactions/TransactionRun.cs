@@ -268,9 +268,35 @@ internal sealed class TransactionRun
         // Collections must not expire while their links are followed.
         Simulation.Wait(1_000);
         var engine = AnyNode().Transactions.Engine;
-        var copy = new CollectionCopy(async key => await engine.Steps.ReadAsync(key, engine.Environment.DefaultDeadline) is { } read ? read.Value ?? new(default) : null);
-        foreach (var key in Keys) Wait(copy.ReadAsync(key));
-        return copy.HiddenKeys;
+        var linked = new HashSet<string>();
+        foreach (var key in Keys) Wait(AddLinkedPagesAsync(engine, key, linked));
+        return linked;
+    }
+
+    /// <summary>The sweep may move pages while their links are followed. A broken link counts only if the head has not changed.</summary>
+    private static async Task AddLinkedPagesAsync(TransactionEngine engine, string key, HashSet<string> linked)
+    {
+        KeyRead? head = null;
+        var copy = new CollectionCopy(async stored =>
+        {
+            var read = await engine.Steps.ReadAsync(stored, engine.Environment.DefaultDeadline);
+            head ??= read;
+            return read is null ? null : read.Value ?? new(default);
+        });
+        try
+        {
+            await copy.ReadAsync(key);
+        }
+        catch (SimulationFault)
+        {
+            var current = await engine.Steps.ReadAsync(UnicodeText.ToUtf8(key), engine.Environment.DefaultDeadline);
+            if (current is null || current.Revision == head!.Revision) throw;
+            await AddLinkedPagesAsync(engine, key, linked);
+            return;
+        }
+
+        if (linked.Overlaps(copy.HiddenKeys)) throw new SimulationFault($"{key} shares a page or anchor with another collection.");
+        linked.UnionWith(copy.HiddenKeys);
     }
 
     private void ReadAllKeys()
