@@ -3,14 +3,15 @@ using AkkaKv.Protocol;
 namespace AkkaKv;
 
 /// <summary>
-/// Too few replicas are reachable, or the cluster is overloaded. Nothing was written. Try again after <see cref="RetryAfter"/>.
+/// Too few replicas are reachable, the cluster is overloaded, or the user is at its rate limit. Nothing was written. Try again after
+/// <see cref="RetryAfter"/>.
 /// </summary>
 /// <param name="failure">The failure.</param>
 /// <param name="key">The key; null if the request had none.</param>
 public sealed class AkkaKvUnavailableException(RequestFailure failure, string? key = null) : AkkaKvException(failure, key)
 {
     /// <summary>How long to wait before retrying.</summary>
-    public TimeSpan RetryAfter => Failure is Overloaded overloaded ? overloaded.RetryAfter : TimeSpan.FromSeconds(1);
+    public TimeSpan RetryAfter => (Failure as Overloaded)?.RetryAfter ?? (Failure as RateLimited)?.RetryAfter ?? TimeSpan.FromSeconds(1);
 }
 
 /// <summary>The key has changed since it was read. Nothing was written. Read the key again before retrying.</summary>

@@ -99,7 +99,8 @@ internal sealed class ClientDispatcher
         var now = Now;
         foreach (var link in Links.All)
         {
-            while (HasCapacity(link.Waiting, out var request) && TrySend(request, link, now)) link.Waiting.Dequeue();
+            SendFrom(link.RateBackoff.Rejected, link, now);
+            SendFrom(link.Waiting, link, now);
         }
 
         while (HasCapacity(_waiting, out var request) && Links.Choose(request.Token, request.Link, now) is { } link)
@@ -199,6 +200,18 @@ internal sealed class ClientDispatcher
         Links.CloseAll(Now);
     }
 
+    private void SendFrom(Queue<PendingRequest> queue, NodeLink link, long now)
+    {
+        while (HasCapacity(queue, out var request) && TrySend(request, link, now)) queue.Dequeue();
+    }
+
+    /// <summary>Lets the requests that wait for a link choose another.</summary>
+    private void TakeBackWaiting(NodeLink link)
+    {
+        while (link.RateBackoff.Rejected.TryDequeue(out var rejected)) _waiting.Enqueue(rejected);
+        while (link.Waiting.TryDequeue(out var waiting)) _waiting.Enqueue(waiting);
+    }
+
     /// <summary>During an outage, ends the waiting requests for which the cluster counts as down.</summary>
     private void FailFast(NotReady failure, long now)
     {
@@ -233,6 +246,15 @@ internal sealed class ClientDispatcher
 
     private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
     {
+        if (reply is RateLimited limited && link.IsOpen)
+        {
+            link.RateBackoff.OnRejected(limited, Now);
+            BeginNextAttempt(request);
+            link.RateBackoff.Rejected.Enqueue(request);
+            return;
+        }
+
+        link.RateBackoff.OnServed();
         if (reply is StaleWrite stale && request.TryRestamp(stale))
         {
             SendAgain(request, isCertain: true);
@@ -302,7 +324,7 @@ internal sealed class ClientDispatcher
             }
         }
 
-        while (link.Waiting.TryDequeue(out var waiting)) _waiting.Enqueue(waiting);
+        TakeBackWaiting(link);
     }
 
     /// <summary>Ends the requests whose deadline has passed, and resends those whose node has not responded in time.</summary>
@@ -319,7 +341,7 @@ internal sealed class ClientDispatcher
 
         foreach (var request in due)
         {
-            if (request.Deadline <= now) End(request, DeadlineFailure(request));
+            if (request.Deadline <= now) End(request, DeadlineFailure(request, now));
             else SendAgain(request, isCertain: TryWithdraw(request));
         }
     }
@@ -332,11 +354,18 @@ internal sealed class ClientDispatcher
         return Math.Min(request.Deadline, request.SentAt + (_responseLimit << Math.Clamp(request.Attempts - 1, 0, 6)) + 1);
     }
 
-    /// <summary>Names the connection problem if the request has certainly had no effect.</summary>
-    private RequestFailure DeadlineFailure(PendingRequest request) =>
-        request is { IsSent: false, IsUncertain: false } && (request.TransportError ?? Links.OutageReason) is { } reason
-            ? NotReady.Unreachable(reason)
-            : new RequestTimeout(0, 0);
+    /// <summary>Names the connection problem or the rate limit if the request has certainly had no effect.</summary>
+    private RequestFailure DeadlineFailure(PendingRequest request, long now)
+    {
+        if (request.IsSent || request.IsUncertain) return new RequestTimeout(0, 0);
+        if ((request.TransportError ?? Links.OutageReason) is { } reason) return NotReady.Unreachable(reason);
+        foreach (var link in Links.All)
+        {
+            if (link.RateBackoff.RecentRejection(now) is { } limited) return limited;
+        }
+
+        return new RequestTimeout(0, 0);
+    }
 
     private void SendAgain(PendingRequest request, bool isCertain)
     {
@@ -374,7 +403,7 @@ internal sealed class ClientDispatcher
             _hedged.Add(attempt.Number, request);
         }
 
-        while (lane.Waiting.TryDequeue(out var waiting)) _waiting.Enqueue(waiting);
+        TakeBackWaiting(lane);
     }
 
     /// <summary>No attempt since the hedge has had any effect, so the hedged attempt alone decides the outcome.</summary>
@@ -416,7 +445,9 @@ internal sealed class ClientDispatcher
             return true;
         }
 
-        if (!link.TryEnqueue(request.Number, request.Kind, request.Body, request.DeadlineOfAttempt(now), now)) return false;
+        if (!link.RateBackoff.Allows(link.RequestsInFlight, now)) return false;
+        var body = request.Trace?.Prepend(request.Body) ?? request.Body;
+        if (!link.TryEnqueue(request.Number, request.Kind, body, request.DeadlineOfAttempt(now), now)) return false;
         request.Attempts++;
         MarkSent(request, link, now);
         return true;

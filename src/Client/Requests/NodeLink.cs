@@ -12,6 +12,8 @@ internal abstract class NodeLink(string address)
     /// <summary>Requests that wait until this link has capacity.</summary>
     public Queue<PendingRequest> Waiting { get; } = new();
 
+    public RateBackoff RateBackoff { get; } = new();
+
     public int RequestsInFlight { get; set; }
 
     public long LastReceivedAt { get; set; }

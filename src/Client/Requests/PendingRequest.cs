@@ -27,6 +27,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>Tagged with the responding node; null if tracing is off.</summary>
     public Activity? Span { get; init; }
 
+    /// <summary>The caller's span, under which the nodes continue its trace; null unless it is sampled.</summary>
+    public TraceParent? Trace { get; } = TraceParent.Of(Activity.Current);
+
     /// <summary>The ID of a write and the pool that it came from; null for reads and for IDs that the caller has set.</summary>
     public (WriterPool Pool, WriteId Id)? Writer { get; set; }
 

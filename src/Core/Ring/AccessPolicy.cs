@@ -53,6 +53,9 @@ internal sealed record PasswordHash(int Iterations, ImmutableArray<byte> Salt, I
     public override string ToString() => nameof(PasswordHash);
 }
 
+/// <summary>The rates at which each node serves a user. 0 means no limit.</summary>
+internal readonly record struct RateLimit(long RequestsPerSecond, long BytesPerSecond);
+
 /// <summary>A user and its grants, which are sorted by prefix and have distinct prefixes.</summary>
 internal sealed record AccessUser(string Name, PasswordHash Password, ImmutableArray<AccessGrant> Grants)
 {
@@ -63,6 +66,8 @@ internal sealed record AccessUser(string Name, PasswordHash Password, ImmutableA
     /// <see cref="Password"/>, so a login costs the same and does not reveal the rotation.
     /// </summary>
     public PasswordHash? OldPassword { get; init; }
+
+    public RateLimit Limit { get; init; }
 
     public bool IsClusterAdmin => Grants.Any(grant => grant.Prefix.IsEmpty && grant.Right == AccessRight.Admin);
 

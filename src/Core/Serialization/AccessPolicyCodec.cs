@@ -54,6 +54,8 @@ internal static class AccessPolicyCodec
         Hash = ByteString.CopyFrom(user.Password.Hash.AsSpan()),
         Grants = { user.Grants.Select(ToWire) },
         OldHash = user.OldPassword is { } old ? ByteString.CopyFrom(old.Hash.AsSpan()) : ByteString.Empty,
+        RequestsPerSecond = user.Limit.RequestsPerSecond,
+        BytesPerSecond = user.Limit.BytesPerSecond,
     };
 
     private static AccessUser FromWire(Wire.AccessUser wire)
@@ -70,10 +72,12 @@ internal static class AccessPolicyCodec
             $"the password hash of '{wire.Name}' is invalid");
         Require(
             wire.Grants.Count <= AccessPolicy.MaximumGrants && wire.Grants.All(IsValid), $"the grants of '{wire.Name}' are invalid");
+        Require(wire is { RequestsPerSecond: >= 0, BytesPerSecond: >= 0 }, $"the rate limit of '{wire.Name}' is negative");
         var password = new PasswordHash((int)wire.Iterations, [.. wire.Salt.Span], [.. wire.Hash.Span]);
         return new AccessUser(wire.Name, password, [.. wire.Grants.Select(FromWire)])
         {
             OldPassword = wire.OldHash.IsEmpty ? null : password with { Hash = [.. wire.OldHash.Span] },
+            Limit = new RateLimit(wire.RequestsPerSecond, wire.BytesPerSecond),
         };
     }
 

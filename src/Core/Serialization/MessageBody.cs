@@ -24,6 +24,7 @@ internal readonly struct MessageBody
     {
         if (message is DeferredReply deferred) return new MessageBody(deferred.Kind, deferred, deferred.MaximumBytes);
         var kind = ProtocolCodec.KindOf(message);
+        if (TraceParent.In(message) is { } parent) return new MessageBody(kind, parent.Prepend(ProtocolCodec.Encode(message)));
         return ProtocolCodec.TryMeasure(message, out var bytes)
             ? new MessageBody(kind, message, bytes)
             : new MessageBody(kind, ProtocolCodec.Encode(message));

@@ -142,7 +142,11 @@ public static class ProtocolCodec
     /// Decodes a message. Its values may share memory with <paramref name="bytes"/>. Throws <see cref="InvalidDataException"/> if the bytes
     /// are not a valid message of that kind.
     /// </summary>
-    public static IProtocolMessage Decode(MessageKind kind, ReadOnlyMemory<byte> bytes)
+    public static IProtocolMessage Decode(MessageKind kind, ReadOnlyMemory<byte> bytes) => TraceParent.Read(bytes.Span) is { } parent
+        ? TraceParent.Attach(DecodeFields(kind, bytes[TraceParent.FieldBytes..]), parent)
+        : DecodeFields(kind, bytes);
+
+    private static IProtocolMessage DecodeFields(MessageKind kind, ReadOnlyMemory<byte> bytes)
     {
         var span = bytes.Span;
         try

@@ -79,7 +79,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             StorageActor.Props(
                     disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.AppliedRing, CreateHintStore(), disk.Gate,
                     disk.KeyIndexes, disk.Memory.RowCacheBytes, path.Replicas[index], changeLog, disk.Metadata, disk.TransactionRows,
-                    disk.LastChanges)
+                    disk.LastChanges, node.Meters)
                 .WithDispatcher(LoopOf(index)),
             $"store-{index}"))];
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(
@@ -101,6 +101,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         parts.Replicas.Attach(replicaClient);
         parts.Reports.Attach(
             new MemberActors(Context.System, peers.Addresses, LoadReporterActor.Path, LoadReporterActor.ResponseTimeout).AskAsync);
+        parts.Diagnostics.Members.Attach(
+            new MemberActors(Context.System, peers.Addresses, LoadReporterActor.Path, MemberQueries.Timeout).AskAsync);
         life.System = Context.System;
 
         Props ClientLane(IActorRef client, LaneHello hello) =>

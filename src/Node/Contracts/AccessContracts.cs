@@ -24,6 +24,12 @@ internal sealed record UserInfo
     [Description("Client certificates that were issued before this time cannot log in. Absent if none is revoked.")]
     public DateTimeOffset? CertificatesRevokedBefore { get; set; }
 
+    [Description("The user's limit on each node. Absent for none.")]
+    public long? RequestsPerSecond { get; set; }
+
+    [Description("The user's limit on each node. Absent for none.")]
+    public long? BytesPerSecond { get; set; }
+
     public IReadOnlyList<GrantInfo> Grants { get; set; } = [];
 }
 

@@ -57,6 +57,10 @@ internal static class ApiJson
     /// <summary>Returns the bytes as base64, or null if they are valid UTF-8.</summary>
     public static string? Base64Of(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? null : Convert.ToBase64String(bytes);
 
+    /// <summary>The inverse of <see cref="TextOf"/> and <see cref="Base64Of"/>. Returns no bytes if both are null.</summary>
+    public static byte[] BytesOf(string? text, string? base64) =>
+        text is null ? Convert.FromBase64String(base64 ?? "") : Encoding.UTF8.GetBytes(text);
+
     /// <summary>Writes a text or base64 property, depending on whether the bytes are valid UTF-8.</summary>
     public static void WriteBytes(Utf8JsonWriter json, string name, ReadOnlySpan<byte> bytes)
     {

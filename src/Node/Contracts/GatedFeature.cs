@@ -29,6 +29,8 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature LocalTransactions { get; } =
         Add("local-transactions", NodeFeature.Version030, "Transactions and collections that need only the replicas of their own keys");
 
+    public static GatedFeature RateLimits { get; } = Add("rate-limits", NodeFeature.Version030, "Limiting the rate of a user");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

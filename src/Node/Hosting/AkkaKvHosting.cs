@@ -133,6 +133,7 @@ public static class AkkaKvHosting
         services.TryAddSingleton<IFileSystem>(LocalFileSystem.Instance);
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton(settings);
+        services.AddSingleton<HttpClients>();
         // Registered separately, because metrics exporters start before the stores are open.
         services.AddSingleton(_ => new NodeMeters(settings.Name));
         services.AddSingleton(provider =>

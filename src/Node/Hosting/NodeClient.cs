@@ -27,7 +27,7 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
         while (true)
         {
             var left = timeout - watch.Elapsed;
-            var reply = await node.Traffic.Router.AskAsync(Within(request, left), left).WaitAsync(cancellationToken).ConfigureAwait(false);
+            var reply = await AskAsync(MessageGate.Within(request, left), left).WaitAsync(cancellationToken).ConfigureAwait(false);
             // The router assigns the ids of a batch and retries its writes itself.
             if (reply is RequestTimeout && request is MultiPut) return reply;
             var mayRetry = reply is RequestFailure { IsTransient: true, IsOutage: false };
@@ -55,13 +55,12 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
         while (true) yield return await subscription.ReadAsync(cancellation).ConfigureAwait(false);
     }
 
-    private static IClientRequest Within(IClientRequest request, TimeSpan left) => request switch
+    private Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout)
     {
-        ClientRequest one => one with { Timeout = left },
-        MultiRequest several => several with { Timeout = left },
-        ListKeys list => list with { Timeout = left },
-        Scan scan => scan with { Timeout = left },
-        Transact transaction => transaction with { Timeout = left },
-        _ => request,
-    };
+        var traffic = node.Traffic;
+        if (MessageGate.IsInternal(request)) return traffic.Router.AskAsync(request, timeout);
+        var source = traffic.Monitor.Clients.Local.SourceOf(Caller.Anonymous, null);
+        return traffic.Messages.SendAsync(
+            source, request, timeout, (admitted, left) => traffic.Router.AskAsync(admitted, left), TraceParent.Of(Activity.Current));
+    }
 }

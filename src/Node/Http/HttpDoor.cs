@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Globalization;
-using System.Net;
 using System.Text.Json;
 using AkkaKv.Protocol;
 
@@ -27,21 +26,18 @@ public static class HttpDoor
     /// <summary>Sends a request to the node's router if the caller has the right to, and returns the reply.</summary>
     internal static Task<ClientReply> AskAsync(HttpContext http, IProtocolMessage request, TimeSpan? timeout)
     {
-        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var sender = HttpClients.SenderOf(http);
+        var node = sender.Node;
         var limit = timeout ?? node.Context.Settings.RequestTimeout;
         if (!node.Context.Access.IsOff)
         {
             if (node.Context.Access.Policy is null) return Task.FromResult<ClientReply>(WaitingForRing(node));
-            var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
-            if (request is MultiRequest multi) return AskEachAsync(node, caller, source, multi, limit);
-            if (node.Context.Access.Check(caller, request, source) is { } denial) return Task.FromResult<ClientReply>(denial);
+            if (request is MultiRequest multi) return sender.SendAllowedAsync(multi, limit);
+            if (sender.Check(request) is { } denial) return Task.FromResult<ClientReply>(denial);
         }
 
-        return node.Traffic.Router.AskAsync(request, limit, resumeOn: EventLoop.Current);
+        return sender.SendAsync(request, limit);
     }
-
-    private static Task<ClientReply> AskEachAsync(NodeParts node, Caller caller, IPAddress? source, MultiRequest multi, TimeSpan timeout) =>
-        node.Context.Access.SendAsync(caller, multi, source, allowed => node.Traffic.Router.AskAsync(allowed, timeout));
 
     /// <summary>Adds the headers that describe the versions of a key.</summary>
     internal static void Describe(
@@ -58,7 +54,7 @@ public static class HttpDoor
         BadRequest or BadContext or KeyTooLarge => StatusCodes.Status400BadRequest,
         Unauthorized => StatusCodes.Status401Unauthorized,
         Forbidden => StatusCodes.Status403Forbidden,
-        TooManyLogins => StatusCodes.Status429TooManyRequests,
+        TooManyLogins or RateLimited => StatusCodes.Status429TooManyRequests,
         VersionMismatch or UnfitValue => StatusCodes.Status409Conflict,
         PreconditionFailed or ConditionFailed => StatusCodes.Status412PreconditionFailed,
         LeaseHeld => StatusCodes.Status423Locked,
@@ -95,6 +91,7 @@ public static class HttpDoor
             {
                 Overloaded overloaded => overloaded.RetryAfter,
                 TooManyLogins throttled => throttled.RetryAfter,
+                RateLimited limited => limited.RetryAfter,
                 _ => TimeSpan.FromSeconds(1),
             };
             http.Response.Headers.RetryAfter = Math.Ceiling(wait.TotalSeconds).ToString(CultureInfo.InvariantCulture);

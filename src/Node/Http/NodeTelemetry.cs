@@ -1,10 +1,14 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using OpenTelemetry;
+using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
+using OpenTelemetry.Trace;
 
 namespace AkkaKv.Node;
 
-/// <summary>Exports a node's metrics through a Prometheus scrape endpoint and by OTLP to an OpenTelemetry collector.</summary>
+/// <summary>Exports a node's metrics to Prometheus, and its metrics and spans to an OpenTelemetry collector.</summary>
 internal static class NodeTelemetry
 {
     /// <summary>The path that Prometheus scrapes.</summary>
@@ -24,11 +28,17 @@ internal static class NodeTelemetry
     {
         var telemetry = settings.Telemetry;
         if (!telemetry.HasPrometheus && telemetry.OtlpEndpoint is null) return;
-        services.AddOpenTelemetry().WithMetrics(metrics =>
+        // Collectors turn these into the job and instance labels. OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override them.
+        var builder = services.AddOpenTelemetry().ConfigureResource(resource =>
+            resource.AddService("akkakv", serviceInstanceId: settings.Name).AddEnvironmentVariableDetector());
+        if (telemetry is { OtlpEndpoint: { } collector, TracesPerSecond: > 0 })
         {
-            // Collectors turn these into the job and instance labels. OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES override them.
-            metrics.ConfigureResource(resource =>
-                resource.AddService("akkakv", serviceInstanceId: settings.Name).AddEnvironmentVariableDetector());
+            builder.WithTracing(tracing => tracing.AddSource(NodeMeters.Name)
+                .AddProcessor(provider => new OwnSpanProcessor(provider.GetRequiredService<NodeMeters>().Tracer.Source, collector)));
+        }
+
+        builder.WithMetrics(metrics =>
+        {
             metrics.AddMeter(NodeMeters.Name, StorageMeter, RuntimeMeter);
             if (telemetry.HasPrometheus) metrics.AddPrometheusExporter();
             if (telemetry.OtlpEndpoint is { } endpoint)
@@ -59,4 +69,14 @@ internal static class NodeTelemetry
         Array.Exists(_perMemberPrefixes, prefix => instrument.Name.StartsWith(prefix, StringComparison.Ordinal))
             ? null
             : new MetricStreamConfiguration { CardinalityLimit = SeriesLimit };
+
+    /// <summary>Other nodes in this process have sources with the same name, and export their spans themselves.</summary>
+    private sealed class OwnSpanProcessor(ActivitySource own, Uri collector)
+        : BatchActivityExportProcessor(new OtlpTraceExporter(new OtlpExporterOptions { Endpoint = collector }))
+    {
+        public override void OnEnd(Activity data)
+        {
+            if (data.Source == own) base.OnEnd(data);
+        }
+    }
 }

@@ -9,11 +9,17 @@ public sealed record TelemetrySettings
     /// <summary>An additional port that serves only metrics; 0 for none.</summary>
     public int PrometheusPort { get; init; }
 
-    /// <summary>The OpenTelemetry collector that receives the node's metrics over OTLP (gRPC); null for none.</summary>
+    /// <summary>The OpenTelemetry collector that receives the node's metrics and spans over OTLP (gRPC); null for none.</summary>
     public required Uri? OtlpEndpoint { get; init; }
 
     /// <summary>How often the node sends its metrics to the collector.</summary>
     public required TimeSpan OtlpInterval { get; init; }
+
+    /// <summary>The most sampled requests per second whose traces the node continues; 0 for none.</summary>
+    public int TracesPerSecond { get; init; } = 100;
+
+    /// <summary>The duration from which a request enters the slow log.</summary>
+    public TimeSpan SlowRequest { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>True if each log line is a JSON object.</summary>
     public required bool LogsJson { get; init; }
@@ -28,6 +34,8 @@ public sealed record TelemetrySettings
         PrometheusPort = read.Number("akkakv.metrics.port", 0, 65535),
         OtlpEndpoint = ReadEndpoint(read),
         OtlpInterval = read.Duration("akkakv.metrics.otlp-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1)),
+        TracesPerSecond = read.Number("akkakv.metrics.traces-per-second", 0, 100_000),
+        SlowRequest = read.Duration("akkakv.metrics.slow-request", TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1)),
         LogsJson = read.Choice("akkakv.log-format", ("text", false), ("json", true)),
     };
 

@@ -20,3 +20,12 @@ public sealed record NodeReport(ulong Replica, byte[] Json) : IControlMessage;
 /// <param name="Run">The run to start, if the member is idle and its latest run has a lower number; 0 starts none.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record CompactionQuery(long Run) : IControlMessage;
+
+/// <summary>
+/// Asks a member about its clients, slow requests or keys. The response is a <see cref="NodeReport"/>. Requires
+/// <see cref="NodeFeature.Version030"/>.
+/// </summary>
+/// <param name="Topic">Selects the form of the question and of the response.</param>
+/// <param name="Json">The question.</param>
+[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+public sealed record DiagnosticQuery(string Topic, byte[] Json) : IControlMessage;

@@ -35,6 +35,7 @@ public sealed class ControlSerializer : Serializer
         typeof(LoadQuery), typeof(LoadReport),
         typeof(NodeReportQuery), typeof(NodeReport),
         typeof(CompactionQuery),
+        typeof(DiagnosticQuery),
     ];
 
     private static readonly ControlShape Shape = new(KnownTypes);

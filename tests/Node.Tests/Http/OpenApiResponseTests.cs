@@ -172,6 +172,9 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, "POST /cluster/users:revoke-certificates?name=app");
         await CheckAsync(409, "POST /cluster/users:init?name=root&requireCertificate=true", """{"password":"first password"}""");
         await CheckAsync(200, "POST /cluster/users:grant?name=app&right=read&prefix=%FF");
+        await CheckAsync(200, "POST /cluster/users:limit?name=app&requests=100");
+        await CheckAsync(400, "POST /cluster/users:limit?name=app&bytes=-1");
+        await CheckAsync(404, "POST /cluster/clients:disconnect?id=n2/0");
         await CheckAsync(200, "POST /cluster/access:mode?mode=permissive");
         await CheckAsync(401, "GET /kv/a", null, ("Authorization", "Basic ?"));
         await CheckAsync(200, "POST /cluster/users:revoke?name=app&right=read&prefix=%FF");

@@ -23,6 +23,29 @@ public class ClientDispatcherTests
     }
 
     [Fact]
+    public void Rate_limit_should_pause_the_link_and_resend_the_rejected_request_first()
+    {
+        var nodes = FakeNodes.Linked(Options, A, B);
+        var put = nodes.Put(0, 2);
+        var first = nodes.Next<Put>();
+        var limited = new RateLimited(TimeSpan.FromMilliseconds(300));
+        nodes.Respond(first, limited);
+        var impatient = nodes.Put(0, 2, TimeSpan.FromMilliseconds(100));
+        for (var count = 0; count < 100; count++) _ = nodes.Get(0, 2);
+
+        nodes.AdvanceWith(250, A, B);
+        Assert.Empty(nodes.TakeSent());
+        Assert.Equal(limited, FakeNodes.ReplyOf(impatient));
+
+        nodes.AdvanceWith(100, A, B);
+        var resent = nodes.TakeSent();
+        Assert.Equal(8, resent.Count);
+        Assert.Equal(FakeNodes.IdOf(first), FakeNodes.IdOf(resent[0]));
+        nodes.Respond(resent[0], Done);
+        Assert.IsType<Written>(FakeNodes.ReplyOf(put));
+    }
+
+    [Fact]
     public void Client_without_a_ring_should_use_any_node()
     {
         var nodes = new FakeNodes(Options, A, B);

@@ -169,6 +169,7 @@ internal static class Samples
         ["failure-answer-too-large-v1"] = new AnswerTooLarge(1048576, 4194304),
         ["failure-unauthorized-v1"] = new Unauthorized("Log in."),
         ["failure-forbidden-v1"] = new Forbidden("The user lacks the right."),
+        ["failure-rate-limited-v1"] = new RateLimited(TimeSpan.FromSeconds(2)),
         ["failure-too-many-logins-v1"] = new TooManyLogins(TimeSpan.FromSeconds(2)),
         ["replica-read-v1"] = new ReplicaRead(Bytes("name"), 0x0123_4567_89AB_CDEF),
         ["replica-store-v1"] = new ReplicaStore(Bytes("name"), RecordCodec.Encode(Versions.OneSibling())),
@@ -303,6 +304,7 @@ internal static class Samples
         ["load-report-v1"] = new LoadReport(8, 1234, 5678, 1_000_000, 2_000_000),
         ["node-report-query-v1"] = new NodeReportQuery(WithHistory: true),
         ["node-report-v1"] = new NodeReport(8, "{}"u8.ToArray()),
+        ["diagnostic-query-v1"] = new DiagnosticQuery("clients", "50"u8.ToArray()),
         ["compaction-query-v1"] = new CompactionQuery(Run: 3),
     };
 

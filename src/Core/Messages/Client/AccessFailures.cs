@@ -32,3 +32,16 @@ public sealed record TooManyLogins(TimeSpan RetryAfter) : RequestFailure
     public override string Message =>
         Text($"Too many login attempts. Check the user name and password, and try again in {RetryAfter.TotalSeconds:0.#} s.");
 }
+
+/// <summary>The user has exceeded the rate that an administrator has set for it. Nothing was written.</summary>
+/// <param name="RetryAfter">How long to wait before trying again.</param>
+public sealed record RateLimited(TimeSpan RetryAfter) : RequestFailure
+{
+    /// <inheritdoc/>
+    public override bool IsTransient => true;
+
+    /// <inheritdoc/>
+    public override string Message =>
+        Text($"The user has reached its rate limit. Try again in {RetryAfter.TotalMilliseconds:0} ms. ")
+        + "An administrator can raise it with 'akkakv user limit'.";
+}

@@ -35,6 +35,9 @@ public abstract record ClientRequest : IClientRequest
     /// <summary>Set by a node's router on a strong read that it can still forward to another owner. Not serialized.</summary>
     internal bool IsForwardable { get; init; }
 
+    /// <summary>Null unless the request belongs to a sampled trace.</summary>
+    internal TraceParent? Trace { get; init; }
+
     /// <summary>Encodes a key or value as UTF-8.</summary>
     /// <exception cref="ArgumentException">The text is not valid Unicode.</exception>
     protected static ReadOnlyMemory<byte> Utf8(string text) => UnicodeText.ToUtf8(text);
@@ -221,6 +224,9 @@ public sealed record Scan : IClientRequest
 
     /// <summary>How long the node waits before it returns <see cref="RequestTimeout"/>; null for the node's default.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    /// <summary>Null unless the request belongs to a sampled trace.</summary>
+    internal TraceParent? Trace { get; init; }
 }
 
 /// <summary>The response to a client request.</summary>

@@ -46,6 +46,9 @@ public sealed record ListKeys : IClientRequest
     /// <summary>True for the node's own listings, which include hidden keys. Not serialized.</summary>
     internal bool IsFromNode { get; init; }
 
+    /// <summary>Null unless the request belongs to a sampled trace.</summary>
+    internal TraceParent? Trace { get; init; }
+
     /// <summary>True to list collections as their stored heads. Not serialized.</summary>
     internal bool ReturnsHeads { get; init; }
 }

@@ -17,6 +17,9 @@ internal sealed record StepVector(ImmutableArray<WriteRequest> Steps) : IClientR
 
     /// <summary>Travels in the frame.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    /// <summary>Null unless the request belongs to a sampled trace.</summary>
+    internal TraceParent? Trace { get; init; }
 }
 
 /// <summary>The response to a <see cref="StepVector"/>, in the order of its steps.</summary>

@@ -55,6 +55,9 @@ public sealed record Transact(ImmutableArray<TransactionCondition> Conditions, I
     /// </summary>
     internal TimeSpan ReservesFor { get; init; }
 
+    /// <summary>Null unless the request belongs to a sampled trace.</summary>
+    internal TraceParent? Trace { get; init; }
+
     /// <summary>The memory that a node reserved before it received the request, if any. It is not serialized.</summary>
     internal IDisposable? Memory { get; init; }
 

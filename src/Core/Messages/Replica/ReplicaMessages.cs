@@ -10,6 +10,9 @@ public abstract record ReplicaRequest : IProtocolMessage
     /// The token of the requested row, which determines the store; null if the request is for a range of rows or a whole store.
     /// </summary>
     internal virtual Token? RowToken => null;
+
+    /// <summary>Null unless the request belongs to a sampled trace.</summary>
+    internal TraceParent? Trace { get; init; }
 }
 
 /// <summary>Requests the record of a key. The response is <see cref="ReplicaRecord"/> or <see cref="ReplicaRefusal"/>.</summary>

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -11,6 +12,7 @@ namespace AkkaKv.Node;
 /// <code>
 /// LoadQuery         -> LoadReport, for the autoscaler of an older release
 /// NodeReportQuery   -> NodeReport
+/// DiagnosticQuery   -> NodeReport, from MemberQueries
 /// Poll              refreshes the members' reports
 /// </code>
 /// </remarks>
@@ -27,6 +29,13 @@ internal sealed class LoadReporterActor : ReceiveActor, IWithTimers
     {
         Receive<LoadQuery>(_ => Sender.Tell(LoadOf(node)));
         Receive<NodeReportQuery>(query => Sender.Tell(new NodeReport(node.Context.Self.Value, SelfReport.Of(node, query.WithHistory))));
+        var queries = node.Diagnostics.Members;
+        var log = Context.GetLogger();
+        Receive<DiagnosticQuery>(query => _ = queries.AnswerAsync(query).PipeTo(Sender, Self, failure: error =>
+        {
+            log.Warning(error, "Cannot answer a diagnostic query");
+            return queries.NoAnswer();
+        }));
         Receive<Poll>(poll =>
         {
             var ring = node.Context.Ring;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Protocol;
@@ -45,6 +46,12 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly Action<Exception?> _tellCommitted;
     private readonly NativeBuffer _cacheMemory;
     private readonly LoopLocal<StoreReplica>? _published;
+    private readonly ReplicaSpans _spans;
+    private readonly DelayLog _delays;
+    private readonly Action<Exception?> _tellSynced;
+
+    /// <summary>When the batch in flight was submitted, as a timestamp of <see cref="Stopwatch"/>.</summary>
+    private long _submittedAt;
     private int _scans;
     private bool _isRetryScheduled;
 
@@ -64,22 +71,27 @@ internal sealed class StorageActor : ActorBase, IStorePort
     /// <param name="metadata">Writes purge numbers and dot epochs; null to create a writer for this store.</param>
     /// <param name="transactionRows">Receives the keys that hold intents or before-images; may be null.</param>
     /// <param name="lastChanges">Receives the changed tokens, for incremental backups; may be null.</param>
+    /// <param name="meters">Receives spans and slow disk operations; may be null.</param>
     public StorageActor(
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
         int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null,
-        TransactionRows? transactionRows = null, LastChanges? lastChanges = null)
+        TransactionRows? transactionRows = null, LastChanges? lastChanges = null, NodeMeters? meters = null)
     {
+        meters ??= NodeMeters.Unobserved;
+        _spans = new ReplicaSpans(meters.Tracer);
+        _delays = meters.Delays;
+        _tellSynced = TellSynced;
         _stores = stores;
         _keyIndexes = keyIndexes.IsDefault ? [] : keyIndexes;
         _engine = stores[index];
         _purges = merge.Purges;
         _metadata = metadata ?? new MetadataWriter();
         _self = Self;
-        _readers = new(_engine, ReadLimit, RespondToReads);
+        _readers = new(_engine, ReadLimit, RespondToReads, _delays);
 
         // There is at most one fetch for each write that waits for its row, so this limit is never reached.
-        _fetchers = new(_engine, PendingWrites.Limit, TellFetched);
+        _fetchers = new(_engine, PendingWrites.Limit, TellFetched, _delays);
         _tellCommitted = failure => _self.Tell(new Committed(this, failure), _self);
         _cacheMemory = new NativeBuffer(cacheBytes);
         _published = published;
@@ -124,10 +136,10 @@ internal sealed class StorageActor : ActorBase, IStorePort
         ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
         AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
         int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null,
-        TransactionRows? transactionRows = null, LastChanges? lastChanges = null) =>
+        TransactionRows? transactionRows = null, LastChanges? lastChanges = null, NodeMeters? meters = null) =>
         Akka.Actor.Props.Create(() => new StorageActor(
             stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes, metadata,
-            transactionRows, lastChanges));
+            transactionRows, lastChanges, meters));
 
     /// <inheritdoc/>
     protected override void PreStart() => _published?.Value = _replica;
@@ -146,10 +158,12 @@ internal sealed class StorageActor : ActorBase, IStorePort
         switch (message)
         {
             case Batch<ReplicaWork> batch:
+                _spans.Begin(Sender, batch.Span);
                 _replica.Handle(Sender, batch.Span);
                 batch.Dispose();
                 break;
             case ReplicaWork work:
+                _spans.Begin(Sender, work);
                 _replica.Handle(Sender, work);
                 break;
             case Drain:
@@ -199,7 +213,11 @@ internal sealed class StorageActor : ActorBase, IStorePort
         return true;
     }
 
-    void IStorePort.Respond(object caller, WorkResponse response) => _responses.Add((IActorRef)caller, response);
+    public void Respond(object caller, WorkResponse answer)
+    {
+        _spans.End(caller, answer);
+        _responses.Add((IActorRef)caller, answer);
+    }
 
     /// <summary>Drains at the end of the event loop iteration, so that all of the iteration's writes form one batch.</summary>
     void IStorePort.DrainSoon() => AtTurnEnd.Tell(_self, Drain.Instance, LoopStage.Commit);
@@ -207,7 +225,8 @@ internal sealed class StorageActor : ActorBase, IStorePort
     void IStorePort.Commit(WriteBatch batch)
     {
         _responses.Flush(_self);
-        _engine.Commit(batch, _tellCommitted);
+        _submittedAt = Stopwatch.GetTimestamp();
+        _engine.Commit(batch, _tellSynced);
     }
 
     void IStorePort.Drop(RangeDropRequest drop) => _engine.DropRangeAsync(drop.From, drop.Until).ContinueWith(
@@ -247,6 +266,13 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     void IStorePort.Report(string what, Exception failure) => _log.Error(failure, "{0}", what);
 
+    /// <summary>Called on the commit log's thread, so that a busy event loop is not mistaken for a slow disk.</summary>
+    private void TellSynced(Exception? failure)
+    {
+        _delays.RecordDisk((long)Stopwatch.GetElapsedTime(_submittedAt).TotalMilliseconds);
+        _tellCommitted(failure);
+    }
+
     private void ScheduleRetry()
     {
         if (_isRetryScheduled || (_readers.IsEmpty && _fetchers.IsEmpty)) return;
@@ -260,7 +286,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         if (_scans >= ScanLimit)
         {
             var refusal = new ReplicaRefusal(RefusalReason.Overloaded, "too many scans are in progress");
-            _responses.Add(sender, new WorkResponse(number, refusal));
+            Respond(sender, new WorkResponse(number, refusal));
             return;
         }
 
@@ -277,7 +303,9 @@ internal sealed class StorageActor : ActorBase, IStorePort
                 reply = new ReplicaRefusal(RefusalReason.Unreadable, e.Message);
             }
 
-            sender.Tell(new WorkResponse(number, reply), _self);
+            var response = new WorkResponse(number, reply);
+            _spans.End(sender, response);
+            sender.Tell(response, _self);
             _self.Tell(ScanDone.Instance, _self);
         });
     }
@@ -291,7 +319,9 @@ internal sealed class StorageActor : ActorBase, IStorePort
             var reply = failure is null
                 ? ReplicaReads.ResponseTo(read, value, purge)
                 : new ReplicaRefusal(RefusalReason.Unreadable, failure.Message);
-            responses.Add(caller, new WorkResponse(number, reply));
+            var response = new WorkResponse(number, reply);
+            _spans.End(caller, response);
+            responses.Add(caller, response);
         }
 
         responses.Flush(_self);

@@ -17,6 +17,7 @@ namespace AkkaKv.Node;
 /// WorkResponse         a response                -> the client
 /// Batch                of WorkResponse
 /// LaneWatches.Ready    batches of watches        -> the client
+/// LaneRequests.Turn    starts requests that have waited for fair admission
 /// LaneAck              the client has capacity for more responses
 /// LaneHello            the client's login, at most once
 /// ConnectionAccepted   the client's TCP connection, if the lane is still unused
@@ -26,7 +27,7 @@ namespace AkkaKv.Node;
 /// any other message from the client stops the lane
 /// </code>
 /// </remarks>
-internal sealed class ClientLaneActor : ActorBase, IWithTimers
+internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 {
     private const long WarningMilliseconds = 10_000;
 
@@ -50,6 +51,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
     private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly IActorRef _self;
+    private LaneRequests? _requests;
     private LaneLogin _login;
     private LaneConnection? _connection;
     private bool _hasReceivedFrame;
@@ -66,8 +69,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     private int _inFlight;
 
     /// <summary>
-    /// The pending acknowledgment. It is withheld while the node is at its admission limit, which keeps the client's window full and so
-    /// applies backpressure.
+    /// The pending acknowledgment. It is withheld while the node is at its admission limit or many requests wait here, which keeps
+    /// the client's window full and so applies backpressure.
     /// </summary>
     private LaneAck? _heldAck;
 
@@ -95,6 +98,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, WatchHandle watches,
         IActorRef client, LaneHello hello)
     {
+        _self = Self;
         _node = node;
         _disk = disk;
         _peers = peers;
@@ -129,6 +133,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             Features = [NodeFeature.AccessControl, NodeFeature.Version030],
         });
 
+    /// <summary>Created with the first request, when the client's address is known.</summary>
+    private LaneRequests Requests => _requests ??= OpenRequests();
+
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     /// <summary>Sent with every frame, so that a client with an older ring asks for the current one.</summary>
@@ -157,6 +164,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             case LaneWatches.Ready:
                 _watches.TakeCompleted();
                 SchedulePump();
+                return true;
+            case LaneRequests.Turn turn:
+                Requests.TakeTurn(turn);
+                FlushRequests();
                 return true;
             case LanePump:
                 OnPump();
@@ -196,11 +207,19 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
     protected override void PostStop()
     {
         _connection?.Dispose();
+        _requests?.Connection.Dispose();
         _watches.CancelAll();
         _uploads.ReleaseAll();
         _traffic.Admission.Leave(_inFlight);
         foreach (var (bytes, _) in _large.Values) _traffic.Admission.Return(bytes);
         _traffic.Unread.Add(-_unread);
+    }
+
+    private LaneRequests OpenRequests()
+    {
+        var address = _login.Source is { } ip ? ClientRegistry.TextOf(ip) : _client.Path.Address.Host ?? ClientRegistry.LocalAddress;
+        var connection = _traffic.Monitor.Clients.Open("lane", address, () => _self.Tell(PoisonPill.Instance, _self));
+        return new LaneRequests(_traffic, connection, this, _node.Settings.RequestTimeout);
     }
 
     private void OnAccepted(ConnectionAccepted accepted)
@@ -258,15 +277,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
                 continue;
             }
 
-            // Reject before decoding: an overloaded node may receive many requests, so a rejection must be cheap.
-            var isCounted = IsAdmittedHere(item.Kind);
-            if (isCounted && !_traffic.Admission.TryEnter())
-            {
-                _node.Meters.Overloads.Add(1);
-                SendResponse(item.Number, Refusal);
-                continue;
-            }
-
             var upload = item is { Kind: MessageKind.Transact, Body.Length: > LaneInbox.MaximumMessageBytes }
                 ? _uploads.Complete(item.Number)
                 : null;
@@ -274,7 +284,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             {
                 if (!_traffic.Admission.TryTake(item.Body.Length))
                 {
-                    if (isCounted) _traffic.Admission.Leave();
+                    Requests.Connection.SourceOf(_login.Caller, _login.Source).Count(new Usage(1, item.Body.Length, Errors: 1, 0));
                     _node.Meters.Overloads.Add(1);
                     SendResponse(item.Number, Refusal);
                     continue;
@@ -289,11 +299,16 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
             }
             catch (InvalidDataException e)
             {
-                Reject(item, new BadRequest(e.Message));
+                Reject(item.Number, new BadRequest(e.Message));
             }
         }
 
         _uploads.ReleaseAbandoned(_inbox.PartialNumber);
+        FlushRequests();
+    }
+
+    private void FlushRequests()
+    {
         _toCoordinators.Flush(Self);
         _toRouter.Flush(Self);
         Acknowledge();
@@ -318,61 +333,94 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnRequest(in LaneItem item, IProtocolMessage request)
     {
-        if (_node.Ring is not { } ring) Reject(item, new NotReady($"it is waiting for {_life.WaitingFor}"));
-        else if (_login.Check(request) is { } denial) Reject(item, denial);
+        if (_node.Ring is not { } ring) Reject(item.Number, new NotReady($"it is waiting for {_life.WaitingFor}"));
+        else if (_login.Check(request) is { } denial) Deny(item.Number, request, denial);
         else if (request is ClientRingQuery) SendResponse(item.Number, ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf));
         else if (request is WatchKeys watch) StartWatch(item, watch);
-        else Take(item, request);
+        else Admit(new LaneRequest(item.Number, request, item.Remaining == TimeSpan.Zero ? null : item.Remaining));
+    }
+
+    /// <summary>A request that only arrived before its password was verified is resent, and does not count.</summary>
+    private void Deny(ulong number, IProtocolMessage request, RequestFailure denial)
+    {
+        if (denial is not NotReady) _traffic.Messages.Reject(Requests.Arrive(request, _login.Caller, _login.Source), request, denial);
+        Reject(number, denial);
     }
 
     private void StartWatch(in LaneItem item, WatchKeys watch)
     {
         // A large request stays admitted until its response, which for a watch never comes. No valid watch is that large.
         var invalid = item.Body.Length >= Admission.LargeBytes ? new RequestTooLarge(item.Body.Length, Admission.LargeBytes) : null;
-        if ((RequestLimits.Validate(watch, 0) ?? invalid ?? _watches.Start(item.Number, watch)) is { } failure) Reject(item, failure);
+        if ((RequestLimits.Validate(watch, 0) ?? invalid ?? _watches.Start(item.Number, watch)) is { } failure)
+            Reject(item.Number, failure);
     }
-
-    private void Reject(in LaneItem item, RequestFailure failure)
-    {
-        if (IsAdmittedHere(item.Kind)) _traffic.Admission.Leave();
-        SendResponse(item.Number, failure);
-    }
-
-    /// <summary>True for requests that this lane counts as in flight until a coordinator responds or the router takes them over.</summary>
-    private static bool IsAdmittedHere(MessageKind kind) => kind is MessageKind.Put or MessageKind.Get or MessageKind.Delete;
 
     private void Acknowledge()
     {
-        if (_heldAck is null || _traffic.Admission.IsFull) return;
+        if (_heldAck is null || _traffic.Admission.IsFull || _requests?.IsBackedUp == true) return;
         Tell(_heldAck);
         _heldAck = null;
     }
 
-    private void Take(in LaneItem item, IProtocolMessage request)
+    private void Admit(in LaneRequest request)
     {
-        if (CoordinatorHere(request) is { } coordinator)
+        var message = request.Message;
+        if (message is WriteRequest write && _frameDelay is { } delay)
+            (write.ReceivedAt, write.DelayMilliseconds) = (_lastReceivedAt, delay);
+        var ticket = Requests.Arrive(message, _login.Caller, _login.Source);
+        if (_traffic.Monitor.CheckRate(ticket) is { } limited) Reject(request.Number, limited);
+        else if (Requests.MustWait(ticket) && CanWait(message)) Requests.Hold(request, ticket);
+        else Requests.Start(request, ticket);
+    }
+
+    /// <summary>False for an ordinary write that must be forwarded. After a wait it would be overdue, and so would each retry.</summary>
+    private bool CanWait(IProtocolMessage request) => !IsOrdinaryWrite(request) || CoordinatorHere(request) is not null;
+
+    private bool IsOrdinaryWrite(IProtocolMessage request) =>
+        request is WriteRequest write && !_node.Ring!.Conflicts.IsStrong(write.Key.Span);
+
+    public void Reject(ulong number, RequestFailure failure) => SendResponse(number, failure);
+
+    public void ScheduleTurn(LaneRequests.Turn turn) => _self.Tell(turn, _self);
+
+    public void Run(in LaneRequest request)
+    {
+        if (CoordinatorHere(request.Message) is not { } coordinator)
+        {
+            Route(request);
+        }
+        else if (_traffic.Admission.TryEnter())
         {
             _inFlight++;
-            if (request is WriteRequest write && _frameDelay is { } delay)
-                (write.ReceivedAt, write.DelayMilliseconds) = (_lastReceivedAt, delay);
-            if (_sample.Number == 0) _sample = (item.Number, Now);
-            var time = item.Remaining == TimeSpan.Zero ? _node.Settings.RequestTimeout : item.Remaining;
-            _toCoordinators.Add(coordinator, new CoordinatorWork(item.Number, request, Now + (long)time.TotalMilliseconds));
-        }
-        else if (_frameDelay >= OverdueWrites.Default.FirstAttemptMilliseconds
-            && request is WriteRequest delayed && !_node.Ring!.Conflicts.IsStrong(delayed.Key.Span))
-        {
-            // The router would forward the write as if it were new.
-            _node.Meters.WritesOverdue.Add(1);
-            Reject(item, OverdueWrites.Rejection);
+            if (_sample.Number == 0) _sample = (request.Number, Now);
+            var time = request.Remaining ?? _node.Settings.RequestTimeout;
+            _toCoordinators.Add(coordinator, new CoordinatorWork(request.Number, request.Message, Now + (long)time.TotalMilliseconds));
         }
         else
         {
-            // The router admits its requests itself, so this one must not count twice.
-            if (IsAdmittedHere(item.Kind)) _traffic.Admission.Leave();
-            var routed = new RouterRequest(item.Number, request, item.Remaining == TimeSpan.Zero ? null : item.Remaining);
-            _toRouter.Add(_path.Routers.Of(request), routed);
+            _node.Meters.Overloads.Add(1);
+            Reject(request.Number, MessageGate.Rejection);
         }
+    }
+
+    private void Route(in LaneRequest request)
+    {
+        if (request.Message is WriteRequest { ReceivedAt: < long.MaxValue } write)
+        {
+            // The router would forward the write as if it were new.
+            var age = Now - write.ReceivedAt + write.DelayMilliseconds;
+            if (age >= OverdueWrites.Default.FirstAttemptMilliseconds && IsOrdinaryWrite(write))
+            {
+                _node.Meters.WritesOverdue.Add(1);
+                Reject(request.Number, OverdueWrites.Rejection);
+                return;
+            }
+
+            // The router resends an overdue write itself, and its copy must not keep this age.
+            (write.ReceivedAt, write.DelayMilliseconds) = (long.MaxValue, 0);
+        }
+
+        _toRouter.Add(_path.Routers.Of(request.Message), new RouterRequest(request.Number, request.Message, request.Remaining));
     }
 
     /// <summary>
@@ -422,7 +470,11 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
         Acknowledge();
     }
 
-    private void SendResponse(ulong number, IProtocolMessage reply) => SendResponse(number, MessageBody.Of(reply));
+    private void SendResponse(ulong number, IProtocolMessage reply)
+    {
+        _requests?.Finish(number, reply);
+        SendResponse(number, MessageBody.Of(reply));
+    }
 
     private void SendResponse(ulong number, in MessageBody reply)
     {
@@ -492,6 +544,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers
 
     private void OnTick()
     {
+        _requests?.TrimIfIdle();
         // If this lane has no requests in flight, nothing else notices that the node has capacity again.
         Acknowledge();
         if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds || _uploads.IsStalled(Now)) Context.Stop(Self);

@@ -128,6 +128,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     public void Reply(ulong ticket, ClientReply reply)
     {
         _largeReads.OnAnswered(ticket);
+        _coordinator.Spans.End(ticket, reply);
         if (_clients.Remove(ticket, out var client))
         {
             _toClients.Add(client.Sender, new WorkResponse(client.Number, reply));
@@ -209,6 +210,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             if (work.Request is ReadKeys vector) SampleKeys(vector.Keys, static key => key);
             if (work.Request is StepVector steps) SampleKeys(steps.Steps, static step => step.Key);
             _clients.Add(ticket, (sender, work.Number, KindOf(work.Request), now));
+            _coordinator.Spans.Begin(ticket, work.Request);
             Start(ticket, work);
         }
     }

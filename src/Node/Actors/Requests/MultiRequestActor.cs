@@ -123,7 +123,7 @@ internal sealed class MultiRequestActor : ReceiveActor
     /// <summary>The vector gets half of the time, which leaves the rest for keys that must be read on their own.</summary>
     private void SendTogether(Key[] keys, long now)
     {
-        var read = new ReadKeys(Array.ConvertAll(keys, key => key.Request.Key));
+        var read = new ReadKeys(Array.ConvertAll(keys, key => key.Request.Key)) { Trace = keys[0].Request.Trace };
         _vectors.Add(++_last, keys);
         _toRouter.Add(_router, new RouterRequest(_last, read, TimeSpan.FromMilliseconds((keys.Min(key => key.Deadline) - now) / 2)));
     }

@@ -43,6 +43,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly IActorRef? _multi;
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(10));
     private readonly PeerTable _peers;
+    private readonly ActorRequests _actors;
     private long _sentCount;
 
     public RequestRouterActor(
@@ -73,6 +74,8 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
             Ring = node.Ring,
         };
         _multi = loop == 0 ? Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi") : null;
+        _actors = new ActorRequests(traffic, Self, node.Settings.RequestTimeout);
+        Receive<IClientRequest>(request => ActorRequests.IsUnmeasured(request, Sender), request => _actors.Send(request, Sender));
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
         Receive<RouterRequest>(OnRouterRequest);
@@ -168,6 +171,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     {
         _traffic.Admission.Leave(_router.Count);
         _peers.ClearSilent();
+        _actors.Close();
     }
 
     private void OnRouterRequest(RouterRequest request)

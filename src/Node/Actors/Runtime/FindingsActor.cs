@@ -13,6 +13,7 @@ internal sealed class FindingsActor : ReceiveActor, IWithTimers
         _ = parts.Backups.LastRestore.RefreshAsync();
         parts.Findings.Update(ClusterView.Of(parts));
         parts.Cpu.Sample();
+        parts.Traffic.Monitor.Clients.Sample();
         parts.Loops.Sample(parts.Traffic.Loops);
         var load = parts.Traffic.Load;
         parts.Traffic.History.Add(new LoadPoint(load.Statistics(ofWrites: false), load.Statistics(ofWrites: true)));

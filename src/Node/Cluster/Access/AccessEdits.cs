@@ -81,6 +81,10 @@ internal static class AccessEdits
             return user with { Grants = [.. grants.OrderBy(grant => grant.Prefix, ByteOrder)] };
         });
 
+    /// <summary>Changes the rates that are not null. 0 removes a limit.</summary>
+    public static AccessPolicy WithLimit(this AccessPolicy policy, string name, long? requests, long? bytes) => policy.Edit(
+        name, user => user with { Limit = new RateLimit(requests ?? user.Limit.RequestsPerSecond, bytes ?? user.Limit.BytesPerSecond) });
+
     public static AccessUser Require(this AccessPolicy policy, string name) =>
         policy.Find(name) ?? throw new RingChangeException($"There is no user '{name}'. Run 'akkakv user list' to list the users.");
 
@@ -90,6 +94,7 @@ internal static class AccessEdits
     {
         var canRevoke = GatedFeature.CertificateRevocation.IsEnabledIn(ring);
         policy = policy with { Revocations = canRevoke ? policy.Revocations.Bounded(policy.Users) : CertificateRevocations.None };
+        RequireRateLimits(ring, policy);
         var encoded = AccessPolicyCodec.Encode(policy);
         if (encoded.AsSpan().SequenceEqual(AccessPolicyCodec.Encode(ring.Access))) return null;
         if (Validate(ring.Access, policy, encoded.Length) is { } error) throw new RingChangeException(error);
@@ -98,6 +103,13 @@ internal static class AccessEdits
         return RingSize.Marked(policy.Users.Any(user => user.OldPassword is not null)
             ? next.Needing(NodeFeature.PasswordRotation)
             : next with { Features = next.Features.Remove(NodeFeature.PasswordRotation) });
+    }
+
+    /// <summary>Rejects rate limits until the upgrade is finalized, because an earlier release would drop them from the ring.</summary>
+    public static void RequireRateLimits(RingDocument ring, AccessPolicy policy)
+    {
+        if (!GatedFeature.RateLimits.IsEnabledIn(ring) && policy.Users.Any(user => user.Limit != default))
+            throw new RingChangeException(GatedFeature.RateLimits.Refusal);
     }
 
     private static string? Validate(AccessPolicy before, AccessPolicy policy, int bytes)

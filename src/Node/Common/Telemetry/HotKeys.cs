@@ -45,9 +45,10 @@ internal sealed class HotKeys(TimeProvider time)
         }
     }
 
-    /// <summary>Counts a sampled request.</summary>
+    /// <summary>Counts a sampled request, unless it is for the nodes' own state.</summary>
     public void Note(ReadOnlyMemory<byte> key)
     {
+        if (ReservedKeys.IsInternal(key.Span)) return;
         var token = Token.Of(key.Span);
         lock (_gate)
         {
@@ -59,17 +60,27 @@ internal sealed class HotKeys(TimeProvider time)
                 return;
             }
 
-            var error = 0L;
-            if (_counters.Count == Capacity)
-            {
-                var lowest = _counters.MinBy(other => other.Value.Count);
-                error = lowest.Value.Count;
-                _counters.Remove(lowest.Key);
-            }
+            var error = _counters.Count == Capacity ? EvictLowest() : 0;
 
             // Copy the key, because the connection reuses the request's buffer.
             _counters.Add(token, new KeyCounter(key.ToArray(), error) { Count = error + 1 });
         }
+    }
+
+    /// <summary>Returns the count of the evicted key.</summary>
+    private long EvictLowest()
+    {
+        var lowestCount = long.MaxValue;
+        var lowestToken = default(Token);
+        foreach (var (token, counter) in _counters)
+        {
+            if (counter.Count >= lowestCount) continue;
+            lowestCount = counter.Count;
+            lowestToken = token;
+        }
+
+        _counters.Remove(lowestToken);
+        return lowestCount;
     }
 
     private void EndWindow()

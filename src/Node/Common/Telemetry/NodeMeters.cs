@@ -15,9 +15,15 @@ internal sealed class NodeMeters : IDisposable
     {
         _meter = new Meter(Name, version: null, tags: [new("node", node)]);
         Limits = new LimitReporter(_meter, TimeProvider.System);
+        Tracer = new NodeTracer(node);
     }
 
     public LimitReporter Limits { get; }
+
+    public NodeTracer Tracer { get; }
+
+    /// <summary>Set when the node opens, because it depends on the settings.</summary>
+    public DelayLog Delays { get; set; } = DelayLog.Off;
 
     /// <summary>The meter itself, for gauges (<c>NodeGauges</c>).</summary>
     public Meter Meter => _meter;
@@ -68,6 +74,9 @@ internal sealed class NodeMeters : IDisposable
 
     public Counter<long> Overloads => field ??= _meter.CreateCounter<long>(
         "akkakv.requests.refused", "{request}", "Client requests rejected because the node was overloaded");
+
+    public Counter<long> SlowRequests => field ??= _meter.CreateCounter<long>(
+        "akkakv.requests.slow", "{request}", "Client requests that took longer than the threshold of the slow log");
 
     public Counter<long> Hedges => field ??= _meter.CreateCounter<long>(
         "akkakv.requests.hedged", "{request}", "Client requests sent to another owner because their coordinator was silent");
@@ -177,5 +186,9 @@ internal sealed class NodeMeters : IDisposable
         "akkakv.access.audit_suppressed", "{event}", "Audit events that were not logged because of the rate limit");
 
     /// <inheritdoc/>
-    public void Dispose() => _meter.Dispose();
+    public void Dispose()
+    {
+        _meter.Dispose();
+        Tracer.Dispose();
+    }
 }

@@ -24,6 +24,8 @@ internal static class AccessDescriptions
         Name = user.Name,
         HasOldPassword = user.OldPassword is not null,
         CertificatesRevokedBefore = revokedBefore > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(revokedBefore) : null,
+        RequestsPerSecond = user.Limit.RequestsPerSecond > 0 ? user.Limit.RequestsPerSecond : null,
+        BytesPerSecond = user.Limit.BytesPerSecond > 0 ? user.Limit.BytesPerSecond : null,
         Grants = [.. user.Grants.Select(Of)],
     };
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -21,7 +20,6 @@ internal static class HotKeyFilter
             member.Figures = new MemberStatistics { Received = JsonSerializer.SerializeToElement(report, ApiJson.TypeInfo<JsonObject>()) };
         }
 
-        bool IsReadable(HotKeyInfo hot) =>
-            access.MayRead(caller, hot.Key is { } text ? Encoding.UTF8.GetBytes(text) : Convert.FromBase64String(hot.Key64 ?? ""));
+        bool IsReadable(HotKeyInfo hot) => access.MayRead(caller, ApiJson.BytesOf(hot.Key, hot.Key64));
     }
 }

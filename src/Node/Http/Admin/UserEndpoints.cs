@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using AkkaKv.Protocol;
-using Microsoft.AspNetCore.Http.Features;
 using static AkkaKv.Node.ApiParameter;
 
 namespace AkkaKv.Node;
@@ -34,6 +33,8 @@ internal static class UserEndpoints
             "grant", "Set a user's right to a prefix", () => [Name, Right.AsRequired(), Prefix]),
         Post("/cluster/users:revoke", (_, target, current) => Task.FromResult(Revoke(target, current)),
             "revoke", "Remove a user's grant for a prefix", () => [Name, Right, Prefix]),
+        Post("/cluster/users:limit", (_, target, _) => Task.FromResult(Limit(target)),
+            "limitUser", "Limit the rate at which each node serves a user", () => [Name, Requests, Bytes]),
         new("GET /cluster/access", RouteRule.Viewer,
             (http, node) => HttpDoor.OkAsync(http, DescribeAccess(node.Context, node.RequireRing().Document)),
             () => new("access", "Get the access mode and the node's count of anonymous requests", [],
@@ -52,6 +53,10 @@ internal static class UserEndpoints
     private static ApiParameter IssuedBefore =>
         new("issuedBefore", "Revokes the certificates issued before this time, in Unix milliseconds. Defaults to now.", ApiType.Integer);
 
+    private static ApiParameter Requests => new("requests", "Requests per second; 0 for no limit. Unchanged if absent.", ApiType.Integer);
+
+    private static ApiParameter Bytes => new("bytes", "Bytes per second; 0 for no limit. Unchanged if absent.", ApiType.Integer);
+
     private static ApiParameter Right => new("right", "read, write or admin.");
 
     private static ApiParameter Prefix => Required("prefix", "The key prefix; empty for all keys.");
@@ -59,12 +64,13 @@ internal static class UserEndpoints
     /// <summary>A route that changes the policy. It accepts only the documented parameters.</summary>
     private static HttpRoute Post(
         string path, ChangeReader read, string id, string summary, ApiParameters query, bool hasPassword = false) =>
-        new($"POST {path}", RouteRule.Admin, (http, node) => ChangeAsync(http, node, TargetOf(http, path, query), read), () => new(
-            id, summary, query(), ApiResult.Ok<UsersResponse>("The change is committed."),
-            ApiResult.Error(400, "A parameter or the password is invalid."), ApiResult.ChangeRejected)
-        {
-            Body = hasPassword ? ApiContent.Json<PasswordBody>() : null,
-        });
+        new($"POST {path}", RouteRule.Admin, (http, node) => ChangeAsync(http, node, QueryParameters.Of(http, path, query()), read),
+            () => new(
+                id, summary, query(), ApiResult.Ok<UsersResponse>("The change is committed."),
+                ApiResult.Error(400, "A parameter or the password is invalid."), ApiResult.ChangeRejected)
+            {
+                Body = hasPassword ? ApiContent.Json<PasswordBody>() : null,
+            });
 
     private static AccessResponse DescribeAccess(NodeContext node, RingDocument ring) => new()
     {
@@ -194,20 +200,19 @@ internal static class UserEndpoints
         return new Change($"revoke {name} {quoted}", policy => policy.WithGrant(name, prefix, AccessRight.None));
     }
 
+    private static Change Limit(RequestTarget target)
+    {
+        var name = NameIn(target);
+        var requests = QueryParameters.NumberIn(target, Requests.Name, long.MaxValue);
+        var bytes = QueryParameters.NumberIn(target, Bytes.Name, long.MaxValue);
+        if (requests is null && bytes is null) throw new BadHttpInput("Send 'requests', 'bytes' or both.");
+        return new Change($"limit {name} requests={requests} bytes={bytes}", policy => policy.WithLimit(name, requests, bytes));
+    }
+
     private static Change SetMode(RequestTarget target)
     {
         var mode = AccessNames.ParseMode(target.TextOf("mode")) ?? throw new BadHttpInput("'mode' must be off, permissive or enforced.");
         return new Change($"mode {AccessNames.Of(mode)}", policy => policy.WithMode(mode));
-    }
-
-    private static RequestTarget TargetOf(HttpContext http, string path, ApiParameters query)
-    {
-        string[] parameters = [.. query().Select(parameter => parameter.Name)];
-        var raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        if (!RequestTarget.TryParse(raw, path, out var target, out var error)) throw new BadHttpInput(error);
-        return target.FirstParameterNotIn(parameters) is { } unknown
-            ? throw new BadHttpInput($"Unknown parameter '{unknown}'. Valid parameters: {string.Join(", ", parameters)}.")
-            : target;
     }
 
     private static string NameIn(RequestTarget target) => target.TextOf("name") is { } name && AccessUser.IsValidName(name)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using AkkaKv.Protocol;
 using static AkkaKv.Node.KeyDocumentation;
 
@@ -27,7 +26,7 @@ internal static class BatchEndpoint
         var node = http.RequestServices.GetRequiredService<NodeParts>();
         var ring = node.Context.Ring?.Document ?? throw new BadHttpInput(new NotReady($"it is waiting for {node.Lifecycle.WaitingFor}"));
         var items = await ReadAsync(http.Request).ConfigureAwait(false);
-        var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
+        var sender = HttpClients.SenderOf(http);
         var memory = http.Features.Get<TransactMemory>();
         // The client marks a large transaction by this timeout.
         if (items.Exists(item => item.Kind == MessageKind.Transact && item.Remaining >= TransactionLimits.LongestRun))
@@ -50,7 +49,7 @@ internal static class BatchEndpoint
             try
             {
                 var waited = node.Context.Time.GetElapsedTime(started);
-                var reply = await ExecuteAsync(node, ring, item, waited, caller, source, memory).ConfigureAwait(false);
+                var reply = await ExecuteAsync(node, ring, item, waited, sender, memory).ConfigureAwait(false);
                 await response.SendAsync(item.Number, reply, isRead).ConfigureAwait(false);
             }
             finally
@@ -108,7 +107,7 @@ internal static class BatchEndpoint
     }
 
     private static async Task<ClientReply> ExecuteAsync(
-        NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited, Caller caller, IPAddress? source, TransactMemory? memory)
+        NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited, HttpSender sender, TransactMemory? memory)
     {
         IProtocolMessage message;
         try
@@ -120,7 +119,7 @@ internal static class BatchEndpoint
             return new BadRequest(e.Message);
         }
 
-        if (node.Context.Access.Check(caller, message, source) is { } denial) return denial;
+        if (sender.Check(message) is { } denial) return denial;
         if (RequestLimits.Validate(message, node.Context.Settings.ValueBytesLimit) is { } invalid)
         {
             node.Context.Limits.ReportIfValueTooLarge(invalid);
@@ -133,12 +132,10 @@ internal static class BatchEndpoint
         {
             ClientRequest when MessageRules.Of(item.Kind) != MessageRule.ClientRequest =>
                 new BadRequest($"Only nodes may send a message of kind {item.Kind}."),
-            ClientRequest request => await node.Traffic.Router.AskAsync(request with { Timeout = timeout }, timeout).ConfigureAwait(false),
-            ListKeys list => await node.Traffic.Router.AskAsync(list with { Timeout = timeout }, timeout).ConfigureAwait(false),
-            Scan scan => await node.Traffic.Router.AskAsync(scan with { Timeout = timeout }, timeout).ConfigureAwait(false),
             Transact large when TransactionLimits.IsLarge(large) =>
-                await node.Traffic.Router.AskAsync(large with { Memory = memory }, large.Timeout ?? timeout).ConfigureAwait(false),
-            Transact transact => await node.Traffic.Router.AskAsync(transact with { Timeout = timeout }, timeout).ConfigureAwait(false),
+                await sender.SendAsync(large with { Memory = memory }, large.Timeout ?? timeout).ConfigureAwait(false),
+            ClientRequest or ListKeys or Scan or Transact =>
+                await sender.SendAsync(MessageGate.Within(message, timeout), timeout).ConfigureAwait(false),
             ClientRingQuery => ClientRing.Of(ring, node.Peers.Addresses.LanePortOf),
             WatchKeys => new BadRequest("A watch must be the only request in its batch."),
             _ => new BadRequest($"A batch cannot contain a message of kind {item.Kind}."),

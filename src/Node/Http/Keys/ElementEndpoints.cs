@@ -90,6 +90,7 @@ internal static class ElementEndpoints
 
     private static async Task SendAsync(HttpContext http, CollectionType type, ReadOnlyMemory<byte> body)
     {
+        HttpClients.SenderOf(http).AddBytes(body.Length);
         CacheHeaders.Add(http);
         PageGate.SandboxValue(http.Response);
         http.Response.ContentType = type.ContentType(CollectionForm.Part);
@@ -120,12 +121,17 @@ internal static class ElementEndpoints
         HttpContext http, NodeParts node, ClientRequest request, Func<TransactionEngine, TimeSpan, Task<ClientReply>> run)
     {
         node.RequireActiveRing();
-        var (settings, access) = (node.Context.Settings, node.Context.Access);
-        var timeout = request.Timeout ?? settings.RequestTimeout;
-        var reply = (access.IsOff ? null : access.Check(HttpLogin.CallerOf(http), request, ReverseProxy.ClientOf(http)))
+        var settings = node.Context.Settings;
+        var sender = HttpClients.SenderOf(http);
+        var reply = sender.Check(request)
             ?? RequestCheck.Validate(request, settings.ValueBytesLimit)
-            ?? await node.Transactions.CallAsync(engine => run(engine, timeout), http.RequestAborted).ConfigureAwait(false);
-        return reply is RequestFailure failure ? throw new BadHttpInput(failure) : reply;
+            ?? await sender.SendAsync(request, request.Timeout ?? settings.RequestTimeout, CallAsync).ConfigureAwait(false);
+        if (reply is RequestFailure failure) throw new BadHttpInput(failure);
+        sender.AddBytes(http.Request.ContentLength ?? 0);
+        return reply;
+
+        Task<ClientReply> CallAsync(IProtocolMessage _, TimeSpan timeout) =>
+            node.Transactions.CallAsync(engine => run(engine, timeout), http.RequestAborted);
     }
 
     private static (ulong Position, long Offset, string? Version) ParseCursor(string? cursor) => cursor is null ? default

@@ -101,7 +101,7 @@ internal static class OpenApiGenerator
             described.Security = [Requirement(TokenScheme), Requirement(UserScheme)];
             Add("401", ApiResult.Error(401, "The login or token is missing or invalid."));
             Add("403", ApiResult.Error(403, "The caller is not allowed to make this request."));
-            Add("429", ApiResult.Error(429, "Too many logins have failed from this address."));
+            Add("429", ApiResult.Error(429, "Too many logins have failed from this address, or the user is at its rate limit."));
             // An empty requirement makes the credentials optional.
             if (route.Rule is not (RouteRule.Viewer or RouteRule.Admin)) described.Security.Add([]);
         }

@@ -15,7 +15,7 @@ internal static class RouteTable
         ("Diagnostics",
         [
             StatusEndpoint.Route, RingEndpoint.Route, ExplainEndpoint.Route, HintsEndpoint.Route, EventsEndpoint.Route, DisksEndpoint.Route,
-            FinalizeEndpoint.Route,
+            FinalizeEndpoint.Route, .. ClientEndpoints.Routes,
             ConfigEndpoint.Route, .. FaultInjectionEndpoints.Routes,
         ]),
         ("Repair", [ExchangesEndpoint.Route, .. RepairEndpoints.Routes, .. CompactionEndpoints.Routes]),

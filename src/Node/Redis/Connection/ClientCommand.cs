@@ -17,20 +17,34 @@ internal static class ClientCommand
         new("setinfo", 4, "LIB-NAME|LIB-VER <value>", "Records the name or version of the client library.", SetInfo),
         new("info", 2, "", "Describes this connection.", Info),
         new(
+            "kill", -3, "<ip:port> | ID|ADDR|LADDR|USER|TYPE|MAXAGE|SKIPME <value> ...", "Closes connections to this node.",
+            (_, _) => RedisErrors.Syntax),
+        new(
             "list", -2, "[TYPE NORMAL|PUBSUB] [ID <id> ...]", "Describes your user's connections to this node, or all for an admin.",
             (_, arguments) => ParseFilter(arguments, out var _)))
     {
         Unsupported =
         [
-            "caching", "getredir", "kill", "no-evict", "no-touch", "pause", "reply", "tracking", "trackinginfo", "unblock", "unpause",
+            "caching", "getredir", "no-evict", "no-touch", "pause", "reply", "tracking", "trackinginfo", "unblock", "unpause",
         ],
     };
 
-    public static ValueTask<RespValue> RunAsync(RedisSession session, CommandArguments arguments) =>
-        // A valid LIST is the only subcommand that waits for other loops.
-        arguments.Is(1, "list"u8) && !ParseFilter(arguments, out var filter).IsError
-            ? ListAsync(session, filter)
-            : new(_subcommands.Run(session, arguments));
+    /// <summary>A valid <c>KILL</c> or <c>LIST</c> waits for other loops, so its entry in the table only rejects invalid ones.</summary>
+    public static ValueTask<RespValue> RunAsync(RedisSession session, CommandArguments arguments)
+    {
+        if (arguments.Is(1, "kill"u8) && arguments.Count > 2) return ClientKill.RunAsync(session, arguments);
+        if (arguments.Is(1, "list"u8) && !ParseFilter(arguments, out var filter).IsError) return ListAsync(session, filter);
+        return new(_subcommands.Run(session, arguments));
+    }
+
+    /// <summary>Selects the connections of a type; null if there is no such type.</summary>
+    public static Predicate<RedisSession>? FilterOfType(string type) => type.ToLowerInvariant() switch
+    {
+        "normal" => other => !other.IsSubscribed,
+        "pubsub" => other => other.IsSubscribed,
+        "master" or "replica" or "slave" => _ => false,
+        _ => null,
+    };
 
     /// <summary>Returns an error if a name would break the format of <c>CLIENT LIST</c>.</summary>
     public static RespValue? CheckName(ReadOnlySpan<byte> name, string subject = "Client names") =>
@@ -64,15 +78,14 @@ internal static class ClientCommand
         RespValue.Verbatim(Describe(session, Environment.TickCount64));
 
     /// <summary>Parses the options of <c>CLIENT LIST</c>. Returns OK or an error.</summary>
-    private static RespValue ParseFilter(CommandArguments arguments, out Func<RedisSession, bool> filter)
+    private static RespValue ParseFilter(CommandArguments arguments, out Predicate<RedisSession> filter)
     {
         filter = _ => true;
         if (arguments.Count == 4 && arguments.Is(2, "type"u8))
         {
-            var type = arguments.Excerpt(3).ToLowerInvariant();
-            if (type is not ("normal" or "pubsub" or "master" or "replica" or "slave"))
-                return RespValue.Error($"ERR Unknown client type '{arguments.Excerpt(3)}'");
-            filter = other => type == (other.IsSubscribed ? "pubsub" : "normal");
+            var type = arguments.Excerpt(3);
+            if (FilterOfType(type) is not { } ofType) return RespValue.Error($"ERR Unknown client type '{type}'");
+            filter = ofType;
         }
         else if (arguments.Count > 3 && arguments.Is(2, "id"u8))
         {
@@ -94,7 +107,7 @@ internal static class ClientCommand
     }
 
     /// <summary>Describes each connection on its own loop.</summary>
-    private static async ValueTask<RespValue> ListAsync(RedisSession session, Func<RedisSession, bool> filter)
+    private static async ValueTask<RespValue> ListAsync(RedisSession session, Predicate<RedisSession> filter)
     {
         var lines = new SortedDictionary<long, string>();
         foreach (var group in session.Services.Server.Groups)
@@ -127,7 +140,8 @@ internal static class ClientCommand
             + $"sub={CountOf(SubscriptionKind.Channel)} psub={CountOf(SubscriptionKind.Pattern)} "
             + $"multi={(transaction.IsOpen ? transaction.Count : -1)} qbuf={input} qbuf-free=0 argv-mem=0 obl=0 oll=0 omem={output} "
             + $"tot-mem={input + output} cmd={client.LastCommand} user={LoginCommands.UserOf(session)} resp={session.Protocol} "
-            + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion} io-thread={client.LoopIndex}\n");
+            + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion} io-thread={client.LoopIndex} "
+            + $"tot-cmds={client.Connection.Usage.Total.Requests}\n");
 
         int CountOf(SubscriptionKind kind) => session.Subscriber?.NamesOf(kind).Count ?? 0;
     }

@@ -24,6 +24,7 @@ internal static class ConnectionCommands
         Immediate("select", 2, WhileLoading, Select),
         new SessionCommand("client", -2, WhileLoading, ClientCommand.RunAsync),
         new SessionCommand("info", -1, WhileLoading, InfoCommand.RunAsync),
+        new SessionCommand("slowlog", -2, WhileLoading, SlowLogCommand.RunAsync),
         Immediate("config", -2, WhileLoading, ConfigCommand.Run),
         Immediate("command", -1, WhileLoading, CommandCommand.Run),
         Immediate("time", 1, WhileLoading, Time),

@@ -3,9 +3,11 @@ using System.Net;
 namespace AkkaKv.Node;
 
 /// <summary>What <c>CLIENT LIST</c> shows about a connection, apart from the state of its session.</summary>
-internal sealed class ClientInfo(long id, int loopIndex, IPEndPoint remote, IPEndPoint local)
+internal sealed class ClientInfo(long id, int loopIndex, IPEndPoint remote, IPEndPoint local, ClientConnection connection)
 {
     public long Id => id;
+
+    public ClientConnection Connection => connection;
 
     public int LoopIndex => loopIndex;
 
@@ -21,7 +23,7 @@ internal sealed class ClientInfo(long id, int loopIndex, IPEndPoint remote, IPEn
 
     public string LastCommand { get; set; } = "NULL";
 
-    public string Name { get; set; } = "";
+    public string Name { get => connection.Name; set => connection.Name = value; }
 
     public string LibraryName { get; set; } = "";
 

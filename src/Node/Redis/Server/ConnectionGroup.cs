@@ -72,10 +72,11 @@ internal sealed class ConnectionGroup(RedisServer server, int index, ByteBudget 
 
     private void Add(Socket socket, long id)
     {
+        RedisConnection? connection = null;
         try
         {
             ObjectDisposedException.ThrowIf(_isDraining, this);
-            var connection = new RedisConnection(this, socket, id);
+            connection = new RedisConnection(this, socket, id);
             connection.Start();
             _connections.Add(connection);
             server.OutputLimiter.Add(connection);
@@ -84,6 +85,7 @@ internal sealed class ConnectionGroup(RedisServer server, int index, ByteBudget 
         catch (Exception e) when (e is SocketException or IOException or ObjectDisposedException)
         {
             Interlocked.Decrement(ref _count);
+            connection?.Session.Client.Connection.Dispose();
             socket.Dispose();
         }
     }

@@ -68,15 +68,22 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         _memory = new InputMemory(group.Input, _server.LargeInput);
         _parser = new RespParser(_server.Settings.CommandBytes, _memory);
         _replies = new ReplyQueue(this, group, _memory);
+        var remote = (IPEndPoint)socket.RemoteEndPoint!;
+        var local = (IPEndPoint)socket.LocalEndPoint!;
+        var monitored = _server.Services.Node.Traffic.Monitor.Clients
+            .Open("redis", ClientRegistry.TextOf(remote.Address, remote.Port), () => group.Loop.Post(_ => Abort(null), this));
         Session = new RedisSession(_server.Services, this)
         {
             Loop = group.Loop,
             KeyLink = group.KeyLink,
-            Client = new ClientInfo(id, group.Index, (IPEndPoint)socket.RemoteEndPoint!, (IPEndPoint)socket.LocalEndPoint!),
+            Client = new ClientInfo(id, group.Index, remote, local, monitored),
         };
+        Gate = new CommandGate(Session, Resume);
     }
 
     public RedisSession Session { get; }
+
+    public CommandGate Gate { get; }
 
     /// <summary>The memory of the commands that have not started.</summary>
     public int InputBytes => _parser.HeldBytes;
@@ -215,7 +222,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     int IRedisSocketHandler.OnReceived(ReadOnlySpan<byte> input)
     {
         var rest = input;
-        while (!_isEnding && TryStartNext(hasMoreInput: !rest.IsEmpty) && !rest.IsEmpty && CanTakeCommand && TakeTurn())
+        while (!_isEnding && TryStartNext(bytesBehind: rest.Length) && !rest.IsEmpty && CanTakeCommand && TakeTurn())
         {
             LogInWithCertificate();
             var result = _parser.Parse(ref rest, Session.NeedsLogin, out var parsed);
@@ -242,6 +249,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     {
         StopReading();
         _group.Remove(this);
+        Session.Client.Connection.Dispose();
         _replies.ContinueLargeReply();
         // The waiting commands hold memory until they have run.
         ResumePipeline();
@@ -297,6 +305,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             error = RespParser.OutOfMemory;
         }
 
+        Gate.CountRejection();
         if (command is not null) _group.Statistics[command].RejectedCalls++;
         error = TransactionCommands.Reject(Session.Transaction, command, error);
         _memory.Discard();
@@ -304,13 +313,13 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     }
 
     /// <summary>Starts the waiting command, if there is one. Returns false if it must go on waiting.</summary>
-    private bool TryStartNext(bool hasMoreInput)
+    private bool TryStartNext(int bytesBehind)
     {
         if (_next is not var (command, parsed)) return true;
         var overlap = CommandExecutor.CanOverlap(Session, command, parsed.Arguments)
             ? HasShortReply(command, parsed.Arguments) ? Overlap.Write : Overlap.Read
             : command.Traits.HasFlag(CommandTraits.Pipelined) ? Overlap.Pipelined : Overlap.Never;
-        if (!_replies.CanStart(overlap)) return false;
+        if (!_replies.CanStart(overlap) || !Gate.TryStart(command, parsed.Arguments, bytesBehind, out var started)) return false;
         _next = null;
         _mayBlock = command is MultiKeyCommand { Blocking: not null };
         _group.CountCommand(Session.Client, command);
@@ -319,8 +328,8 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var staysOpen = Session.Transaction.IsOpen && command.Name != "exec";
         if (IsQueued(command)) _memory.QueueCommand();
         else if (staysOpen) _memory.DiscardCommand();
-        if (hasMoreInput) Session.Pipeline.Gather();
-        _replies.Start(command, parsed.Arguments, staysOpen ? default : _memory.Detach(), overlap);
+        if (bytesBehind > 0) Session.Pipeline.Gather();
+        _replies.Start(command, parsed.Arguments, staysOpen ? default : _memory.Detach(), overlap, started);
         if (staysOpen && Session.Transaction.Count == 0) _memory.Discard();
         return !_isEnding;
     }

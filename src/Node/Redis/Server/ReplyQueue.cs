@@ -80,11 +80,12 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     };
 
     /// <summary>Runs a command. Its place in the queue is taken first, so that messages that it pushes follow its reply.</summary>
-    public void Start(RedisCommand command, CommandArguments arguments, InputLease lease, Overlap overlap)
+    public void Start(RedisCommand command, CommandArguments arguments, InputLease lease, Overlap overlap, in StartedCommand started)
     {
         var entry = Enqueue();
         (entry.Overlap, entry.Input) = (overlap, lease);
-        (entry.Counters, entry.StartedAt) = (group.Statistics[command], Time.GetTimestamp());
+        entry.Counters = group.Statistics[command];
+        entry.Started = started;
         Count(entry, 1);
         entry.Run(connection.Session, command, arguments);
     }
@@ -116,7 +117,10 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     {
         entry.IsDone = true;
         entry.Counters!.Calls++;
-        entry.Counters.Duration += Time.GetElapsedTime(entry.StartedAt);
+        var now = Time.GetTimestamp();
+        entry.Counters.Duration += Time.GetElapsedTime(entry.Started.Ticket.StartedAt, now);
+        connection.Gate.Finish(entry.Started, entry.Reply, now);
+        entry.Started = default;
         if (entry.Reply.IsError) entry.Counters.FailedCalls++;
         if (entry == _first && _large is null)
         {
@@ -222,7 +226,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
 
         public CommandStatistics.Counters? Counters { get; set; }
 
-        public long StartedAt { get; set; }
+        public StartedCommand Started { get; set; }
 
         public long HeldBytes { get; set; }
 

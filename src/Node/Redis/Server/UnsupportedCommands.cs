@@ -22,7 +22,7 @@ internal static class UnsupportedCommands
         ("AkkaKv replicates and fails over by itself. Use 'akkakv status' to see the nodes.",
             "failover psync replconf replicaof slaveof sync"),
         ("AkkaKv makes each write durable before it replies. Use 'akkakv backup' for a snapshot.", "bgrewriteaof bgsave lastsave save"),
-        ("Use the akkakv command and the metrics to manage a node.", "debug latency monitor shutdown slowlog"),
+        ("Use the akkakv command and the metrics to manage a node.", "debug latency monitor shutdown"),
     }.SelectMany(group => group.Names.Split(' '), (group, name) => KeyValuePair.Create(name, group.Reason))
         .ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
 

@@ -7,12 +7,14 @@ namespace AkkaKv.Node;
 /// dot epoch and a counter. The store responds twice: with <see cref="DotAssigned"/> once the dot is assigned, and with
 /// <see cref="ReplicaStored"/> once the write is durable. A <see cref="ReplicaRefusal"/> can replace either. Never leaves the process.
 /// </summary>
-internal sealed record AssignDotRequest : ReplicaRequest
+internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
 {
     /// <summary>The client's put or delete, with a write ID.</summary>
     public required WriteRequest Write { get; init; }
 
     public ReadOnlyMemory<byte> Key => Write.Key;
+
+    IEnumerable<ReadOnlyMemory<byte>> ILocalKeyRequest.RequestKeys => [Key];
 
     /// <inheritdoc/>
     internal override Token? RowToken => Token.Of(Key.Span);

@@ -11,9 +11,11 @@ namespace AkkaKv.Node;
 /// <param name="engine">The store to read from.</param>
 /// <param name="limit">The maximum number of reads that wait here or for a reader.</param>
 /// <param name="onRead">Called with each group of results, on the caller's thread or a reader's. Must not throw.</param>
-internal sealed class MissedReads<TState>(IStorageEngine engine, int limit, Action<IReadOnlyList<RowRead<TState>>> onRead)
+/// <param name="delays">Receives the slow reads; may be null.</param>
+internal sealed class MissedReads<TState>(
+    IStorageEngine engine, int limit, Action<IReadOnlyList<RowRead<TState>>> onRead, DelayLog? delays = null)
 {
-    private readonly RowReaders<TState> _readers = new(engine, limit, onRead);
+    private readonly RowReaders<TState> _readers = new(engine, limit, onRead, delays);
     private readonly Queue<(byte[] RowKey, TState State)> _missed = new();
 
     /// <summary>True if <see cref="Retry"/> has no work.</summary>

@@ -18,7 +18,9 @@ internal readonly record struct RowRead<TState>(TState Asked, ReadOnlyMemory<byt
 /// <param name="engine">The store to read from.</param>
 /// <param name="limit">The queue's capacity.</param>
 /// <param name="onRead">Called on a reader's thread with each group of results, possibly concurrently. Must not throw.</param>
-internal sealed class RowReaders<TState>(IStorageEngine engine, int limit, Action<IReadOnlyList<RowRead<TState>>> onRead)
+/// <param name="delays">Receives the slow reads; may be null.</param>
+internal sealed class RowReaders<TState>(
+    IStorageEngine engine, int limit, Action<IReadOnlyList<RowRead<TState>>> onRead, DelayLog? delays = null)
     : IThreadPoolWorkItem
 {
     private const int ReaderLimit = 8;
@@ -62,7 +64,14 @@ internal sealed class RowReaders<TState>(IStorageEngine engine, int limit, Actio
     void IThreadPoolWorkItem.Execute()
     {
         var group = Take();
-        if (group.Count > 0) onRead(Read(group));
+        if (group.Count > 0)
+        {
+            var startedAt = Environment.TickCount64;
+            var rows = Read(group);
+            delays?.RecordDisk(Environment.TickCount64 - startedAt);
+            onRead(rows);
+        }
+
         lock (_waiting)
         {
             if (!NeedsReader)

@@ -11,6 +11,7 @@ internal sealed class BlockedCalls(RegisterCoordinator coordinator, Action reche
 
     private readonly List<RegisterCall> _calls = [];
     private AttemptId _blocker;
+    private long _blockedSince;
 
     /// <summary>The attempt that blocked the key when the timer started; null without a timer.</summary>
     private AttemptId? _timed;
@@ -19,6 +20,7 @@ internal sealed class BlockedCalls(RegisterCoordinator coordinator, Action reche
 
     public void Add(RegisterCall call, Intent intent)
     {
+        if (IsEmpty) _blockedSince = coordinator.Now;
         _calls.Add(call);
         call.Blocker = intent.Attempt;
         _blocker = intent.Attempt;
@@ -30,12 +32,16 @@ internal sealed class BlockedCalls(RegisterCoordinator coordinator, Action reche
     public bool Release(Intent? current, List<RegisterCall> queue, int index)
     {
         if (IsEmpty || current?.Attempt == _blocker) return false;
+        RecordDelay();
         foreach (var call in _calls) call.Blocker = null;
         queue.InsertRange(index, _calls.Where(call => !call.IsOver));
         _calls.Clear();
         _calls.TrimExcess();
         return true;
     }
+
+    private void RecordDelay() =>
+        coordinator.Environment.Delays.Record(DelayKind.Conflict, _calls[0].Request.Key.Span, coordinator.Now - _blockedSince);
 
     private void StartTimer()
     {
@@ -50,6 +56,7 @@ internal sealed class BlockedCalls(RegisterCoordinator coordinator, Action reche
         _timed = null;
         if (isOverdue)
         {
+            RecordDelay();
             coordinator.Environment.RecoverIntent(_calls[0].Request.Key.ToArray(), _blocker);
             foreach (var call in _calls.ToList())
             {

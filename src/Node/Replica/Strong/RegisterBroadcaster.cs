@@ -21,7 +21,7 @@ internal sealed class RegisterBroadcaster
     private readonly RegisterEnvironment _environment;
     private readonly IRegisterPort _port;
     private readonly RegisterHints _hints;
-    private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner)> _inFlight = [];
+    private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner, long SentAt)> _inFlight = [];
     private readonly Dictionary<ReplicaId, long> _avoidedUntil = [];
     private readonly Stack<RegisterBroadcast> _idle = new();
     private Ring _ring;
@@ -108,7 +108,8 @@ internal sealed class RegisterBroadcaster
             return;
         }
 
-        var (broadcast, owner) = sent;
+        var (broadcast, owner, sentAt) = sent;
+        _environment.Delays.Record(DelayKind.Replica, broadcast.Request, Now - sentAt, owner);
         var tally = broadcast.Tally;
         tally.Add(owner, reply);
         HighestRound = Math.Max(HighestRound, tally.HighestRound);
@@ -223,9 +224,10 @@ internal sealed class RegisterBroadcaster
     private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners, long dueAt)
     {
         Schedule(broadcast, dueAt);
+        var now = Now;
         foreach (var owner in owners)
         {
-            _inFlight.Add(++_lastNumber, (broadcast, owner));
+            _inFlight.Add(++_lastNumber, (broadcast, owner, now));
             broadcast.Attempts.Add((_lastNumber, owner));
             _port.Send(owner, _lastNumber, broadcast.Request, broadcast.Deadline, broadcast.RingEpoch);
         }
@@ -275,7 +277,14 @@ internal sealed class RegisterBroadcaster
 
     private void End(RegisterBroadcast broadcast, bool hasMajority)
     {
-        foreach (var (number, _) in broadcast.Attempts) _inFlight.Remove(number);
+        // The others have made up for a silent replica at no cost only if all were asked at once.
+        var hasWaitedForSilent = !hasMajority || broadcast.FirstAttempts > 0;
+        foreach (var (number, owner) in broadcast.Attempts)
+        {
+            if (_inFlight.Remove(number, out var silent) && hasWaitedForSilent)
+                _environment.Delays.Record(DelayKind.Replica, broadcast.Request, Now - silent.SentAt, owner);
+        }
+
         if (hasMajority) broadcast.Listener.OnMajority(broadcast.Tally);
         else broadcast.Listener.OnFailure(broadcast.Tally);
         broadcast.Clear();

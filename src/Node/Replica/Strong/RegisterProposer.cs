@@ -372,7 +372,9 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     {
         var longest = BackoffFrom(_roundTripMilliseconds);
         _failures++;
-        coordinator.After(coordinator.Environment.Random.NextInt64(longest) + 1, Start);
+        var pause = coordinator.Environment.Random.NextInt64(longest) + 1;
+        coordinator.Environment.Delays.RecordBackoff(Key.Span, pause);
+        coordinator.After(pause, Start);
     }
 
     private long BackoffFrom(long milliseconds) => new Backoff(milliseconds, MaximumBackoffFactor * milliseconds).Milliseconds(_failures);

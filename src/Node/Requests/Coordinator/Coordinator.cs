@@ -38,6 +38,7 @@ internal sealed class Coordinator : IRegisterPort
         Environment = environment;
         _port = port;
         Operations = new ActiveOperations(this, poolLimit: environment.RequestLimit);
+        Spans = new CoordinatorSpans(environment.Meters.Tracer);
     }
 
     /// <summary>A replica request in flight, with the ring epoch under which it was sent.</summary>
@@ -47,6 +48,9 @@ internal sealed class Coordinator : IRegisterPort
     public CoordinatorEnvironment Environment { get; }
 
     public ActiveOperations Operations { get; }
+
+    /// <summary>The port begins and ends the spans.</summary>
+    public CoordinatorSpans Spans { get; }
 
     /// <summary>The current ring; null until the cluster has formed. Setting it notifies the operations in flight.</summary>
     public Ring? Ring
@@ -232,6 +236,7 @@ internal sealed class Coordinator : IRegisterPort
         else
         {
             if (reply is ReplicaRecord) RecordLatency(pending.Replica, pending.SentAt);
+            RecordDelay(pending);
             if (isLast) pending.Operation.PendingRequests.Remove(number);
             pending.Operation.OnResponse(number, pending.Replica, reply);
         }
@@ -271,7 +276,7 @@ internal sealed class Coordinator : IRegisterPort
 
     /// <summary>Requests for strong keys have odd numbers, and all others even numbers.</summary>
     void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
-        _port.Send(replica, number * 2 + 1, request, deadline, ringEpoch);
+        _port.Send(replica, number * 2 + 1, Spans.AttachToRound(request), deadline, ringEpoch);
 
     /// <summary>The quorums of a listing. The latest are cached, because computing them visits every partition.</summary>
     internal IndexQuorums IndexQuorumsOf(Ring ring, Consistency level) =>
@@ -296,7 +301,7 @@ internal sealed class Coordinator : IRegisterPort
         var number = NewNumber();
         _pending.Add(number, new PendingReplicaRequest(operation, replica, request, deadline, Now, operation.RingEpoch));
         operation.PendingRequests.Add(number);
-        _port.Send(replica, number, request, deadline, operation.RingEpoch);
+        _port.Send(replica, number, Spans.Attach(operation.Ticket, request), deadline, operation.RingEpoch);
         return number;
     }
 
@@ -318,6 +323,13 @@ internal sealed class Coordinator : IRegisterPort
         _port.Send(replica, number, new ReplicaRead(key.ToArray()), Now + 60_000, Ring?.Epoch ?? 0);
     }
 
+    /// <summary>A replica delays a request only until the client has its response.</summary>
+    private void RecordDelay(in PendingReplicaRequest pending)
+    {
+        if (!pending.Operation.HasResponded)
+            Environment.Meters.Delays.Record(DelayKind.Replica, pending.Request, Now - pending.SentAt, pending.Replica);
+    }
+
     private void RecordLatency(ReplicaId replica, long sentAt)
     {
         if (Speeds.RecordLatency(replica, Now - sentAt)) Environment.SpeedChanged(Speeds.Slow);
@@ -328,9 +340,10 @@ internal sealed class Coordinator : IRegisterPort
     {
         foreach (var number in operation.PendingRequests)
         {
+            if (!_pending.Remove(number, out var pending)) continue;
+            RecordDelay(pending);
             // A hedged read lost the race. Count its age as the latency, or a slow replica would never be detected.
-            if (_pending.Remove(number, out var pending) && operation is ReadOperation
-                && Now - pending.SentAt >= ReplicaSpeeds.MinimumSlowMilliseconds)
+            if (operation is ReadOperation && Now - pending.SentAt >= ReplicaSpeeds.MinimumSlowMilliseconds)
                 RecordLatency(pending.Replica, pending.SentAt);
         }
 

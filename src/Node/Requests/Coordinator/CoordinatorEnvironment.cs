@@ -88,6 +88,7 @@ internal sealed record CoordinatorEnvironment(
         IsBehind = IsBehind,
         AllNodesSupport = AllNodesSupport,
         PurgeOf = PurgeOf,
+        Delays = Meters.Delays,
         RecoverIntent = RecoverIntent,
         PartitionPromises = PartitionPromises,
         MinimumFencingToken = MinimumFencingToken,

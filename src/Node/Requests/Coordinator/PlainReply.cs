@@ -40,6 +40,9 @@ internal sealed record PlainReply : DeferredReply
     /// <inheritdoc/>
     public override MessageKind Kind => _kind;
 
+    /// <summary>The size of the value that a read returns.</summary>
+    public int ValueBytes { get; private init; }
+
     /// <inheritdoc/>
     public override int MaximumBytes =>
         (_kind == MessageKind.Found ? _record.Length : 0) + FixedBytes + (_entries * EntryBytes) + (2 * MaximumVersionBytes);
@@ -52,12 +55,12 @@ internal sealed record PlainReply : DeferredReply
     {
         var entries = default(PlainRecord.EntryBuffer);
         if (!TryRead(ring, request, record, entries, out var plain) || plain.IsTombstone) return null;
-        if (plain.ExpiresAtUnixMilliseconds is not { } end)
-            return new PlainReply(MessageKind.Found, ring, request, token, record, plain.Entries.Length, purgeNumber, 0);
-        var time = now.ToUnixTimeMilliseconds();
-        return time < end && clocks.CanCheckExpiry
-            ? new PlainReply(MessageKind.Found, ring, request, token, record, plain.Entries.Length, purgeNumber, time)
-            : null;
+        var time = plain.ExpiresAtUnixMilliseconds is null ? 0 : now.ToUnixTimeMilliseconds();
+        if (plain.ExpiresAtUnixMilliseconds is { } end && (time >= end || !clocks.CanCheckExpiry)) return null;
+        return new PlainReply(MessageKind.Found, ring, request, token, record, plain.Entries.Length, purgeNumber, time)
+        {
+            ValueBytes = plain.Value.Length,
+        };
     }
 
     /// <summary>The response to a put or delete that replaced at most one version; null unless the record is plain.</summary>

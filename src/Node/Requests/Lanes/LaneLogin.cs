@@ -32,6 +32,10 @@ internal sealed class LaneLogin(
     private (Task<Login> Result, AccessPolicy Policy, long BeganAt)? _attempt;
     private Caller _caller = Caller.Anonymous;
 
+    public Caller Caller => _caller;
+
+    public IPAddress? Source => source;
+
     public bool HasCredentials => _credentials is not null;
 
     /// <summary>True if the connection has neither a certificate nor a password that the node would verify.</summary>

@@ -123,8 +123,10 @@ internal sealed class TransactionExecutor(CommitServices services)
         var failures = 0;
         var reads = ReadsOf(batch);
         RequestFailure cause = AttemptSteps.Contended;
+        var startedAt = services.Environment.Now;
         while (Expire(batch, cause) > 0)
         {
+            RecordDelay(batch, cause, services.Environment.Now - startedAt);
             var first = services.Contended.FindAmong(reads);
             isLocking |= !first.IsEmpty && batch.Exists(static member => member.Transaction.Writes.Count > 0);
             if (isLocking) await ResolveAsync(previous).ConfigureAwait(false);
@@ -173,6 +175,16 @@ internal sealed class TransactionExecutor(CommitServices services)
         }
 
         return null;
+    }
+
+    /// <summary>Records the time that a batch has lost to its earlier attempts.</summary>
+    private void RecordDelay(List<SubmittedTransaction> batch, RequestFailure cause, long milliseconds)
+    {
+        var delays = services.Environment.Meters.Delays;
+        if (!delays.IsLong(milliseconds)) return;
+        var kind = cause == AttemptSteps.Contended ? DelayKind.Conflict : DelayKind.Retry;
+        var keys = batch.SelectMany(member => member.Transaction.Writes.Concat(member.Transaction.Reads));
+        foreach (var key in keys.Distinct(KeyComparer.Instance)) delays.Record(kind, key.Span, milliseconds);
     }
 
     /// <summary>Fails the transactions whose deadline has passed, removes all that have a response, and counts the others.</summary>

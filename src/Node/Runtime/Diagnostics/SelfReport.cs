@@ -149,12 +149,12 @@ internal static class SelfReport
         Writes = Rate(traffic.Load.Statistics(ofWrites: true)),
         RequestsActive = traffic.Admission.Count,
         RequestsLimit = traffic.Admission.Limit,
-        HotKeys = [.. HotKeysOf(traffic)],
+        HotKeys = [.. Describe(traffic.HotKeys)],
     };
 
-    private static IEnumerable<HotKeyInfo> HotKeysOf(Traffic traffic)
+    public static IEnumerable<HotKeyInfo> Describe(HotKeys keys)
     {
-        foreach (var (key, rate) in traffic.HotKeys.Latest)
+        foreach (var (key, rate) in keys.Latest)
         {
             yield return new HotKeyInfo
             {

@@ -31,6 +31,9 @@ internal sealed class RouterGateway
         _links = new(() => [.. node.Traffic.Loops.Select(CreateLink)]);
     }
 
+    /// <summary>The keys of the traced transactions that are running.</summary>
+    public TracedKeys TracedKeys { get; } = new();
+
     /// <summary>Returns a client whose requests wait in a window.</summary>
     public IClusterClient ClientFor(RequestWindow window) => new Client(this, _node, window);
 
@@ -48,6 +51,8 @@ internal sealed class RouterGateway
     private ValueTask<ClientReply> SendAsync(RequestWindow window, IProtocolMessage request)
     {
         var timeout = (request as IClientRequest)?.Timeout ?? _node.Context.Settings.RequestTimeout;
+        if (window != RequestWindow.Commands && TracedKeys.ParentOf(request) is { } parent)
+            request = request is ReadKeys vector ? vector with { Trace = parent } : TraceParent.Attach(request, parent);
         var caller = LoopAwaiters.CallingLoop;
         foreach (var link in _links.Value)
         {

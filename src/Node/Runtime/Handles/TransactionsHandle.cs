@@ -48,7 +48,9 @@ internal sealed class TransactionsHandle : IRestoreTransactions
     public void Run(Transact request, TimeSpan? remaining, Action<ClientReply> respond) =>
         Start(_node.Traffic.Loops[_handler.LoopOf(request)], async () =>
         {
-            var reply = await _handler.RunAsync(request, remaining).ConfigureAwait(false);
+            var reply = request.Trace is { } parent
+                ? await RunTracedAsync(request, remaining, parent).ConfigureAwait(false)
+                : await _handler.RunAsync(request, remaining).ConfigureAwait(false);
             _node.Context.Limits.ReportIfValueTooLarge(reply as RequestFailure);
             respond(reply);
         });
@@ -107,6 +109,19 @@ internal sealed class TransactionsHandle : IRestoreTransactions
         var caller = LoopAwaiters.CallingLoop;
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await caller.Resume();
+    }
+
+    private async Task<ClientReply> RunTracedAsync(Transact request, TimeSpan? remaining, TraceParent parent)
+    {
+        _node.Gateway.TracedKeys.Add(request, parent);
+        try
+        {
+            return await _handler.RunAsync(request, remaining).ConfigureAwait(false);
+        }
+        finally
+        {
+            _node.Gateway.TracedKeys.Remove(request, parent);
+        }
     }
 
     private void Start(EventLoop loop, Func<Task> work) => loop.Post(_ => Engine.Environment.Detach(work()), this);

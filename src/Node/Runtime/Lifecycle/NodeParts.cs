@@ -22,6 +22,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Traffic = new Traffic(context, disk, Memory);
         Lifecycle = new NodeLifecycle(context, disk, Peers);
         Reports = new MemberReports(context, Peers);
+        Diagnostics = new ClientDiagnostics(context, disk, Peers, Traffic);
         Replacement = new MemberReplacement(context, Peers, Reports, RingChanges);
         Findings = new FindingLog(context.Time);
         Explainer = new KeyExplainer(context.Self, Replicas.AskAsync);
@@ -67,6 +68,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public ReplicaLink Replicas { get; } = new();
 
     public MemberReports Reports { get; }
+
+    public ClientDiagnostics Diagnostics { get; }
 
     public MemberReplacement Replacement { get; }
 
@@ -117,6 +120,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         if (time == TimeProvider.System) time = LoopClock.Instance;
         files = new LoopCheckedFileSystem(files, BlockingIo.Default);
         meters ??= new NodeMeters(settings.Name);
+        // A slow transaction may consist of several steps that are each much faster.
+        meters.Delays = new DelayLog((long)Math.Ceiling(settings.Telemetry.SlowRequest.TotalMilliseconds / 5), time);
         var directory = DataDirectory.Open(files, settings.DataDirectory, settings.Name, settings.Loops, settings.Memory.StoreLimit);
         NodeDisk? disk = null;
         try

@@ -52,7 +52,7 @@ internal sealed class ReadLimiter
     /// <summary>Updates the estimate with a response's size, and returns that size in bytes.</summary>
     public long RecordResponse(ClientReply response)
     {
-        var bytes = BytesOf(response);
+        var bytes = MessageSizes.BytesOf(response);
         // Every event loop calls this for every read. The estimate rarely changes, and needs no lock then.
         if (CorrectionFor(bytes) == 0) return bytes;
         lock (_gate) _estimate += CorrectionFor(bytes);
@@ -90,36 +90,5 @@ internal sealed class ReadLimiter
             // The read may have been admitted just as it timed out. It then holds a slot and must proceed.
             return !waiter.TrySetCanceled();
         }
-    }
-
-    private static long BytesOf(ClientReply response)
-    {
-        var bytes = 0L;
-        switch (response)
-        {
-            case Found found:
-                foreach (var version in found.Versions) bytes += version.Value.Length;
-                break;
-            case KeyRead read:
-                bytes = read.Value?.Bytes.Length ?? 0;
-                break;
-            case KeysRead keys:
-                foreach (var register in keys.Registers) bytes += register?.Value.Length ?? 0;
-                break;
-            case Transacted done:
-                foreach (var result in done.Results) bytes += result.Value.Length;
-                break;
-            case ScanPage page:
-                foreach (var row in page.Rows) bytes += BytesOf(row.Row);
-                break;
-            case KeyPage page:
-                foreach (var row in page.Rows) bytes += BytesOf(row.Row);
-                break;
-            case MultiReply several:
-                foreach (var one in several.Replies) bytes += BytesOf(one);
-                break;
-        }
-
-        return bytes;
     }
 }

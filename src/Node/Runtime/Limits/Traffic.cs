@@ -32,6 +32,8 @@ internal sealed class Traffic : IEventLoops, IDisposable
         Memory = memory;
         Load = new RecentLoad(time);
         HotKeys = new HotKeys(time);
+        Monitor = new RequestMonitor(context, Admission);
+        Messages = new MessageGate(context, Monitor);
     }
 
     /// <summary>The threads that run the actors of the request path. Each store, and so each key, belongs to one of them.</summary>
@@ -49,6 +51,11 @@ internal sealed class Traffic : IEventLoops, IDisposable
     /// <summary>Limits in-flight client requests.</summary>
     public Admission Admission { get; }
 
+    /// <summary>Measures and limits each client's requests.</summary>
+    public RequestMonitor Monitor { get; }
+
+    public MessageGate Messages { get; }
+
     /// <summary>The memory that requests hold.</summary>
     public MemoryAccountant Memory { get; }
 
@@ -61,7 +68,7 @@ internal sealed class Traffic : IEventLoops, IDisposable
     /// <summary>The rate and latency of the requests that this node coordinated in the last ten seconds.</summary>
     public RecentLoad Load { get; }
 
-    /// <summary>The most frequently requested keys.</summary>
+    /// <summary>The keys for which this node coordinates the most reads and writes.</summary>
     public HotKeys HotKeys { get; }
 
     /// <summary>The rate and latency over the last few minutes.</summary>
@@ -85,6 +92,7 @@ internal sealed class Traffic : IEventLoops, IDisposable
     /// <summary>Stops the event loops. Call it only after the actors that run on them have stopped.</summary>
     public void Dispose()
     {
+        Monitor.Dispose();
         if (!_loops.IsValueCreated) return;
         foreach (var loop in Loops) loop.Dispose();
     }

@@ -25,9 +25,10 @@ internal static class RestoreUsers
         };
     }
 
-    /// <summary>Rejects a restore whose revoked certificates would work again, because the ring cannot store revocations yet.</summary>
-    public static void RequireRevocations(RingDocument ring, RestoreRequest request)
+    /// <summary>Rejects a restore whose revocations or rate limits the ring cannot store yet.</summary>
+    public static void RequireFeatures(RingDocument ring, RestoreRequest request)
     {
+        AccessEdits.RequireRateLimits(ring, Of(ring, request));
         var feature = GatedFeature.CertificateRevocation;
         if (!feature.IsEnabledIn(ring) && !Of(ring, request).Revocations.IsEmpty)
             throw new RingChangeException($"The backup has removed users or revoked certificates. {feature.Refusal}");

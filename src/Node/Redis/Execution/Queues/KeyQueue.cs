@@ -168,6 +168,9 @@ internal sealed class KeyQueue : OneKeyQueue
 
         // The reservation of the next attempt resolves a conflict, so it need not wait.
         _failures++;
-        if (failure is not PreconditionFailed) await Cluster.BackOffAsync(_failures - 1).ConfigureAwait(false);
+        var isConflict = failure is PreconditionFailed;
+        if (!isConflict) await Cluster.BackOffAsync(_failures - 1).ConfigureAwait(false);
+        _queues.Transactions?.Environment.Meters.Delays
+            .Record(isConflict ? DelayKind.Conflict : DelayKind.Retry, Key, Cluster.Now - _startedAt);
     }
 }

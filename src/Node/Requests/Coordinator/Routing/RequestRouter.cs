@@ -307,7 +307,8 @@ internal sealed class RequestRouter<TClient>
     /// </summary>
     private void Route(RoutedRequest<TClient> routed)
     {
-        _inFlight.Remove(routed.Number);
+        var isRepeated = _inFlight.Remove(routed.Number);
+        if (isRepeated) _environment.Meters.Delays.Record(DelayKind.Retry, routed.Request, Now - routed.ReceivedAt, routed.Target);
         routed.Number = ++_lastNumber;
         _inFlight.Add(routed.Number, routed);
         routed.RingEpoch = _ring!.Epoch;

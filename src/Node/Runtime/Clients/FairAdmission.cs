@@ -1,0 +1,188 @@
+namespace AkkaKv.Node;
+
+/// <summary>Keeps one tenant's requests from queuing in front of the others'. Thread-safe.</summary>
+/// <remarks>
+/// <para>The queues of event loops, lanes and stores serve requests in the order of arrival, so fairness depends on keeping them short.
+/// While several tenants are active and one has a standing backlog, each gets the same <see cref="FairWindow"/> of requests in flight. Its
+/// further requests wait in a queue of its own. A tenant that stays within the window never waits.</para>
+/// <para>A lone tenant is neither counted nor delayed, and neither is a short burst.</para>
+/// </remarks>
+internal sealed class FairAdmission : IDisposable
+{
+    /// <summary>The most requests that a connection starts in one turn. Fewer would break up the batches of a pipeline.</summary>
+    public const int TurnCost = 32;
+
+    private const int TickMilliseconds = 10;
+    private const int GenerationMilliseconds = 250;
+    private const int ActiveMilliseconds = 10_000;
+
+    /// <summary>A tenant with more in flight has a backlog.</summary>
+    private const int BacklogCost = 64;
+
+    /// <summary>The window applies once the ticks with a backlog outweigh those without by this much.</summary>
+    private const int StandingMilliseconds = 100;
+    private const int PressureLimitMilliseconds = 1_000;
+
+    private readonly Admission _admission;
+    private readonly TimeProvider _time;
+    private readonly double _millisecondsPerTimestamp;
+    private readonly long _tickTimestamps;
+    private readonly ITimer _timer;
+
+    /// <summary>Guards the ticks and the list of active shares.</summary>
+    private readonly Lock _gate = new();
+    private readonly List<FairShare> _active = [];
+    private readonly FairWindow _adaptive = new();
+    private long _tickedAt = 1;
+    private long _agedAt;
+    private double _pressureMilliseconds;
+    private bool _isTimerSet;
+    private volatile bool _isShared;
+    private volatile int _window = int.MaxValue;
+
+    // The measurements of the window's current interval.
+    private long _completedCost;
+    private long _latencySum;
+    private volatile bool _hasDelayed;
+
+    public FairAdmission(Admission admission, TimeProvider time)
+    {
+        _admission = admission;
+        _time = time;
+        _millisecondsPerTimestamp = 1000.0 / time.TimestampFrequency;
+        _tickTimestamps = (long)(TickMilliseconds / _millisecondsPerTimestamp);
+        _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>The requests that each tenant may have in flight; null while there is no such limit.</summary>
+    public int? Window => _window is var size and < int.MaxValue ? size : null;
+
+    /// <summary>A request that the node would reject waits instead, because the requests that fill it may be another tenant's.</summary>
+    private int OpenWindow => _window == int.MaxValue || _admission.Count < _admission.Limit ? _window : 0;
+
+    /// <summary>How much of a window a request takes.</summary>
+    public static int CostOf(int keys, long bytes) => (int)Math.Min(Math.Max(1, keys) + (bytes / 4_096), 1_024);
+
+    /// <summary>True if a request may start now. Otherwise, call <see cref="Wait"/>.</summary>
+    public bool MayEnter(FairShare share, long now)
+    {
+        var tickedAt = Volatile.Read(ref _tickedAt);
+        if (share.SeenAt != tickedAt || now - tickedAt >= _tickTimestamps) Touch(share, now);
+        return _window == int.MaxValue || (share.WaitingCost == 0 && share.InFlight < OpenWindow);
+    }
+
+    /// <summary>Queues for a turn.</summary>
+    /// <param name="share">The tenant's share.</param>
+    /// <param name="cost">The part of the window to reserve for the turn.</param>
+    /// <param name="onTurn">
+    /// Called on any thread, and may only schedule work. That work enters its requests, and then passes the permit to <see cref="Return"/>.
+    /// </param>
+    public void Wait(FairShare share, int cost, Action<Permit> onTurn)
+    {
+        _hasDelayed = true;
+        share.Enqueue(cost, onTurn);
+        share.Dispatch(OpenWindow);
+        if (share.SeenAt == 0) Touch(share, _time.GetTimestamp());
+        SetTimer();
+    }
+
+    public Permit Enter(FairShare share, int cost) => _isShared ? share.Take(cost) : default;
+
+    /// <summary>Ends a request. Its latency is a difference of timestamps.</summary>
+    public void Leave(FairShare share, Permit permit, long latency)
+    {
+        if (permit.Cost == 0) return;
+        if (_window != int.MaxValue)
+        {
+            Interlocked.Add(ref _completedCost, permit.Cost);
+            Interlocked.Add(ref _latencySum, permit.Cost * latency);
+        }
+
+        Return(share, permit);
+    }
+
+    public void Return(FairShare share, Permit permit)
+    {
+        share.Return(permit);
+        if (share.WaitingCost > 0) share.Dispatch(OpenWindow);
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private void Touch(FairShare share, long now)
+    {
+        lock (_gate)
+        {
+            var isNew = share.SeenAt == 0;
+            if (isNew) _active.Add(share);
+            share.SeenAt = Math.Max(now, _tickedAt);
+            // The second tenant may find the node full, so its first request must not wait for the next tick.
+            if (now - _tickedAt >= _tickTimestamps || (isNew && !_isShared)) Tick(share.SeenAt);
+            share.SeenAt = _tickedAt;
+        }
+    }
+
+    private void SetTimer()
+    {
+        if (!Interlocked.Exchange(ref _isTimerSet, true))
+            _timer.Change(TimeSpan.FromMilliseconds(TickMilliseconds), Timeout.InfiniteTimeSpan);
+    }
+
+    private void OnTimer()
+    {
+        Interlocked.Exchange(ref _isTimerSet, false);
+        lock (_gate)
+        {
+            Tick(Math.Max(_time.GetTimestamp(), _tickedAt));
+            if (_active.Exists(share => share.WaitingCost > 0)) SetTimer();
+        }
+    }
+
+    private void Tick(long now)
+    {
+        var elapsed = (now - _tickedAt) * _millisecondsPerTimestamp;
+        Volatile.Write(ref _tickedAt, now);
+        if ((now - _agedAt) * _millisecondsPerTimestamp >= GenerationMilliseconds) Age(now);
+        _isShared = _active.Count > 1;
+        var backlogs = _active.Count(share => share.WaitingCost > 0 || share.InFlight > BacklogCost);
+        _pressureMilliseconds = NextPressure(backlogs > 0, elapsed);
+        _window = _pressureMilliseconds >= StandingMilliseconds ? NextWindow(backlogs, now * _millisecondsPerTimestamp) : int.MaxValue;
+        foreach (var share in _active) share.Dispatch(OpenWindow);
+    }
+
+    private void Age(long now)
+    {
+        _agedAt = now;
+        foreach (var share in _active)
+        {
+            share.Age();
+            if (share.WaitingCost > 0) share.SeenAt = now;
+            else if ((now - share.SeenAt) * _millisecondsPerTimestamp > ActiveMilliseconds) share.SeenAt = 0;
+        }
+
+        _active.RemoveAll(share => share.SeenAt == 0);
+    }
+
+    private double NextPressure(bool hasBacklog, double elapsed)
+    {
+        if (!_isShared) return 0;
+        if (_admission.Count > _admission.Limit / 2) return PressureLimitMilliseconds;
+        return Math.Clamp(_pressureMilliseconds + (hasBacklog ? elapsed : -elapsed), 0, PressureLimitMilliseconds);
+    }
+
+    private int NextWindow(int backlogs, double nowMilliseconds)
+    {
+        if (_window == int.MaxValue) _adaptive.Resume(nowMilliseconds);
+        var completed = Volatile.Read(ref _completedCost);
+        var latencySum = Volatile.Read(ref _latencySum);
+        if (_adaptive.TryAdapt(completed, latencySum * _millisecondsPerTimestamp / completed, _hasDelayed, nowMilliseconds))
+        {
+            Interlocked.Add(ref _completedCost, -completed);
+            Interlocked.Add(ref _latencySum, -latencySum);
+            _hasDelayed = false;
+        }
+
+        // One part of the node's limit stays free for the tenants without a backlog.
+        return Math.Clamp(_admission.Limit / (Math.Max(1, backlogs) + 1), 1, _adaptive.Size);
+    }
+}

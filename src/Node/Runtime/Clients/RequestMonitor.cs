@@ -1,0 +1,98 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>The size of a request.</summary>
+/// <param name="Keys">How many requests it counts as; at least 1.</param>
+/// <param name="Bytes">Its keys and values.</param>
+internal readonly record struct RequestSize(int Keys, int Bytes)
+{
+    public int Cost => FairAdmission.CostOf(Keys, Bytes);
+}
+
+/// <summary>A client request between its arrival and its response.</summary>
+/// <param name="Source">The sender.</param>
+/// <param name="Size">Its size.</param>
+/// <param name="ArrivedAt">A timestamp of the node's clock.</param>
+internal readonly record struct RequestTicket(RequestSource Source, RequestSize Size, long ArrivedAt)
+{
+    /// <summary>Later than <see cref="ArrivedAt"/> only if the request has waited for admission or a rate limit.</summary>
+    public long StartedAt { get; init; } = ArrivedAt;
+
+    public Permit Permit { get; init; }
+
+    public FairShare Share => Source.Tenant.Share;
+}
+
+/// <summary>
+/// The point that the requests of all listeners pass once. It counts them, applies fair admission and rate limits, and finds the slow ones.
+/// Thread-safe.
+/// </summary>
+/// <remarks><see cref="MessageGate"/> adapts it to the messages of HTTP, lanes and actors, and the Redis listener to commands.</remarks>
+internal sealed class RequestMonitor : IDisposable
+{
+    private readonly NodeContext _node;
+    private readonly long _slowTimestamps;
+
+    public RequestMonitor(NodeContext node, Admission admission)
+    {
+        _node = node;
+        _slowTimestamps = (long)(node.Settings.Telemetry.SlowRequest.TotalSeconds * node.Time.TimestampFrequency);
+        Clients = new ClientRegistry(node.Time);
+        Fairness = new FairAdmission(admission, node.Time);
+        SlowLog = new SlowLog(node.Settings.Name, node.Time);
+        HotKeys = new HotKeys(node.Time);
+        UserMeters.Show(node.Meters.Meter, Clients);
+        node.Meters.Meter.CreateObservableGauge(
+            "akkakv.requests.fair_window", () => Fairness.Window ?? 0, "{request}", "Requests that a user may have in flight; 0 for any");
+    }
+
+    public ClientRegistry Clients { get; }
+
+    public FairAdmission Fairness { get; }
+
+    public SlowLog SlowLog { get; }
+
+    /// <summary>The keys that this node's clients name most often, wherever they are stored.</summary>
+    public HotKeys HotKeys { get; }
+
+    public TimeProvider Time => _node.Time;
+
+    public RateLimiter? LimiterOf(RequestSource source) => source.Tenant.LimiterUnder(_node.Access.Policy);
+
+    /// <summary>Counts a request toward its tenant's window.</summary>
+    public RequestTicket Start(in RequestTicket ticket, bool hasWaited) => ticket with
+    {
+        Permit = Fairness.Enter(ticket.Share, ticket.Size.Cost),
+        StartedAt = hasWaited ? Time.GetTimestamp() : ticket.ArrivedAt,
+    };
+
+    /// <summary>Ends a request, whether or not it has started.</summary>
+    public void Finish(in RequestTicket ticket, long responseBytes, bool isError, long now)
+    {
+        Fairness.Leave(ticket.Share, ticket.Permit, now - ticket.StartedAt);
+        var keys = ticket.Size.Keys;
+        var throttled = ticket.StartedAt > ticket.ArrivedAt ? keys : 0;
+        ticket.Source.Count(new Usage(keys, ticket.Size.Bytes + responseBytes, isError ? 1 : 0, throttled));
+        if (responseBytes > 0) LimiterOf(ticket.Source)?.Reserve(0, responseBytes, Monotonic.Milliseconds(Time));
+    }
+
+    /// <summary>Charges a request to its user's rate limit. If that rejects it, the request has ended.</summary>
+    public RateLimited? CheckRate(in RequestTicket ticket)
+    {
+        var (keys, bytes) = ticket.Size;
+        var rejection = LimiterOf(ticket.Source)?.TryTake(keys, bytes, Monotonic.Milliseconds(Time));
+        if (rejection is not null) ticket.Source.Count(new Usage(0, 0, 0, Throttled: keys));
+        return rejection;
+    }
+
+    /// <summary>Counts a finished request if it was slow. Returns true if the caller should add it to the slow log.</summary>
+    public bool NeedsLogging(in RequestTicket ticket, long now)
+    {
+        if (now - ticket.ArrivedAt < _slowTimestamps) return false;
+        _node.Meters.SlowRequests.Add(1);
+        return SlowLog.Admits(ticket.Source.Tenant);
+    }
+
+    public void Dispose() => Fairness.Dispose();
+}

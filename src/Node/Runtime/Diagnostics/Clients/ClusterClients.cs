@@ -1,0 +1,64 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Gathers the busiest clients of all members, and closes their connections.</summary>
+internal sealed class ClusterClients
+{
+    private const int Shown = 50;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
+
+    private readonly MemberQuery<int, ClientsResponse> _list;
+    private readonly MemberQuery<long, DisconnectResponse?> _disconnect;
+
+    public ClusterClients(string node, RequestMonitor monitor, MemberQueries members)
+    {
+        _list = members.Define("clients", Patience, (int count) => Task.FromResult(new ClientsResponse
+        {
+            Tenants = Busiest(monitor.Clients.ActiveTenants(), tenant => tenant.PerSecond, count),
+            Connections = Busiest(monitor.Clients.ActiveConnections(node), connection => connection.PerSecond, count),
+            HotKeys = [.. SelfReport.Describe(monitor.HotKeys)],
+        }));
+        _disconnect = members.Define("disconnect", MemberQueries.Timeout, (long id) =>
+            Task.FromResult(monitor.Clients.TryDisconnect(id) ? new DisconnectResponse { Id = $"{node}/{id}" } : null));
+    }
+
+    public async Task<ClientsResponse> ListAsync(Ring ring)
+    {
+        var (answers, missing) = await MemberQueries.AskAllAsync(ring, _list, Shown).ConfigureAwait(false);
+        var tenants = answers.SelectMany(answer => answer.Tenants)
+            .GroupBy(tenant => (tenant.User, tenant.Address))
+            .Select(same => same.First() with { PerSecond = Sum([.. same.Select(tenant => tenant.PerSecond)]) });
+        var keys = answers.SelectMany(answer => answer.HotKeys)
+            .GroupBy(hot => (hot.Key, hot.Key64))
+            .Select(same => same.First() with { PerSecond = same.Sum(hot => hot.PerSecond) });
+        return new ClientsResponse
+        {
+            Tenants = Busiest([.. tenants], tenant => tenant.PerSecond, Shown),
+            Connections = Busiest([.. answers.SelectMany(answer => answer.Connections)], connection => connection.PerSecond, Shown),
+            HotKeys = [.. keys.OrderByDescending(hot => hot.PerSecond).Take(Shown)],
+            MissingNodes = missing,
+        };
+    }
+
+    /// <summary>Returns null if the member has no such connection, or does not respond.</summary>
+    public Task<DisconnectResponse?> DisconnectAsync(RingMember member, long connection) => _disconnect(member, connection);
+
+    /// <summary>Ranks by the larger of a client's shares of the requests and of the bytes.</summary>
+    private static List<T> Busiest<T>(List<T> clients, Func<T, UsageInfo> usageOf, int count)
+    {
+        var total = Sum([.. clients.Select(usageOf)]);
+        return [.. clients.OrderByDescending(client => ShareOf(usageOf(client))).Take(count)];
+
+        double ShareOf(UsageInfo usage) => Math.Max(usage.Requests / (total.Requests + 1), usage.Bytes / (total.Bytes + 1));
+    }
+
+    private static UsageInfo Sum(List<UsageInfo> rates) => new()
+    {
+        Requests = Math.Round(rates.Sum(rate => rate.Requests), 1),
+        Bytes = Math.Round(rates.Sum(rate => rate.Bytes), 1),
+        Errors = Math.Round(rates.Sum(rate => rate.Errors), 1),
+        Throttled = Math.Round(rates.Sum(rate => rate.Throttled), 1),
+    };
+}

@@ -1,0 +1,146 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace AkkaKv.Node.Tests;
+
+/// <summary>Tenants keep a fixed number of requests open against a simulated node, which serves 20 per millisecond in order.</summary>
+public sealed class FairAdmissionTests : IDisposable
+{
+    private const int PerMillisecond = 20;
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly Admission _admission;
+    private readonly FairAdmission _fairness;
+    private readonly Queue<(Client Client, long SentAt, Permit Turn)> _turns = new();
+    private readonly Queue<(Client Client, long SentAt, long StartedAt, Permit Permit)> _running = new();
+
+    public FairAdmissionTests()
+    {
+        _admission = new Admission(10_000, TimeSpan.FromMilliseconds(200), _time);
+        _fairness = new FairAdmission(_admission, _time);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(60)]
+    public void Flood_should_barely_delay_another_tenant_and_keep_the_node_busy(int unloadedMilliseconds)
+    {
+        var flood = new Client(concurrency: 9_000);
+        var quiet = new Client(concurrency: 2);
+
+        Run(6_000, unloadedMilliseconds, flood, quiet);
+        Run(20_000, unloadedMilliseconds, flood, quiet);
+
+        // Behind the whole flood, a request would take 450 ms.
+        Assert.InRange(quiet.Latencies.Max(), unloadedMilliseconds, (3 * unloadedMilliseconds) + 6);
+        Assert.InRange(flood.Latencies.Count, 0.85 * 20_000 * PerMillisecond, 20_000 * PerMillisecond);
+    }
+
+    [Fact]
+    public void Tenants_with_backlogs_should_get_equal_shares()
+    {
+        var large = new Client(concurrency: 4_000);
+        var small = new Client(concurrency: 400);
+
+        Run(1_000, 1, large, small);
+        Run(3_000, 1, large, small);
+
+        Assert.InRange((double)small.Latencies.Count / large.Latencies.Count, 0.95, 1.05);
+    }
+
+    [Fact]
+    public void Window_should_apply_only_while_another_tenant_is_active()
+    {
+        var flood = new Client(concurrency: 4_000);
+        Run(1_000, 1, flood);
+        Assert.Null(_fairness.Window);
+
+        Run(1_000, 1, flood, new Client(concurrency: 1));
+        Assert.NotNull(_fairness.Window);
+
+        Run(11_000, 1, flood);
+        Assert.Null(_fairness.Window);
+        Assert.Equal(0, flood.Share.WaitingCost);
+    }
+
+    [Fact]
+    public void First_request_of_a_tenant_should_wait_at_a_full_node_instead_of_being_rejected()
+    {
+        var flood = new Client(concurrency: 10_000);
+        var late = new Client(concurrency: 1);
+        Run(100, 1, flood);
+
+        Run(1_000, 1, flood, late);
+
+        Assert.NotEmpty(late.Latencies);
+    }
+
+    [Fact]
+    public void Requests_that_never_complete_should_not_block_their_tenant()
+    {
+        var flood = new Client(concurrency: 1_000);
+        Run(1_000, 1, flood, new Client(concurrency: 1));
+        _running.Clear();
+        _turns.Clear();
+
+        for (var tick = 0; tick < 60; tick++) _time.Advance(TimeSpan.FromMilliseconds(10));
+
+        Assert.NotEmpty(_turns);
+    }
+
+    public void Dispose() => _fairness.Dispose();
+
+    private void Run(int milliseconds, int unloadedMilliseconds, params Client[] clients)
+    {
+        foreach (var client in clients) client.Latencies.Clear();
+        for (var step = 0; step < milliseconds; step++)
+        {
+            while (_turns.TryDequeue(out var turn))
+            {
+                Start(turn.Client, turn.SentAt);
+                _fairness.Return(turn.Client.Share, turn.Turn);
+            }
+
+            foreach (var client in clients) Send(client);
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+            Complete(TimeSpan.FromMilliseconds(unloadedMilliseconds));
+        }
+    }
+
+    private void Send(Client client)
+    {
+        var now = _time.GetTimestamp();
+        for (; client.Idle > 0; client.Idle--)
+        {
+            if (_fairness.MayEnter(client.Share, now)) Start(client, now);
+            else _fairness.Wait(client.Share, 1, permit => _turns.Enqueue((client, now, permit)));
+        }
+    }
+
+    private void Start(Client client, long sentAt)
+    {
+        Assert.True(_admission.TryEnter(), "The node has rejected a request.");
+        _running.Enqueue((client, sentAt, _time.GetTimestamp(), _fairness.Enter(client.Share, 1)));
+    }
+
+    private void Complete(TimeSpan unloaded)
+    {
+        for (var served = 0; served < PerMillisecond; served++)
+        {
+            if (!_running.TryPeek(out var next) || _time.GetElapsedTime(next.StartedAt) < unloaded) return;
+            _running.Dequeue();
+            _admission.Leave();
+            _fairness.Leave(next.Client.Share, next.Permit, _time.GetTimestamp() - next.StartedAt);
+            next.Client.Latencies.Add(_time.GetElapsedTime(next.SentAt).TotalMilliseconds);
+            next.Client.Idle++;
+        }
+    }
+
+    private sealed class Client(int concurrency)
+    {
+        public FairShare Share { get; } = new();
+
+        public int Idle { get; set; } = concurrency;
+
+        public List<double> Latencies { get; } = [];
+    }
+}
