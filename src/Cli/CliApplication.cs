@@ -57,6 +57,8 @@ internal static class CliApplication
         WatchCommand.Create(terminal),
         StatusCommand.Create(terminal),
         TopCommand.Create(terminal),
+        SlowLogCommand.Create(terminal),
+        DuCommand.Create(terminal),
         RingCommand.Create(terminal),
         ExplainCommand.Create(terminal),
         HintsCommand.Create(terminal),

@@ -50,6 +50,7 @@ internal static class RingChangeCommands
         Recover(terminal),
         AffectedKeysCommand.Create(terminal),
         SalvageCommand.Create(terminal),
+        DisconnectCommand.Create(terminal),
         FinalizeCommand.Create(terminal),
     ];
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using AkkaKv.Node;
 using Spectre.Console;
 
@@ -11,21 +12,23 @@ internal static class TopCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command(
-            "top", "Watch load, latency and hot keys. Prints once if output is redirected. Latency is the higher of reads and writes.");
+            "top", "Watch load, clients and hot keys. Prints once if output is redirected. Latency is the higher of reads and writes.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(2), "How long to wait for each server");
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
             var console = terminal.OutputConsole();
             var first = await GetStatusAsync(connection, client.TimeoutOf(parsed), cancellationToken);
+            var status = AdminQuery.Read<ClusterStatus>(first);
+            var clients = await GetClientsAsync(connection, client.TimeoutOf(parsed), cancellationToken);
             if (client.IsJson(parsed) || !terminal.OutputIsTerminal)
             {
-                client.Show(
-                    parsed, terminal, first, plain => plain.Write(TopScreen.Of(AdminQuery.Read<ClusterStatus>(first), int.MaxValue)));
+                var screen = TopScreen.Of(status, int.MaxValue, clients);
+                client.Show(parsed, terminal, WithClients(first, clients), plain => plain.Write(screen));
                 return (int)ExitCode.Success;
             }
 
-            await console.Live(TopScreen.Of(AdminQuery.Read<ClusterStatus>(first), console.Profile.Height)).StartAsync(async live =>
+            await console.Live(TopScreen.Of(status, console.Profile.Height, clients)).StartAsync(async live =>
             {
                 live.Refresh();
                 await FollowAsync(connection, client.TimeoutOf(parsed), terminal.Time, live.UpdateTarget, console, cancellationToken);
@@ -48,7 +51,7 @@ internal static class TopCommand
                 try
                 {
                     var status = AdminQuery.Read<ClusterStatus>(await GetStatusAsync(connection, limit, stop));
-                    show(TopScreen.Of(status, console.Profile.Height));
+                    show(TopScreen.Of(status, console.Profile.Height, await GetClientsAsync(connection, limit, stop)));
                 }
                 catch (CliException error)
                 {
@@ -60,6 +63,21 @@ internal static class TopCommand
         {
             // Leave the last screen visible.
         }
+    }
+
+    /// <summary>Returns null if the node runs an earlier release.</summary>
+    private static async Task<ClientsResponse?> GetClientsAsync(KvClient connection, TimeSpan limit, CancellationToken stop)
+    {
+        var response = await connection.TryEachServerAsync(KvRequest.Admin("clients"), limit, stop);
+        return response.IsSuccess ? AdminQuery.Read<ClientsResponse>(response) : null;
+    }
+
+    private static KvResponse WithClients(KvResponse status, ClientsResponse? clients)
+    {
+        if (clients is null) return status;
+        var json = AdminQuery.Read<JsonObject>(status);
+        json["clients"] = JsonNode.Parse(ApiJson.Serialize(clients));
+        return status with { Body = ApiJson.Serialize(json) };
     }
 
     private static async Task<KvResponse> GetStatusAsync(KvClient connection, TimeSpan limit, CancellationToken stop)

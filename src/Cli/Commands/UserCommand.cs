@@ -25,6 +25,7 @@ internal static class UserCommand
         AdminQuery.Of<UsersResponse>(
             new Command("list", "List the users and their rights."), terminal, _ => KvRequest.Admin("users"),
             (_, response, console) => Print(response, console)),
+        UserLimitCommand.Create(terminal, NameArgument(), ChangeTimeout),
         Remove(terminal),
         Mode(terminal),
     };
@@ -254,6 +255,7 @@ internal static class UserCommand
         var table = new Table().Border(TableBorder.Rounded).AddColumns("User", "Rights");
         foreach (var user in response.Users) table.AddRow(Markup.Escape(user.Name), Markup.Escape(GrantText.Of(user.Grants, "\n")));
         console.Write(table);
+        foreach (var limit in response.Users.Select(UserLimitCommand.Describe).OfType<string>()) console.WriteLine(limit);
         if (response.Users.Where(user => user.HasOldPassword).Select(user => user.Name).ToList() is [_, ..] rotating)
             console.WriteLine($"These users still have an old password: {string.Join(", ", rotating)}.");
         foreach (var user in response.Users.Where(user => user.CertificatesRevokedBefore is not null))

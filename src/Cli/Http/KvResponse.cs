@@ -7,7 +7,7 @@ using AttemptOutcome = AkkaKv.Protocol.AttemptOutcome;
 namespace AkkaKv.Cli;
 
 /// <summary>A server's HTTP response.</summary>
-internal sealed class KvResponse
+internal sealed record KvResponse
 {
     public required Uri Server { get; init; }
 
@@ -67,7 +67,7 @@ internal sealed class KvResponse
     public AttemptOutcome Outcome => IsSuccess ? AttemptOutcome.Final : ReadError()?.Error switch
     {
         "LeaseHeld" or "UnfitValue" or "ConditionFailed" => AttemptOutcome.Final,
-        "TransactionAborted" => AttemptOutcome.NotApplied,
+        "TransactionAborted" or "RateLimited" => AttemptOutcome.NotApplied,
         "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite" or "TooManyLogins" =>
             AttemptOutcome.NotApplied,
         _ => IsWorthRetrying ? AttemptOutcome.Unknown : AttemptOutcome.NotApplied,

@@ -14,18 +14,25 @@ internal static class TopScreen
 
     private const int MinimumNodes = 5;
     private const int MaximumFindings = 3;
+    private const int MinimumClients = 3;
+    private const int MaximumClients = 10;
     private const int MaximumKeys = 5;
 
     /// <param name="status">The cluster status.</param>
     /// <param name="height">The terminal height in lines.</param>
-    public static IRenderable Of(ClusterStatus status, int height)
+    /// <param name="clients">The busiest clients; null if the node did not report them.</param>
+    public static IRenderable Of(ClusterStatus status, int height, ClientsResponse? clients = null)
     {
+        var clientRows = Math.Clamp((height - OtherLines - status.Members.Count) / 2, MinimumClients, MaximumClients);
+        if (clients is { Tenants.Count: > 0 }) height -= 2 * clientRows;
         // Unhealthy nodes come first, so they stay visible when the list is truncated.
         var members = status.Members.OrderBy(member => member.State == "up").ThenBy(member => member.Name, NaturalOrder).ToList();
         var shown = members.Take(Math.Max(MinimumNodes, height - OtherLines)).ToList();
         var lines = new List<IRenderable> { new Markup(Heading(status)), Nodes(shown) };
         if (members.Count > shown.Count) lines.Add(Line($"and {members.Count - shown.Count:N0} more nodes, all of them up"));
-        if (HotKeys(status) is { Length: > 0 } keys) lines.Add(Line($"Hot keys (requests/s): {keys}"));
+        if (clients is not null) lines.AddRange(ClientTables.Of(clients, clientRows));
+        if (HotKeys(clients?.HotKeys ?? CoordinatedKeys(status)) is { Length: > 0 } keys)
+            lines.Add(Line($"Hot keys (requests/s): {keys}"));
         if (status.Moving is { } moving && moving.Pending + moving.Moved > 0)
             lines.Add(Line($"Moving: {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done"));
         foreach (var finding in (status.AllFindings ?? []).Take(MaximumFindings))
@@ -88,9 +95,12 @@ internal static class TopScreen
         return time == 0 ? "-" : time.ToString(time < 10 ? "0.0" : "N0", CultureInfo.InvariantCulture);
     }
 
+    /// <summary>An earlier release counts hot keys only at their coordinators.</summary>
+    private static IEnumerable<HotKeyInfo> CoordinatedKeys(ClusterStatus status) =>
+        status.Members.SelectMany(member => member.Figures?.Load?.HotKeys ?? []);
+
     /// <summary>Sums the rates over all members, because a key can have more than one coordinator.</summary>
-    private static string HotKeys(ClusterStatus status) => string.Join(", ", status.Members
-        .SelectMany(member => member.Figures?.Load?.HotKeys ?? [])
+    private static string HotKeys(IEnumerable<HotKeyInfo> keys) => string.Join(", ", keys
         .GroupBy(hot => hot.Key is { } text ? FieldText.Of(Encoding.UTF8.GetBytes(text)) : $"base64:{hot.Key64}")
         .Select(key => (key.Key, PerSecond: key.Sum(hot => hot.PerSecond)))
         .OrderByDescending(key => key.PerSecond)

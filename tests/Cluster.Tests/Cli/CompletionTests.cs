@@ -13,7 +13,7 @@ public sealed class CompletionTests
     [Theory]
     [InlineData("status", "sta")]
     [InlineData("--if-absent", "put", "k", "--if-a")]
-    [InlineData("down down-unreachable", "cluster", "d")]
+    [InlineData("down down-unreachable disconnect", "cluster", "d")]
     [InlineData("last-write-wins", "cluster", "rule", "cart/", "last")]
     [InlineData("local-quorum", "get", "k", "--r", "l")]
     [InlineData("first", "export", "all.json", "--siblings", "f")]

@@ -11,6 +11,13 @@ public sealed class TopCommandTests
         var asked = "";
         server.Script = async (_, context) =>
         {
+            // A node of an earlier release does not know this route.
+            if (context.Request.Path == "/cluster/clients")
+            {
+                context.Response.StatusCode = StatusCodes.Status404NotFound;
+                return true;
+            }
+
             asked = $"{context.Request.Path}{context.Request.QueryString}";
             await context.Response.WriteAsync(
                 """

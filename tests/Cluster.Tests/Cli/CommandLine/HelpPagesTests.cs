@@ -24,7 +24,7 @@ public sealed partial class HelpPagesTests
             var isOverview = help.Text.Contains("<command> [options]", StringComparison.Ordinal);
 
             Assert.Equal((ExitCode.Success, ""), (help.ExitCode, help.Error));
-            Assert.True(lines.Length <= (isOverview ? 38 : 100), help.Text);
+            Assert.True(lines.Length <= (isOverview ? 40 : 100), help.Text);
             Assert.All(lines, line => Assert.True(line.Length <= (isOverview ? 80 : 100), line));
             if (isOverview) pages.AddRange(CommandName().Matches(help.Text).Select(name => path.Append(name.Value).ToArray()));
         }
