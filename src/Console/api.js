@@ -88,6 +88,11 @@ export const events = async () => (await get('cluster/events')).events;
 
 export const users = () => get('cluster/users');
 
+export const clients = () => get('cluster/clients');
+export const slowLog = limit => get('cluster/slowlog', { limit });
+export const sizes = prefix => get('cluster/sizes', { prefix });
+export const disconnect = id => post('cluster/clients:disconnect', { id });
+
 export const plan = () => get('cluster/plan', { ring: true });
 export const moves = () => get('cluster/moves');
 export const stage = (edit, parameters) => post(`cluster/plan:${edit}`, { ...parameters, ring: true });

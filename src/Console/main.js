@@ -12,9 +12,10 @@ import { NodesPage } from './nodes-page.js';
 import { formingPage, refusedPage, waitingPage } from './other-pages.js';
 import { consoleAt, linkTo, PAGES, route, SIGN_IN } from './routes.js';
 import { signInPage } from './sign-in-page.js';
+import { UsagePage } from './usage-page.js';
 import { UsersPage } from './users-page.js';
 
-const PAGE_TYPES = { cluster: ClusterPage, nodes: NodesPage, keys: KeysPage, changes: ChangesPage, users: UsersPage };
+const PAGE_TYPES = { cluster: ClusterPage, nodes: NodesPage, usage: UsagePage, keys: KeysPage, changes: ChangesPage, users: UsersPage };
 const OTHERS = { [SIGN_IN]: signInPage, refused: refusedPage, forming: formingPage, waiting: waitingPage };
 
 const main = document.getElementById('main');

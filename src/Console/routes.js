@@ -1,6 +1,6 @@
 // The URL identifies what a page shows, so links, reloads and browser history work as expected.
 
-export const PAGES = { cluster: 'Cluster', nodes: 'Nodes', keys: 'Keys', changes: 'Changes', users: 'Users' };
+export const PAGES = { cluster: 'Cluster', nodes: 'Nodes', usage: 'Usage', keys: 'Keys', changes: 'Changes', users: 'Users' };
 
 /** A page that is not in the navigation. */
 export const SIGN_IN = 'sign-in';
