@@ -14,6 +14,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- collections [--rounds N] [--seconds N] [--steady MINUTES] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- transactions [--rounds N] [--seconds N] [--churn MINUTES] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- limits [--only A,B] [--percent N,M] [--program PATH] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- fairness [--only INTERFACE] [--release PATH] [--json FILE]
 return args switch
 {
     [not "large", .., "--help"] => Usage(),
@@ -30,6 +31,7 @@ return args switch
     ["redis", .. var rest] => await RespSuite.RunAsync(RespOptions.Parse(rest)),
     ["collections", .. var rest] => await CollectionSuite.RunAsync(CollectionOptions.Parse(rest)),
     ["transactions", .. var rest] => await TransactionSuite.RunAsync(TransactionOptions.Parse(rest)),
+    ["fairness", .. var rest] => await FairnessSuite.RunAsync(FairnessOptions.Parse(rest)),
     ["limits", .. var rest] => await LimitSuite.RunAsync(LimitOptions.Parse(rest)),
     _ => Usage(),
 };
@@ -61,5 +63,6 @@ static int Usage()
     Console.Error.WriteLine(TransactionOptions.Usage);
     Console.Error.WriteLine(CollectionOptions.Usage);
     Console.Error.WriteLine(LimitOptions.Usage);
+    Console.Error.WriteLine(FairnessOptions.Usage);
     return 2;
 }

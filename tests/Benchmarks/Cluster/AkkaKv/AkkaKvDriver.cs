@@ -7,13 +7,13 @@ internal sealed class AkkaKvDriver : IClusterDriver
 {
     private readonly AkkaKvClient[] _clients;
 
-    public AkkaKvDriver(AkkaKvServers servers, int clients)
+    public AkkaKvDriver(AkkaKvServers servers, int clients, string user = ClusterUsers.Client)
     {
         var options = new AkkaKvClientOptions
         {
             Timeout = IClusterDriver.Timeout,
             Tls = servers.Certificate?.ClientTls,
-            User = servers.Users is null ? null : ClusterUsers.Client,
+            User = servers.Users is null ? null : user,
             Password = servers.Users?.Password,
         };
         _clients = [.. Enumerable.Range(0, clients).Select(client => AkkaKvClient.Connect(Rotated(servers.Contacts, client), options))];

@@ -11,13 +11,11 @@ internal sealed class ClusterUsers
     /// <summary>The user of the load generator. It has one grant per digit, because the benchmark's keys all start with a digit.</summary>
     public const string Client = "bench";
 
-    private const string Admin = "root";
+    public const string Admin = "root";
 
     public string Password { get; } = RandomNumberGenerator.GetHexString(32);
 
     public AuthenticationHeaderValue AdminLogin => LoginOf(Admin);
-
-    public AuthenticationHeaderValue ClientLogin => LoginOf(Client);
 
     /// <summary>Creates the users and enforces access control.</summary>
     public async Task EnforceAsync(NodeSlot node, CancellationToken stop)
@@ -28,6 +26,7 @@ internal sealed class ClusterUsers
         await PostAsync($"users:add?name={Client}", JsonContent.Create(new { password = Password }));
         foreach (var digit in "0123456789")
             await PostAsync($"users:grant?name={Client}&right=write&prefix={digit}");
+        await PostAsync($"users:grant?name={Client}&right=write&prefix=redis/");
         await PostAsync("access:mode?mode=enforced");
 
         async Task PostAsync(string route, HttpContent? body = null)
@@ -39,6 +38,6 @@ internal sealed class ClusterUsers
         }
     }
 
-    private AuthenticationHeaderValue LoginOf(string user) =>
+    public AuthenticationHeaderValue LoginOf(string user) =>
         new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{Password}")));
 }

@@ -18,11 +18,16 @@ internal sealed class HttpDriver(ConnectionPool pool, byte[] loginHeader) : IClu
     public int? Connections => pool.Size;
 
     /// <summary>Opens one connection for each request in flight at peak concurrency.</summary>
-    public static async Task<IClusterDriver> ConnectAsync(AkkaKvServers servers, IReadOnlyList<int> concurrencies)
+    public static Task<IClusterDriver> ConnectAsync(AkkaKvServers servers, IReadOnlyList<int> concurrencies)
     {
         var connections = concurrencies.Where(many => many <= ConnectionsLimit).Append(ClusterWorkloads.PlainConnections).Max();
+        return ConnectAsync(servers, connections, ClusterUsers.Client);
+    }
+
+    public static async Task<IClusterDriver> ConnectAsync(AkkaKvServers servers, int connections, string user)
+    {
         var addresses = servers.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.HttpPort)).ToList();
-        var login = servers.Users is { } users ? $"Authorization: {users.ClientLogin}\r\n" : "";
+        var login = servers.Users is { } users ? $"Authorization: {users.LoginOf(user)}\r\n" : "";
         return new HttpDriver(await ConnectionPool.ConnectAsync(addresses, connections), Encoding.ASCII.GetBytes(login));
     }
 
