@@ -37,6 +37,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("414b4482")]
     [InlineData("51d89d26")]
     [InlineData("7b832ec1")]
+    [InlineData("9efd96b3")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -111,6 +112,9 @@ public sealed class GoldenDirectoryTests
                 Assert.True(node.Running.Parts.Context.Ring!.Document.SuspendsReplacement);
                 await CheckBufferedCollectionsAsync(node);
                 await CheckPlacedListAsync(node);
+                break;
+            case "9efd96b3":
+                Assert.Equal(new RateLimit(500, 1 << 20), node.Running.Parts.Context.Access.Policy!.Require("app").Limit);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
