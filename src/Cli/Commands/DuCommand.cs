@@ -34,7 +34,8 @@ internal static class DuCommand
             var bytes = Encoding.UTF8.GetBytes(parsed.GetValue(prefix) ?? "");
             Wildcards.Warn(bytes, terminal, "`akkakv du` covers every key that begins with PREFIX.");
             var ends = Encoding.UTF8.GetBytes(parsed.GetRequiredValue(delimiters));
-            return KvRequest.Admin($"sizes?prefix={KvRequest.PercentEncode(bytes)}&delimiters={KvRequest.PercentEncode(ends)}");
+            var query = $"prefix={KvRequest.PercentEncode(bytes)}&delimiters={KvRequest.PercentEncode(ends)}";
+            return KvRequest.Admin($"sizes?{query}") with { IsSlow = true };
         }
     }
 

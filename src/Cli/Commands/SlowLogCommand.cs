@@ -35,7 +35,7 @@ internal static class SlowLogCommand
             Line($"    {string.Join(", ", request.Causes)}");
         }
 
-        if (log.Requests.Count == 0) Line($"No request has taken {log.ThresholdMilliseconds:N0} ms (akkakv.metrics.slow-request).");
+        if (log.Requests.Count == 0) Line($"No matching entries. Requests are logged from {log.ThresholdMilliseconds:N0} ms.");
         else Line($"Time of these requests: {Summary(log)}");
         foreach (var disk in log.SlowDisks)
         {

@@ -68,7 +68,7 @@ internal sealed class KvClient : IDisposable
     /// </summary>
     public async Task<KvResponse> TryEachServerAsync(KvRequest request, TimeSpan limit, CancellationToken cancellationToken)
     {
-        var tried = Begin(limit * _servers.Count);
+        var tried = request.IsSlow ? new TriedServers(notify: null, limit * _servers.Count, _time) : Begin(limit * _servers.Count);
         KvResponse? firstError = null;
         var turns = TurnsOf(limit);
         while (turns.TryDequeue(out var turn))

@@ -34,6 +34,9 @@ internal sealed record KvRequest
     /// <summary>True if the server continues beyond the timeout while it makes progress.</summary>
     public bool IsLongRunning { get; init; }
 
+    /// <summary>True if the response normally takes more than a second, so that the wait needs no notice.</summary>
+    public bool IsSlow { get; init; }
+
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
     /// <summary>

@@ -44,6 +44,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
         await Eventually.HoldsAsync(IsListedAsync, "the connection is listed");
 
         var target = $"/cluster/clients:disconnect?id={connection!.Id}";
+        Assert.Equal($"n2/{(await redis.CallAsync("CLIENT", "ID")).Number}", connection.Id);
         Assert.Equal(("closed", "redis"), (connection.User, connection.Protocol));
         Assert.Equal(HttpStatusCode.Forbidden, (await Cluster.Http.PostAsync(target, "", Login("viewer"))).Status);
         Assert.Equal(HttpStatusCode.OK, (await Cluster.Http.PostAsync(target, "", Login("root"))).Status);
@@ -97,6 +98,21 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
             Assert.Equal(HttpStatusCode.OK, (await Cluster.Http.PostAsync($"/cluster/users:limit?name=limited&bytes={bytes}", "", Login("root"))).Status);
             await fixture.AllUseAsync(policy => policy.Find("limited")!.Limit.BytesPerSecond == bytes);
         }
+    }
+
+    [Fact]
+    public async Task Pipelined_reads_should_overdraw_a_byte_limit_by_only_one_reply()
+    {
+        using var redis = await LogInAsync("reader");
+        await redis.CallAsync("SET", "large", new byte[100_000]);
+        await Cluster.Http.PostAsync("/cluster/users:limit?name=reader&bytes=100", "", Login("root"));
+        await fixture.AllUseAsync(policy => policy.Find("reader")!.Limit != default);
+
+        await redis.SendRawAsync([.. Enumerable.Repeat(RespClient.Encode("GET", "large"), 10).SelectMany(bytes => bytes)]);
+        await redis.ReadAsync();
+
+        Assert.Equal(HttpStatusCode.TooManyRequests, (await Cluster[1].Http.GetAsync("/kv/app/a", Login("reader"))).Status);
+        Assert.Equal(2, TotalOf("reader").Requests);
     }
 
     [Fact]
@@ -226,7 +242,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
             var policy = TestUsers.Policy(AccessMode.Enforced);
             var password = policy.Users[0].Password;
             policy = policy.WithUser("viewer", password).WithGrant("viewer", [.. "view/"u8], AccessRight.Admin);
-            foreach (var user in "counted closed killed limited flood slow".Split(' '))
+            foreach (var user in "counted closed killed limited reader flood slow".Split(' '))
                 policy = policy.WithUser(user, password).WithGrant(user, [.. "app/"u8], AccessRight.Write).WithGrant(user, [.. "redis/"u8], AccessRight.Write);
             await Cluster[0].UseAsync(policy);
             await AllUseAsync(current => current.Mode == AccessMode.Enforced);

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>A frequently requested key.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="PerSecond">The estimated request rate in the last complete ten-second window.</param>
+/// <param name="PerSecond">The estimated request rate in the last complete window.</param>
 internal readonly record struct HotKey(ReadOnlyMemory<byte> Key, double PerSecond);
 
 /// <summary>Finds the most requested keys in bounded memory, sampling one in <see cref="SampledOneIn"/> requests. Thread-safe.</summary>
@@ -24,13 +24,13 @@ internal sealed class HotKeys(TimeProvider time)
     private const int MinimumSamples = 10;
     private const double MinimumShare = 0.01;
 
-    private static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
-
     private readonly Lock _gate = new();
     private readonly Dictionary<Token, KeyCounter> _counters = new(Capacity);
     private ImmutableArray<HotKey> _latest = [];
     private long _begun = time.GetTimestamp();
     private long _samples;
+
+    public TimeSpan Window { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The hottest keys in the last complete window, hottest first.</summary>
     public ImmutableArray<HotKey> Latest

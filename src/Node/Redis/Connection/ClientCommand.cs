@@ -140,8 +140,8 @@ internal static class ClientCommand
             + $"sub={CountOf(SubscriptionKind.Channel)} psub={CountOf(SubscriptionKind.Pattern)} "
             + $"multi={(transaction.IsOpen ? transaction.Count : -1)} qbuf={input} qbuf-free=0 argv-mem=0 obl=0 oll=0 omem={output} "
             + $"tot-mem={input + output} cmd={client.LastCommand} user={LoginCommands.UserOf(session)} resp={session.Protocol} "
-            + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion} io-thread={client.LoopIndex} "
-            + $"tot-cmds={client.Connection.Usage.Total.Requests}\n");
+            + $"lib-name={client.LibraryName} lib-ver={client.LibraryVersion} tot-cmds={client.Connection.Usage.Total.Requests} "
+            + $"io-thread={client.LoopIndex}\n");
 
         int CountOf(SubscriptionKind kind) => session.Subscriber?.NamesOf(kind).Count ?? 0;
     }

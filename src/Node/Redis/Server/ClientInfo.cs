@@ -3,9 +3,9 @@ using System.Net;
 namespace AkkaKv.Node;
 
 /// <summary>What <c>CLIENT LIST</c> shows about a connection, apart from the state of its session.</summary>
-internal sealed class ClientInfo(long id, int loopIndex, IPEndPoint remote, IPEndPoint local, ClientConnection connection)
+internal sealed class ClientInfo(int loopIndex, IPEndPoint remote, IPEndPoint local, ClientConnection connection)
 {
-    public long Id => id;
+    public long Id => connection.Id;
 
     public ClientConnection Connection => connection;
 

@@ -28,6 +28,9 @@ internal sealed class CommandGate(RedisSession session, Action resume)
     private bool _isPaused;
     private int _turnLeft;
 
+    /// <summary>The user's limit; 0 for none.</summary>
+    public long BytesPerSecond => _monitor.LimiterOf(Source)?.Limit.BytesPerSecond ?? 0;
+
     private RequestSource Source => session.Client.Connection.SourceOf(session.Caller, session.Client.Remote.Address);
 
     /// <summary>Returns false if the command must wait. The next call must then be for the same command.</summary>
@@ -86,7 +89,8 @@ internal sealed class CommandGate(RedisSession session, Action resume)
         for (var index = 1; index < arguments.Count; index++) bytes += arguments[index].Length;
         // The length of a password is a secret too.
         if (command.Traits.HasFlag(CommandTraits.BeforeLogin)) bytes = 0;
-        return new RequestSize(command is MultiKeyCommand ? Math.Max(1, command.Keys.IndexesIn(arguments).Count()) : 1, bytes);
+        var keys = command is MultiKeyCommand or ScriptCommand ? command.Keys.IndexesIn(arguments).Count() : 1;
+        return new RequestSize(Math.Max(1, keys), bytes);
     }
 
     private bool MustWaitForRate(in RequestTicket ticket)

@@ -71,12 +71,12 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
         var remote = (IPEndPoint)socket.RemoteEndPoint!;
         var local = (IPEndPoint)socket.LocalEndPoint!;
         var monitored = _server.Services.Node.Traffic.Monitor.Clients
-            .Open("redis", ClientRegistry.TextOf(remote.Address, remote.Port), () => group.Loop.Post(_ => Abort(null), this));
+            .Open("redis", ClientRegistry.TextOf(remote.Address, remote.Port), () => group.Loop.Post(_ => Abort(null), this), id);
         Session = new RedisSession(_server.Services, this)
         {
             Loop = group.Loop,
             KeyLink = group.KeyLink,
-            Client = new ClientInfo(id, group.Index, remote, local, monitored),
+            Client = new ClientInfo(group.Index, remote, local, monitored),
         };
         Gate = new CommandGate(Session, Resume);
     }

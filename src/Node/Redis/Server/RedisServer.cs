@@ -88,7 +88,8 @@ internal sealed class RedisServer
             if (ConnectionCount < Settings.Connections && Services.Node.Traffic.Descriptors.AllowClient)
             {
                 // The first loop has other work too, so it loses a tie.
-                Groups.MinBy(group => (group.Count, -group.Index))!.Accept(socket, ++AcceptedCount);
+                Groups.MinBy(group => (group.Count, -group.Index))!.Accept(socket, Services.Node.Traffic.Monitor.Clients.NextId());
+                AcceptedCount++;
                 return;
             }
         }

@@ -54,6 +54,7 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
 
     /// <summary>Adapts to the size of recent replies, which is not known in advance.</summary>
     private int _readLimit = InitialReadLimit;
+    private long _lastReadBytes = ReadBytes;
 
     /// <summary>The reply that is being encoded. It precedes all entries.</summary>
     private LargeReplyWriter? _large;
@@ -71,10 +72,13 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
     public bool IsFull =>
         _count >= CommandLimit || _commandBytes >= (group.Input.IsScarce ? InputMemory.SmallCommandBytes : CommandBytesLimit);
 
+    /// <summary>A reply is charged to its user only when it is ready, so those in flight may take at most one second's bytes.</summary>
+    private bool IsWithinRate => _reads == 0 || connection.Gate.BytesPerSecond is not (> 0 and var rate) || _reads * _lastReadBytes < rate;
+
     public bool CanStart(Overlap overlap) => overlap switch
     {
         Overlap.Never => IsEmpty,
-        Overlap.Read => _reads < _readLimit,
+        Overlap.Read => _reads < _readLimit && IsWithinRate,
         Overlap.Pipelined => _pipelined == _count,
         _ => true,
     };
@@ -166,7 +170,11 @@ internal sealed class ReplyQueue(RedisConnection connection, ConnectionGroup gro
             input.Return(entry.Input);
             var written = Write(entry.Reply);
             if (entry.Overlap == Overlap.Read)
+            {
                 _readLimit = (int)Math.Clamp(ReadBytes / (written + 1), 1, Math.Min(_readLimit + 1, ReadLimit));
+                _lastReadBytes = written;
+            }
+
             entry.Clear();
             if ((_free ??= new()).Count < KeptEntries) _free.Push(entry);
         }

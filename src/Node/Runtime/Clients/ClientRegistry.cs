@@ -39,10 +39,12 @@ internal sealed class ClientRegistry(TimeProvider time)
 
     public static string TextOf(IPAddress address, int port) => new IPEndPoint(Unmapped(address), port).ToString();
 
-    /// <summary>Registers a connection until it is disposed.</summary>
-    public ClientConnection Open(string protocol, string address, Action? disconnect)
+    public long NextId() => Interlocked.Increment(ref _lastId);
+
+    /// <summary>Registers a connection until it is disposed, by default under the <see cref="NextId"/>.</summary>
+    public ClientConnection Open(string protocol, string address, Action? disconnect, long? id = null)
     {
-        var connection = new ClientConnection(this, Interlocked.Increment(ref _lastId), Now)
+        var connection = new ClientConnection(this, id ?? NextId(), Now)
         {
             Protocol = protocol,
             Address = address,

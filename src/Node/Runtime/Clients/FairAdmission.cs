@@ -12,6 +12,9 @@ internal sealed class FairAdmission : IDisposable
     /// <summary>The most requests that a connection starts in one turn. Fewer would break up the batches of a pipeline.</summary>
     public const int TurnCost = 32;
 
+    /// <summary>This many bytes weigh as much as a request.</summary>
+    public const int BytesPerCost = 4_096;
+
     private const int TickMilliseconds = 10;
     private const int GenerationMilliseconds = 250;
     private const int ActiveMilliseconds = 10_000;
@@ -61,7 +64,7 @@ internal sealed class FairAdmission : IDisposable
     private int OpenWindow => _window == int.MaxValue || _admission.Count < _admission.Limit ? _window : 0;
 
     /// <summary>How much of a window a request takes.</summary>
-    public static int CostOf(int keys, long bytes) => (int)Math.Min(Math.Max(1, keys) + (bytes / 4_096), 1_024);
+    public static int CostOf(int keys, long bytes) => (int)Math.Min(Math.Max(1, keys) + (bytes / BytesPerCost), 1_024);
 
     /// <summary>True if a request may start now. Otherwise, call <see cref="Wait"/>.</summary>
     public bool MayEnter(FairShare share, long now)

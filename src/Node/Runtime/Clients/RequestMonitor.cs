@@ -41,7 +41,7 @@ internal sealed class RequestMonitor : IDisposable
         Clients = new ClientRegistry(node.Time);
         Fairness = new FairAdmission(admission, node.Time);
         SlowLog = new SlowLog(node.Settings.Name, node.Time);
-        HotKeys = new HotKeys(node.Time);
+        HotKeys = new HotKeys(node.Time) { Window = TimeSpan.FromSeconds(4) };
         UserMeters.Show(node.Meters.Meter, Clients);
         node.Meters.Meter.CreateObservableGauge(
             "akkakv.requests.fair_window", () => Fairness.Window ?? 0, "{request}", "Requests that a user may have in flight; 0 for any");

@@ -45,14 +45,9 @@ internal sealed class ClusterClients
     /// <summary>Returns null if the member has no such connection, or does not respond.</summary>
     public Task<DisconnectResponse?> DisconnectAsync(RingMember member, long connection) => _disconnect(member, connection);
 
-    /// <summary>Ranks by the larger of a client's shares of the requests and of the bytes.</summary>
-    private static List<T> Busiest<T>(List<T> clients, Func<T, UsageInfo> usageOf, int count)
-    {
-        var total = Sum([.. clients.Select(usageOf)]);
-        return [.. clients.OrderByDescending(client => ShareOf(usageOf(client))).Take(count)];
-
-        double ShareOf(UsageInfo usage) => Math.Max(usage.Requests / (total.Requests + 1), usage.Bytes / (total.Bytes + 1));
-    }
+    /// <summary>Weighs requests and bytes as fair admission does.</summary>
+    private static List<T> Busiest<T>(List<T> clients, Func<T, UsageInfo> usageOf, int count) =>
+        [.. clients.OrderByDescending(one => usageOf(one).Requests + (usageOf(one).Bytes / FairAdmission.BytesPerCost)).Take(count)];
 
     private static UsageInfo Sum(List<UsageInfo> rates) => new()
     {

@@ -52,7 +52,8 @@ internal sealed class ClusterSlowLog
     {
         var since = _node.Time.GetUtcNow().ToUnixTimeMilliseconds() - SlowDiskMilliseconds;
         var durations = _node.Meters.Delays.OfDisk(since, long.MaxValue).Select(delay => delay.Until - delay.From).Order().ToList();
-        if (durations.Count == 0) return null;
+        // A healthy disk has a few outliers too.
+        if (durations.Sum() < 2 * _node.Settings.Telemetry.SlowRequest.TotalMilliseconds) return null;
         return new SlowDiskInfo
         {
             Node = _node.Settings.Name,

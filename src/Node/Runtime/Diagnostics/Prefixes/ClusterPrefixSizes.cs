@@ -63,14 +63,15 @@ internal sealed class ClusterPrefixSizes
     {
         byte[] name = [.. prefix, .. child.Name];
         var isKey = !child.Name.AsSpan().ContainsAny(delimiters);
-        var isEstimate = child.Sum.Squares > 0;
+        var keys = (long)Math.Round(child.Sum.Keys);
+        // A sample can hit the pages of a collection and miss its key.
+        if (child.Sum.Squares > 0) keys = isKey ? 1 : Math.Max(keys, child.Sum.Collections);
         return new PrefixSizeInfo
         {
             Prefix = ApiJson.TextOf(name),
             Prefix64 = ApiJson.Base64Of(name),
             IsKey = isKey,
-            // A sample can hit the pages of a collection and miss its key.
-            Keys = isKey && isEstimate ? 1 : (long)Math.Round(child.Sum.Keys),
+            Keys = keys,
             Bytes = (long)child.Sum.Bytes,
             MarginBytes = (long)(1.96 * Math.Sqrt(child.Sum.Squares)),
         };

@@ -65,7 +65,7 @@ internal sealed class PrefixSampler(PrefixQuestion question, Func<TokenRange, IE
             foreach (var (key, (_, pages)) in keys.Zip(chunk))
             {
                 if (key is null) _internalBytes += pages.Bytes;
-                else _tally.Add(key, pages);
+                else _tally.Add(key, pages with { Collections = 1 });
             }
         }
 

@@ -7,15 +7,17 @@ namespace AkkaKv.Node;
 /// <param name="Keys">The keys that have a value.</param>
 /// <param name="Bytes">The size of the rows.</param>
 /// <param name="Squares">The sum of the squared sizes; in an estimate, the variance of <paramref name="Bytes"/>.</param>
-internal readonly record struct RowSum(long Rows, double Keys, double Bytes, double Squares)
+/// <param name="Collections">The collections whose pages were read. It is never scaled.</param>
+internal readonly record struct RowSum(long Rows, double Keys, double Bytes, double Squares, long Collections = 0)
 {
     public static RowSum Of(double bytes, bool isKey) => new(1, isKey ? 1 : 0, bytes, bytes * bytes);
 
-    public static RowSum operator +(RowSum left, RowSum right) =>
-        new(left.Rows + right.Rows, left.Keys + right.Keys, left.Bytes + right.Bytes, left.Squares + right.Squares);
+    public static RowSum operator +(RowSum left, RowSum right) => new(
+        left.Rows + right.Rows, left.Keys + right.Keys, left.Bytes + right.Bytes, left.Squares + right.Squares,
+        left.Collections + right.Collections);
 
     /// <summary>The Horvitz-Thompson estimate, if each row was sampled with this probability.</summary>
-    public RowSum Estimate(double share) => new(Rows, Keys / share, Bytes / share, Squares * (1 - share) / (share * share));
+    public RowSum Estimate(double share) => new(Rows, Keys / share, Bytes / share, Squares * (1 - share) / (share * share), Collections);
 }
 
 /// <summary>The rows of one child of a prefix. The name does not include the prefix.</summary>
