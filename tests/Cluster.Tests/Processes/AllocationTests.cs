@@ -9,7 +9,7 @@ namespace AkkaKv.Cluster.Tests;
 /// <summary>Holds the request path to its allocation budget, summed over three node processes.</summary>
 /// <remarks>
 /// The budget is for requests that are sent once. A resent write keeps its key off the fast path, so the client and the nodes have timeouts
-/// that a busy machine does not reach. All other settings are the defaults.
+/// that a busy machine does not reach, and so has the slow log. All other settings are the defaults.
 /// </remarks>
 [Trait("Category", "Slow")]
 [Collection(nameof(AllocationTests))]
@@ -29,6 +29,7 @@ public sealed class AllocationTests(ITestOutputHelper output)
     private const string LongTimeouts = """
         akkakv.request { timeout = 60s, hedge-after = 60s, failover-after = 60s }
         akkakv { limits.queue-time = 60s, lanes.silence-limit = 60s, liveness.suspect-after = 60s }
+        akkakv.metrics.slow-request = 60s
         """;
 
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

@@ -60,6 +60,13 @@ internal sealed class DelayLog(long shortestMilliseconds, TimeProvider time)
     public void Record(DelayKind kind, IProtocolMessage request, long milliseconds, ReplicaId replica = default)
     {
         if (!IsLong(milliseconds)) return;
+        // Under overload, this runs for most requests, so the common case must not allocate.
+        if (RequestKeys.OnlyKeyOf(request) is { IsEmpty: false } only)
+        {
+            Record(kind, only.Span, milliseconds, replica);
+            return;
+        }
+
         foreach (var key in RequestKeys.Of(request).DefaultIfEmpty()) Record(kind, key.Span, milliseconds, replica);
     }
 

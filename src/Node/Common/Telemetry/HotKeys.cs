@@ -60,15 +60,14 @@ internal sealed class HotKeys(TimeProvider time)
                 return;
             }
 
-            var error = _counters.Count == Capacity ? EvictLowest() : 0;
-
-            // Copy the key, because the connection reuses the request's buffer.
-            _counters.Add(token, new KeyCounter(key.ToArray(), error) { Count = error + 1 });
+            counter = _counters.Count == Capacity ? EvictLowest() : new KeyCounter();
+            counter.AssignTo(key.Span);
+            _counters.Add(token, counter);
         }
     }
 
-    /// <summary>Returns the count of the evicted key.</summary>
-    private long EvictLowest()
+    /// <summary>Returns the counter of the evicted key, for reuse.</summary>
+    private KeyCounter EvictLowest()
     {
         var lowestCount = long.MaxValue;
         var lowestToken = default(Token);
@@ -79,8 +78,8 @@ internal sealed class HotKeys(TimeProvider time)
             lowestToken = token;
         }
 
-        _counters.Remove(lowestToken);
-        return lowestCount;
+        _counters.Remove(lowestToken, out var lowest);
+        return lowest!;
     }
 
     private void EndWindow()
@@ -98,13 +97,25 @@ internal sealed class HotKeys(TimeProvider time)
         (_samples, _begun) = (0, time.GetTimestamp());
     }
 
-    private sealed class KeyCounter(byte[] key, long error)
+    private sealed class KeyCounter
     {
-        public byte[] Key => key;
+        private byte[] _buffer = [];
+
+        public ReadOnlyMemory<byte> Key { get; private set; }
 
         /// <summary>How much of the count may belong to other keys.</summary>
-        public long Error => error;
+        public long Error { get; private set; }
 
         public long Count { get; set; }
+
+        /// <summary>Counts the first sample of a key. Copies the key, because the connection reuses the request's buffer.</summary>
+        public void AssignTo(ReadOnlySpan<byte> key)
+        {
+            if (_buffer.Length < key.Length) _buffer = new byte[key.Length];
+            key.CopyTo(_buffer);
+            Key = _buffer.AsMemory(0, key.Length);
+            Error = Count;
+            Count++;
+        }
     }
 }

@@ -14,8 +14,6 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
 
     public ReadOnlyMemory<byte> Key => Write.Key;
 
-    IEnumerable<ReadOnlyMemory<byte>> ILocalKeyRequest.RequestKeys => [Key];
-
     /// <inheritdoc/>
     internal override Token? RowToken => Token.Of(Key.Span);
 

@@ -25,7 +25,7 @@ internal sealed record PlainReply : DeferredReply
     private readonly Token _token;
     private readonly ulong _purgeNumber;
     private readonly long _unixMilliseconds;
-    private readonly MessageKind _kind;
+    private readonly ushort _kind;
     private readonly byte _entries;
     private readonly bool _omitsMetadata;
 
@@ -33,19 +33,19 @@ internal sealed record PlainReply : DeferredReply
         MessageKind kind, Ring ring, ClientRequest request, Token token, ReadOnlyMemory<byte> record, int entries, ulong purgeNumber,
         long unixMilliseconds)
     {
-        (_kind, _ring, _token, _record, _entries) = (kind, ring, token, record, (byte)entries);
+        (_kind, _ring, _token, _record, _entries) = ((ushort)kind, ring, token, record, (byte)entries);
         (_purgeNumber, _unixMilliseconds, _omitsMetadata) = (purgeNumber, unixMilliseconds, request.OmitsMetadata);
     }
 
     /// <inheritdoc/>
-    public override MessageKind Kind => _kind;
+    public override MessageKind Kind => (MessageKind)_kind;
 
     /// <summary>The size of the value that a read returns.</summary>
     public int ValueBytes { get; private init; }
 
     /// <inheritdoc/>
     public override int MaximumBytes =>
-        (_kind == MessageKind.Found ? _record.Length : 0) + FixedBytes + (_entries * EntryBytes) + (2 * MaximumVersionBytes);
+        (Kind == MessageKind.Found ? _record.Length : 0) + FixedBytes + (_entries * EntryBytes) + (2 * MaximumVersionBytes);
 
     private int MaximumVersionBytes => _entries * (EntryBytes + _ring.LongestNameBytes);
 
@@ -76,7 +76,7 @@ internal sealed record PlainReply : DeferredReply
     public override ClientReply Expand()
     {
         var buffer = new byte[MaximumBytes];
-        return (ClientReply)ProtocolCodec.Decode(_kind, buffer.AsMemory(0, WriteTo(buffer)));
+        return (ClientReply)ProtocolCodec.Decode(Kind, buffer.AsMemory(0, WriteTo(buffer)));
     }
 
     /// <inheritdoc/>
@@ -89,7 +89,7 @@ internal sealed record PlainReply : DeferredReply
         version = version[..(_omitsMetadata ? 0 : WriteVersion(record.Entries, version))];
 
         var writer = new WireWriter(buffer);
-        if (_kind == MessageKind.Found)
+        if (Kind == MessageKind.Found)
         {
             var size = default(WireWriter);
             WriteValue(ref size, record, version);
@@ -145,7 +145,7 @@ internal sealed record PlainReply : DeferredReply
         Span<byte> etag = stackalloc byte[ETagBytes];
         Utf8Formatter.TryFormat(record.VersionsHash(), etag, out _, new StandardFormat('x', ETagBytes));
 
-        var isRead = _kind == MessageKind.Found;
+        var isRead = Kind == MessageKind.Found;
         writer.Bytes(isRead ? Wire.Found.ContextFieldNumber : Wire.WriteDone.ContextFieldNumber, context);
         writer.Bytes(isRead ? Wire.Found.EtagFieldNumber : Wire.WriteDone.EtagFieldNumber, etag);
         writer.Bytes(isRead ? Wire.Found.VersionFieldNumber : Wire.WriteDone.VersionFieldNumber, version);

@@ -63,11 +63,7 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
         if (span is not null) NodeTracer.End(span, response);
         // An invalid request may have no keys, or keys of any length.
         if (response is BadRequest or KeyTooLarge) return;
-        if (ticket.Source.Connection.SamplesNext())
-        {
-            foreach (var key in RequestKeys.Of(request).Take(SampledKeys)) monitor.HotKeys.Note(key);
-        }
-
+        if (ticket.Source.Connection.SamplesNext()) SampleKeys(request);
         if (!monitor.NeedsLogging(ticket, now)) return;
         monitor.SlowLog.Add(ticket, now, new SlowOperation(NameOf(request), RequestKeys.Of(request), error)
         {
@@ -125,6 +121,17 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
         ListKeys => "list",
         _ => request.GetType().Name.ToLowerInvariant(),
     };
+
+    private void SampleKeys(IProtocolMessage request)
+    {
+        if (request is ClientRequest one)
+        {
+            monitor.HotKeys.Note(one.Key);
+            return;
+        }
+
+        foreach (var key in RequestKeys.Of(request).Take(SampledKeys)) monitor.HotKeys.Note(key);
+    }
 
     /// <summary>Returns null if the queue is full or the time has passed.</summary>
     private async ValueTask<Permit?> WaitForTurnAsync(RequestTicket ticket, TimeSpan limit)

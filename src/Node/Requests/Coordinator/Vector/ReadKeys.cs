@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// Reads several strong keys with one message to each replica. The response is a <see cref="KeysRead"/> or a failure, after which the
 /// sender reads the keys one by one. It never leaves the node, and the sender checks access rights.
 /// </summary>
-internal sealed record ReadKeys : IClientRequest, ILocalKeyRequest
+internal sealed record ReadKeys : IClientRequest, ILocalVectorRequest
 {
     public const int MaximumKeys = RegisterVectorQuery.MaximumKeys;
 
@@ -29,8 +29,6 @@ internal sealed record ReadKeys : IClientRequest, ILocalKeyRequest
 
     /// <summary>Null unless the request belongs to a sampled trace.</summary>
     public TraceParent? Trace { get; init; }
-
-    IEnumerable<ReadOnlyMemory<byte>> ILocalKeyRequest.RequestKeys => Keys;
 
     /// <summary>
     /// False while a member runs an earlier release. Also false with several data centers, where the fastest majority is not known in
