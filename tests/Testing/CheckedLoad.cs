@@ -19,6 +19,9 @@ public sealed class CheckedLoad : IAsyncDisposable
     private readonly LoadOptions _options;
     private readonly PeriodicTimer[] _paces;
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
+
+    /// <summary>The values that were sent more than once. Without a write ID, the attempts are separate writes and may be siblings.</summary>
+    private readonly ConcurrentBag<string?> _repeatedValues = [];
     private readonly ConcurrentQueue<string> _failures = new();
     private readonly ConcurrentQueue<(double Milliseconds, string? FirstError)> _recent = new();
     private volatile bool _isStopped;
@@ -87,7 +90,7 @@ public sealed class CheckedLoad : IAsyncDisposable
             JsonArray replies = [];
             await Eventually.HoldsAsync(_options.RetryLimit, async () =>
             {
-                var (status, body) = await SendAsync(HttpMethod.Post, number, $"/kv:get?{query}", new { keys });
+                var (status, body, _) = await SendAsync(HttpMethod.Post, number, $"/kv:get?{query}", new { keys });
                 Assert.True(status == HttpStatusCode.OK, body);
                 replies = JsonNode.Parse(body)!["replies"]!.AsArray();
                 return replies.All(reply => (int)reply!["status"]! != 503);
@@ -111,7 +114,8 @@ public sealed class CheckedLoad : IAsyncDisposable
         for (var number = 0; !_isStopped && !stop.IsCancellationRequested; number++)
         {
             var (key, value) = (_options.KeyOf(client, number), $"{_options.ValuePrefix}{client}-{number}");
-            var (status, body) = await SendAsync(HttpMethod.Put, client + number, $"/kv/{key}?value={value}&{_options.Query}");
+            var (status, body, wasRetried) = await SendAsync(HttpMethod.Put, client + number, $"/kv/{key}?value={value}&{_options.Query}");
+            if (wasRetried) _repeatedValues.Add(value);
             if (status == HttpStatusCode.NoContent) _acknowledged[key] = value;
             else _failures.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} PUT {key}: {status} {body}");
             if (_options.ReadAfter is { } select) await ReadAsync(client + number + 1, _options.KeyOf(client, select(number)));
@@ -122,12 +126,12 @@ public sealed class CheckedLoad : IAsyncDisposable
     private async Task ReadAsync(int number, string key)
     {
         if (!_acknowledged.TryGetValue(key, out var expected)) return;
-        var (status, body) = await SendAsync(HttpMethod.Get, number, $"/kv/{key}?{_options.Query}");
+        var (status, body, _) = await SendAsync(HttpMethod.Get, number, $"/kv/{key}?{_options.Query}");
         if (status is not (HttpStatusCode.OK or HttpStatusCode.MultipleChoices) || ValueIn(JsonNode.Parse(body)!) != expected)
             _failures.Enqueue($"{DateTime.UtcNow:HH:mm:ss.fff} GET {key}: expected '{expected}', but got {status} {body}");
     }
 
-    private async Task<(HttpStatusCode? Status, string Body)> SendAsync(HttpMethod method, int number, string path, object? json = null)
+    private async Task<(HttpStatusCode? Status, string Body, bool WasRetried)> SendAsync(HttpMethod method, int number, string path, object? json = null)
     {
         var watch = Stopwatch.StartNew();
         using var retries = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
@@ -140,7 +144,7 @@ public sealed class CheckedLoad : IAsyncDisposable
             {
                 _recent.Enqueue((watch.Elapsed.TotalMilliseconds, firstError));
                 Interlocked.Increment(ref _count);
-                return (status, body);
+                return (status, body, firstError is not null);
             }
 
             firstError ??= body.Trim();
@@ -167,7 +171,8 @@ public sealed class CheckedLoad : IAsyncDisposable
     /// <summary>The single value that a read returned, or else the whole reply.</summary>
     private string ValueIn(JsonNode reply)
     {
-        var values = (reply["siblings"]?.AsArray().ToArray() ?? [reply]).Select(version => (string?)version!["value"]);
-        return (_options.RetriesUncertainRequests ? values.Distinct() : values).ToList() is [{ } value] ? value : reply.ToJsonString();
+        var values = (reply["siblings"]?.AsArray().ToArray() ?? [reply]).Select(version => (string?)version!["value"]).ToList();
+        if (values.Count > 1 && _repeatedValues.Contains(values[0])) values = [.. values.Distinct()];
+        return values is [{ } value] ? value : reply.ToJsonString();
     }
 }

@@ -24,7 +24,7 @@ public sealed record LoadOptions(Func<int, Uri> NodeOf)
     /// <summary>How long a request that gets 503 is retried. On an overloaded machine, too few owners may respond in time.</summary>
     public TimeSpan RetryLimit { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Also retries requests that get no response. A write and its retry may then be siblings with the same value.</summary>
+    /// <summary>Also retries requests that get no response.</summary>
     public bool RetriesUncertainRequests { get; init; }
 
     /// <summary>Sends requests to these nodes in turn.</summary>
