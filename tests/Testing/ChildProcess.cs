@@ -39,6 +39,9 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>False once the process has exited.</summary>
     public bool IsRunning => !_process.HasExited;
 
+    /// <summary>The kernel's state of the process, such as <c>T (stopped)</c>; null if the system does not report it.</summary>
+    public string? State => StatusField("State:");
+
     /// <summary>Waits for an output line that contains the text.</summary>
     public async Task WaitForLineAsync(string text, TimeSpan limit)
     {
@@ -104,12 +107,15 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>A shell starts background jobs with SIGINT ignored, and their descendants inherit that.</summary>
     private bool IgnoresInterrupt()
     {
-        const string Field = "SigIgn:";
         const ulong Interrupt = 1UL << 1;
+        return StatusField("SigIgn:") is { } ignored && (ulong.Parse(ignored, NumberStyles.HexNumber, CultureInfo.InvariantCulture) & Interrupt) != 0;
+    }
+
+    private string? StatusField(string label)
+    {
         var status = $"/proc/{_process.Id.ToString(CultureInfo.InvariantCulture)}/status";
-        return File.Exists(status)
-            && File.ReadLines(status).FirstOrDefault(line => line.StartsWith(Field, StringComparison.Ordinal)) is { } ignored
-            && (ulong.Parse(ignored[Field.Length..].Trim(), NumberStyles.HexNumber, CultureInfo.InvariantCulture) & Interrupt) != 0;
+        if (!File.Exists(status)) return null;
+        return File.ReadLines(status).FirstOrDefault(line => line.StartsWith(label, StringComparison.Ordinal))?[label.Length..].Trim();
     }
 
     private void Take(string? line)

@@ -24,7 +24,12 @@ public sealed class LivenessTests
         }
 
         for (var key = 0; key < 50; key++) Assert.Equal(HttpStatusCode.NoContent, await PutAsync(cluster, http, key % 2, $"held-{key}", ""));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, await PutAsync(cluster, http, 0, "all", "&w=all"));
+        var toAll = await PutAsync(cluster, http, 0, "all", "&w=all");
+        if (toAll != HttpStatusCode.ServiceUnavailable)
+        {
+            var status = await http.GetStringAsync(cluster.HttpOf(0, "/cluster/status"));
+            Assert.Fail($"A write to all replicas returned {toAll}. The process of n2 is {cluster[2].State}.\n{status}\n{cluster[0].Log}\n{cluster[2].Log}");
+        }
 
         cluster[2].Continue();
         for (var node = 0; node < 3; node++) await StatesAsync(cluster, http, node, ["up", "up", "up"]);
