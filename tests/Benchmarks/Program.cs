@@ -32,6 +32,7 @@ return args switch
     ["collections", .. var rest] => await CollectionSuite.RunAsync(CollectionOptions.Parse(rest)),
     ["transactions", .. var rest] => await TransactionSuite.RunAsync(TransactionOptions.Parse(rest)),
     ["fairness", .. var rest] => await FairnessSuite.RunAsync(FairnessOptions.Parse(rest)),
+    [QuietUser.Verb] => await QuietUser.RunChildAsync(),
     ["limits", .. var rest] => await LimitSuite.RunAsync(LimitOptions.Parse(rest)),
     _ => Usage(),
 };

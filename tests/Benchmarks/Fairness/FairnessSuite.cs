@@ -8,12 +8,6 @@ namespace AkkaKv.Benchmarks;
 internal static class FairnessSuite
 {
     private const string Table = "One user floods";
-    private const int CapacityInFlight = 512;
-    private const int FloodConnections = 2_048;
-    private const int QuietConnections = 256;
-
-    private static readonly ClusterWorkload Mixed = new("mixed", 0.5, 2, 2, CapacityInFlight);
-    private static readonly string[] Interfaces = ["lanes", "HTTP", "Redis"];
 
     public static Task<int> RunAsync(FairnessOptions options)
     {
@@ -28,7 +22,7 @@ internal static class FairnessSuite
             {
                 var launch = new NodeLaunch(program, "") { HasUsers = true, HasRedis = true };
                 await using var nodes = await AkkaKvServers.StartAsync(launch, Path.Combine(folder, system), stop);
-                foreach (var name in Interfaces.Where(name => name.Contains(options.Only, StringComparison.OrdinalIgnoreCase)))
+                foreach (var name in options.Interfaces)
                 {
                     await Console.Error.WriteLineAsync($"{system}, {name}");
                     foreach (var figure in await MeasureAsync(nodes, name, options, capacities, stop)) report.Add(Table, system, figure);
@@ -40,43 +34,29 @@ internal static class FairnessSuite
     private static async Task<List<Figure>> MeasureAsync(
         AkkaKvServers nodes, string name, FairnessOptions options, Dictionary<string, double> capacities, CancellationToken stop)
     {
-        var rows = new LoadRows(new RowSet(10_000, 100));
-        await using var floodDriver = await ConnectAsync(nodes, name, ClusterUsers.Client, FloodConnections);
-        await using var quietDriver = await ConnectAsync(nodes, name, ClusterUsers.Admin, QuietConnections);
-        var floodTarget = new DriverTarget(floodDriver, rows);
-        var flood = new Load(floodTarget, nodes);
-        var quiet = new Load(new DriverTarget(quietDriver, rows), nodes);
-        await floodTarget.FillAsync(stop);
-        var length = new LoadLength(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(options.Seconds), int.MaxValue);
-        var alone = await flood.RunClosedAsync(Mixed, CapacityInFlight, length with { WarmUp = TimeSpan.FromSeconds(30) }, stop);
-        capacities.TryAdd(name, alone.Steady.DonePerSecond);
-        List<Figure> figures = [new($"{name}: one user alone", alone.Steady.DonePerSecond, "ops/s", MoreIsBetter: true)];
-        // The quiet user logs in before the flood, because hashing its password takes much longer than a request.
-        await quiet.RunClosedAsync(Mixed, 64, length with { WarmUp = TimeSpan.Zero, Duration = TimeSpan.FromSeconds(3) }, stop);
-        // Round 0 warms up the code that runs only under overload.
-        for (var round = 0; round <= options.Rounds; round++)
+        await using var flood = await FairnessClient.ConnectAsync(name, ClusterAccess.Of(nodes), nodes);
+        await flood.FillAsync(stop);
+        await flood.SaturateAsync(options.WarmUpSeconds, stop);
+        var alone = (await flood.SaturateAsync(options.Seconds, stop)).Steady.DonePerSecond;
+        capacities.TryAdd(name, alone);
+        List<Figure> figures = [new($"{name}: one user alone", alone, "ops/s", MoreIsBetter: true)];
+        var plan = new QuietUser.Plan(name, ClusterAccess.Of(nodes, ClusterUsers.Admin), 0.05 * capacities[name], options.Seconds);
+        await using var quiet = await QuietUser.StartAsync(plan, stop);
+        var errors = 0L;
+        for (var round = 1; round <= options.Rounds; round++)
         {
-            var flooding = flood.RunPacedAsync(Mixed, 5 * capacities[name], length, stop);
-            var result = await quiet.RunPacedAsync(Mixed, 0.05 * capacities[name], length, stop);
+            var flooding = flood.OfferAsync(5 * capacities[name], options.Seconds, stop);
+            var result = await quiet.RunRoundAsync(stop);
             var flooded = await flooding;
-            if (result.Failures is { } failures) await Console.Error.WriteLineAsync($"  quiet user: {failures}");
             // A paced load assigns a request to the window in which it was due, and the flood falls behind its schedule.
             var served = (flooded.Start.Done + flooded.Steady.Done) / ((flooded.Start.Used.At + flooded.Steady.Used.At) / 1e9);
-            await Console.Error.WriteLineAsync($"  round {round}: {served:0} ops/s, p99 {result.Steady.Latencies.MillisecondsAt(0.99):0} ms");
-            if (round == 0) continue;
+            await Console.Error.WriteLineAsync($"  round {round}: {served:0} ops/s, p99 {result.P99Milliseconds:0} ms {result.Failures}");
             figures.Add(new($"{name}: flood served", served, "ops/s", MoreIsBetter: true));
-            figures.Add(new($"{name}: quiet user's p50", result.Steady.Latencies.MillisecondsAt(0.5), "ms", MoreIsBetter: false));
-            figures.Add(new($"{name}: quiet user's p99", result.Steady.Latencies.MillisecondsAt(0.99), "ms", MoreIsBetter: false));
-            figures.Add(new($"{name}: quiet user's errors", result.Start.Failed + result.Steady.Failed, "requests", MoreIsBetter: false));
+            figures.Add(new($"{name}: quiet user's p50", result.P50Milliseconds, "ms", MoreIsBetter: false));
+            figures.Add(new($"{name}: quiet user's p99", result.P99Milliseconds, "ms", MoreIsBetter: false));
+            errors += result.Errors;
         }
 
-        return figures;
+        return [.. figures, new($"{name}: quiet user's errors in all rounds", errors, "requests", MoreIsBetter: false)];
     }
-
-    private static async Task<IClusterDriver> ConnectAsync(AkkaKvServers nodes, string name, string user, int httpConnections) => name switch
-    {
-        "lanes" => new AkkaKvDriver(nodes, clients: 4, user),
-        "HTTP" => await HttpDriver.ConnectAsync(nodes, httpConnections, user),
-        _ => await MultiplexerDriver.ConnectAsync(nodes, user),
-    };
 }

@@ -7,9 +7,17 @@ internal sealed class MultiplexerDriver(ConnectionMultiplexer[] connections) : I
 {
     public int? Connections => null;
 
-    public static async Task<IClusterDriver> ConnectAsync(AkkaKvServers nodes, string user) => new MultiplexerDriver(await Task.WhenAll(
-        nodes.Nodes.Concat(nodes.Nodes).Select(node =>
-            ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{node.RedisPort},user={user},password={nodes.Users!.Password},connectTimeout=30000"))));
+    public static async Task<IClusterDriver> ConnectAsync(ClusterAccess access)
+    {
+        var connecting = access.Nodes.Concat(access.Nodes).Select(node => ConnectionMultiplexer.ConnectAsync(new ConfigurationOptions
+        {
+            EndPoints = { $"127.0.0.1:{node.RedisPort}" },
+            User = access.User,
+            Password = access.Password,
+            ConnectTimeout = 30_000,
+        }));
+        return new MultiplexerDriver(await Task.WhenAll(connecting));
+    }
 
     public ValueTask<Answer> PutAsync(int lane, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, int w) =>
         AnswerAsync(DatabaseOf(lane).StringSetAsync(key.ToArray(), value), _ => Answer.Done);

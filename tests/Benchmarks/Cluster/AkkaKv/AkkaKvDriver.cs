@@ -7,34 +7,34 @@ internal sealed class AkkaKvDriver : IClusterDriver
 {
     private readonly AkkaKvClient[] _clients;
 
-    public AkkaKvDriver(AkkaKvServers servers, int clients, string user = ClusterUsers.Client)
+    public AkkaKvDriver(AkkaKvServers servers, int clients)
+        : this(servers.Contacts, clients, OptionsOf(ClusterAccess.Of(servers), servers.Certificate))
     {
-        var options = new AkkaKvClientOptions
-        {
-            Timeout = IClusterDriver.Timeout,
-            Tls = servers.Certificate?.ClientTls,
-            User = servers.Users is null ? null : user,
-            Password = servers.Users?.Password,
-        };
-        _clients = [.. Enumerable.Range(0, clients).Select(client => AkkaKvClient.Connect(Rotated(servers.Contacts, client), options))];
     }
+
+    public AkkaKvDriver(ClusterAccess access, int clients)
+        : this([.. access.Nodes.Select(node => node.Contact)], clients, OptionsOf(access, certificate: null))
+    {
+    }
+
+    private AkkaKvDriver(IReadOnlyList<string> contacts, int clients, AkkaKvClientOptions options) =>
+        _clients = [.. Enumerable.Range(0, clients).Select(client => AkkaKvClient.Connect(Rotated(contacts, client), options))];
 
     public int? Connections => null;
 
+    public static Answer AnswerOf(ClientReply reply) => reply switch
+    {
+        Written => Answer.Done,
+        Found { Versions: [var only] } => new Answer(only.Value, null),
+        Found => Answer.Failed("Siblings"),
+        _ => Answer.Failed(reply.GetType().Name),
+    };
+
     public async ValueTask<Answer> PutAsync(int lane, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, int w) =>
-        await ClientOf(lane).SendAsync(new Put(key, value) { W = Consistency.Of(w) }).ConfigureAwait(false) switch
-        {
-            Written => Answer.Done,
-            var other => Answer.Failed(other.GetType().Name),
-        };
+        AnswerOf(await ClientOf(lane).SendAsync(new Put(key, value) { W = Consistency.Of(w) }).ConfigureAwait(false));
 
     public async ValueTask<Answer> GetAsync(int lane, ReadOnlyMemory<byte> key, int r) =>
-        await ClientOf(lane).SendAsync(new Get(key) { R = Consistency.Of(r) }).ConfigureAwait(false) switch
-        {
-            Found { Versions: [var only] } => new Answer(only.Value, null),
-            Found => Answer.Failed("Siblings"),
-            var other => Answer.Failed(other.GetType().Name),
-        };
+        AnswerOf(await ClientOf(lane).SendAsync(new Get(key) { R = Consistency.Of(r) }).ConfigureAwait(false));
 
     public Task<ClientReply> SendAsync(int lane, ClientRequest request) => ClientOf(lane).SendAsync(request);
 
@@ -45,6 +45,9 @@ internal sealed class AkkaKvDriver : IClusterDriver
     }
 
     public AkkaKvClient ClientOf(int lane) => _clients[lane % _clients.Length];
+
+    private static AkkaKvClientOptions OptionsOf(ClusterAccess access, ClusterCertificate? certificate) =>
+        new() { Timeout = IClusterDriver.Timeout, Tls = certificate?.ClientTls, User = access.User, Password = access.Password };
 
     private static List<string> Rotated(IReadOnlyList<string> contacts, int by) =>
         [.. Enumerable.Range(0, contacts.Count).Select(at => contacts[(at + by) % contacts.Count])];

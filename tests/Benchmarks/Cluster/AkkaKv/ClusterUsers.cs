@@ -15,7 +15,7 @@ internal sealed class ClusterUsers
 
     public string Password { get; } = RandomNumberGenerator.GetHexString(32);
 
-    public AuthenticationHeaderValue AdminLogin => LoginOf(Admin);
+    public AuthenticationHeaderValue AdminLogin => LoginOf(Admin, Password);
 
     /// <summary>Creates the users and enforces access control.</summary>
     public async Task EnforceAsync(NodeSlot node, CancellationToken stop)
@@ -38,6 +38,6 @@ internal sealed class ClusterUsers
         }
     }
 
-    public AuthenticationHeaderValue LoginOf(string user) =>
-        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{Password}")));
+    public static AuthenticationHeaderValue LoginOf(string user, string password) =>
+        new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
 }

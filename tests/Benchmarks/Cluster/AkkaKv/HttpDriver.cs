@@ -21,13 +21,13 @@ internal sealed class HttpDriver(ConnectionPool pool, byte[] loginHeader) : IClu
     public static Task<IClusterDriver> ConnectAsync(AkkaKvServers servers, IReadOnlyList<int> concurrencies)
     {
         var connections = concurrencies.Where(many => many <= ConnectionsLimit).Append(ClusterWorkloads.PlainConnections).Max();
-        return ConnectAsync(servers, connections, ClusterUsers.Client);
+        return ConnectAsync(ClusterAccess.Of(servers), connections);
     }
 
-    public static async Task<IClusterDriver> ConnectAsync(AkkaKvServers servers, int connections, string user)
+    public static async Task<IClusterDriver> ConnectAsync(ClusterAccess access, int connections)
     {
-        var addresses = servers.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.HttpPort)).ToList();
-        var login = servers.Users is { } users ? $"Authorization: {users.LoginOf(user)}\r\n" : "";
+        var addresses = access.Nodes.Select(node => new IPEndPoint(IPAddress.Loopback, node.HttpPort)).ToList();
+        var login = access is (_, { } user, { } password) ? $"Authorization: {ClusterUsers.LoginOf(user, password)}\r\n" : "";
         return new HttpDriver(await ConnectionPool.ConnectAsync(addresses, connections), Encoding.ASCII.GetBytes(login));
     }
 
