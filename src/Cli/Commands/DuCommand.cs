@@ -27,7 +27,8 @@ internal static class DuCommand
             prefix, delimiters, limit,
         };
         return AdminQuery.Of<PrefixSizesResponse>(
-            command, terminal, Request, (parsed, sizes, _) => Print(sizes, parsed.GetValue(limit), terminal));
+            command, terminal, TimeSpan.FromSeconds(30), (parsed, _) => Task.FromResult(Request(parsed)),
+            (parsed, sizes, _) => Print(sizes, parsed.GetValue(limit), terminal));
 
         KvRequest Request(ParseResult parsed)
         {

@@ -13,7 +13,7 @@ internal static class TopCommand
     {
         var command = new Command(
             "top", "Watch load, clients and hot keys. Prints once if output is redirected. Latency is the higher of reads and writes.");
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(2), "How long to wait for each server");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to wait for each server");
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);

@@ -11,6 +11,9 @@ internal sealed class ClusterPrefixSizes
     /// <summary>A child with fewer sampled rows was probably hit by chance, and scaling would inflate it.</summary>
     private const int SignificantRows = 10;
 
+    /// <summary>The second round asks other owners for the partitions of members that did not respond.</summary>
+    private const int Rounds = 2;
+
     /// <summary>Each sample keeps a core busy.</summary>
     private const int ConcurrentSamples = 4;
 
@@ -36,11 +39,27 @@ internal sealed class ClusterPrefixSizes
     public async Task<PrefixSizesResponse> EstimateAsync(Ring ring, byte[] prefix, byte[] delimiters)
     {
         var count = ring.Document.Partitions.Length;
-        var parts = Assign(ring).ToList();
-        var answers = await Task.WhenAll(
-            parts.Select(part => _sample(part.Key, new PrefixQuestion(prefix, delimiters, [.. part.Value], count)))).ConfigureAwait(false);
-        var reported = parts.Where((_, index) => answers[index] is not null).Sum(part => part.Value.Count);
-        return Merge([.. answers.OfType<PrefixSample>()], prefix, delimiters) with { MissingPartitions = count - reported };
+        var missing = Enumerable.Range(0, count).ToHashSet();
+        var members = ring.Members.ToHashSet();
+        var samples = new List<PrefixSample>();
+        for (var round = 0; round < Rounds && missing.Count > 0; round++)
+        {
+            var parts = Assign(ring, missing, members);
+            var asking = parts.Select(part => _sample(part.Key, new PrefixQuestion(prefix, delimiters, [.. part.Value], count)));
+            foreach (var ((member, partitions), sample) in parts.Zip(await Task.WhenAll(asking).ConfigureAwait(false)))
+            {
+                if (sample is null)
+                {
+                    members.Remove(member);
+                    continue;
+                }
+
+                samples.Add(sample);
+                missing.ExceptWith(partitions);
+            }
+        }
+
+        return Merge(samples, prefix, delimiters) with { MissingPartitions = missing.Count };
     }
 
     /// <summary>Adds up the estimates for disjoint partitions.</summary>
@@ -78,10 +97,10 @@ internal sealed class ClusterPrefixSizes
     }
 
     /// <summary>Gives each partition to the reachable owner that has the fewest so far.</summary>
-    private Dictionary<RingMember, List<int>> Assign(Ring ring)
+    private Dictionary<RingMember, List<int>> Assign(Ring ring, IEnumerable<int> partitions, IEnumerable<RingMember> members)
     {
-        var parts = ring.Members.Where(_members.CanAsk).ToDictionary(member => member, _ => new List<int>());
-        for (var partition = 0; partition < ring.Document.Partitions.Length; partition++)
+        var parts = members.Where(_members.CanAsk).ToDictionary(member => member, _ => new List<int>());
+        foreach (var partition in partitions)
             ring.OwnersOf(partition).Select(parts.GetValueOrDefault).MinBy(part => part?.Count ?? int.MaxValue)?.Add(partition);
         return parts.Where(part => part.Value.Count > 0).ToDictionary();
     }
