@@ -7,7 +7,7 @@ import { isResponding, live } from './live.js';
 import { linkTo } from './routes.js';
 
 const ROWS = 10;
-const RATES = ['Requests/s', 'Bytes/s', 'Errors/s', 'Throttled/s'];
+const RATES = ['Requests/s', 'Bytes/s', 'Errors/s', 'Throttled/s', 'In flight'];
 
 export class UsagePage {
   #prefix = '';
@@ -74,7 +74,8 @@ const table = (caption, texts, figures, rows) => h('div', { class: 'scroll', tab
     h('tbody', {}, rows.map(cells => h('tr', {}, cells)))));
 
 const rate = value => number(value, value > 0 && value < 10 ? 1 : 0);
-const rates = usage => [rate(usage.requests), bytes(usage.bytes), rate(usage.errors), rate(usage.throttled)].map(figure);
+const rates = usage =>
+  [rate(usage.requests), bytes(usage.bytes), rate(usage.errors), rate(usage.throttled), rate(usage.inFlight)].map(figure);
 
 function clientTables({ tenants, connections, missingNodes }) {
   const tenantRow = ({ user, address, perSecond }) => [h('th', { scope: 'row' }, user ?? address), rates(perSecond)];

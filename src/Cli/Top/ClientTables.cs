@@ -13,7 +13,7 @@ internal static class ClientTables
     public static IEnumerable<IRenderable> Of(ClientsResponse clients, int rows)
     {
         var tenants = clients.Tenants.Take(rows).Select(one => (one.User ?? one.Address ?? "", one.PerSecond));
-        if (clients.Tenants.Count > 0) yield return TableOf("User or address", tenants);
+        if (clients.Tenants.Count > 0) yield return TableOf("User or address", tenants, showsInFlight: true);
         if (clients.Connections.Count > 0)
             yield return TableOf("Connection", clients.Connections.Take(rows).Select(one => (Describe(one), one.PerSecond)));
         if (clients.MissingNodes.Count > 0) yield return new Text($"No clients reported by {string.Join(", ", clients.MissingNodes)}");
@@ -22,15 +22,17 @@ internal static class ClientTables
     private static string Describe(ClientConnectionInfo connection) => string.Join(
         ' ', new[] { connection.Id, connection.Protocol, connection.Address, connection.User, connection.Name }.OfType<string>());
 
-    private static Table TableOf(string subject, IEnumerable<(string Name, UsageInfo Rates)> clients)
+    private static Table TableOf(string subject, IEnumerable<(string Name, UsageInfo Rates)> clients, bool showsInFlight = false)
     {
         var table = new Table().Border(TableBorder.None).AddColumn($"[bold]{subject}[/]");
-        foreach (var name in new[] { "Requests/s", "Bytes/s", "Errors/s", "Throttled/s" })
-            table.AddColumn($"[bold]{name}[/]", column => column.RightAligned().NoWrap());
+        List<string> columns = ["Requests/s", "Bytes/s", "Errors/s", "Throttled/s"];
+        if (showsInFlight) columns.Add("In flight");
+        foreach (var name in columns) table.AddColumn($"[bold]{name}[/]", column => column.RightAligned().NoWrap());
         foreach (var (name, rates) in clients)
         {
-            var bytes = Units.Bytes((long)rates.Bytes);
-            table.AddRow(Markup.Escape(FieldText.Escape(name)), Rate(rates.Requests), bytes, Rate(rates.Errors), Rate(rates.Throttled));
+            List<string> figures = [Rate(rates.Requests), Units.Bytes((long)rates.Bytes), Rate(rates.Errors), Rate(rates.Throttled)];
+            if (showsInFlight) figures.Add(Rate(rates.InFlight));
+            table.AddRow([Markup.Escape(FieldText.Escape(name)), .. figures]);
         }
 
         return table;

@@ -61,6 +61,9 @@ internal sealed record UsageInfo
 
     [Description("Requests that fair admission or a rate limit has delayed or rejected.")]
     public double Throttled { get; set; }
+
+    [Description("Seconds of request time, which is the mean number of requests in flight.")]
+    public double InFlight { get; set; }
 }
 
 [Description("A connection that has been closed.")]

@@ -15,8 +15,8 @@ public sealed class UsageCommandsTests
         @"200 ms  put k\n +ann from ::1 to n1 over http\n +disk n3 150 ms, queue 50 ms\n.*disk n3 75%, queue 25%")]
     [InlineData(
         "top", "/cluster/clients",
-        """{"tenants":[{"user":"ann","perSecond":{"requests":1200,"bytes":10,"errors":0.4}}],"connections":[{"id":"n1/7","protocol":"redis","address":"[::1]:5"}],"hotKeys":[{"key":"k","perSecond":56}]}""",
-        @"ann +1,200 +10 B +0.4 +0(.|\n)*n1/7 redis \[::1\]:5(.|\n)*Hot keys.* k 56")]
+        """{"tenants":[{"user":"ann","perSecond":{"requests":1200,"bytes":10,"errors":0.4,"inFlight":12}}],"connections":[{"id":"n1/7","protocol":"redis","address":"[::1]:5"}],"hotKeys":[{"key":"k","perSecond":56}]}""",
+        @"ann +1,200 +10 B +0.4 +0 +12(.|\n)*n1/7 redis \[::1\]:5(.|\n)*Hot keys.* k 56")]
     [InlineData(
         "user limit ann --requests off --bytes 2MiB", "/cluster/users:limit?name=ann&requests=0&bytes=2097152",
         """{"mode":"enforced","users":[{"name":"ann","bytesPerSecond":2097152}]}""", "ann is limited to 2.00 MB/s on each node")]

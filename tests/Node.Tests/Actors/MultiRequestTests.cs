@@ -69,6 +69,18 @@ public sealed class MultiRequestTests : TestKit
     }
 
     [Fact]
+    public void Large_request_should_leave_room_for_another_active_tenant()
+    {
+        var traffic = _node.Parts.Traffic;
+        traffic.Monitor.Fairness.MayEnter(new FairShare(), _node.Time.GetTimestamp());
+
+        _router.Tell(new MultiGet([.. Enumerable.Repeat(new Get(Here), 20)]), TestActor);
+
+        for (var answered = 0; answered < 20; answered += 2) AnswerTogether(2);
+        Assert.All(ExpectMsg<MultiReply>().Replies, reply => Assert.IsType<NotFound>(reply));
+    }
+
+    [Fact]
     public void Request_should_be_rejected_as_a_whole_while_the_node_is_at_its_bound()
     {
         while (_node.Parts.Traffic.Admission.TryEnter())

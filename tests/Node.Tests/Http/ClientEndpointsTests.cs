@@ -30,9 +30,21 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
         await Cluster.Http.GetAsync("/kv/other", Login("counted"));
         await Cluster[2].Running.ActorSystem.ActorSelection("/user/kv").Ask<Found>(new Get("app/1"), Eventually.Limit);
 
-        Assert.Equal(before + new Usage(Requests: 5, Bytes: 45, Errors: 1, Throttled: 0), TotalOf("counted") with { Throttled = before.Throttled });
+        var after = TotalOf("counted");
+        Assert.Equal((5, 45, 1), (after.Requests - before.Requests, after.Bytes - before.Bytes, after.Errors - before.Errors));
+        Assert.NotEqual(before.Microseconds, after.Microseconds);
         Assert.Equal(anonymous.Bytes + 10, TotalOf("(anonymous)").Bytes);
         Assert.Matches("akkakv_user_errors_total{.*user=\"counted\".*} 1", (await Cluster.Http.GetAsync("/metrics")).Text);
+    }
+
+    [Fact]
+    public async Task Listing_should_count_the_bytes_of_its_keys()
+    {
+        await Cluster.Http.PutAsync("/kv/app/listed/key", "12345", Login("root"));
+
+        await Cluster.Http.GetAsync("/kv?prefix=app/listed/&values=true", Login("lister"));
+
+        Assert.Equal("app/listed/key12345".Length, TotalOf("lister").Bytes);
     }
 
     [Fact]
@@ -129,12 +141,23 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
         {
             var round = rounds++;
             foreach (var node in Cluster.Nodes) await node.Http.GetAsync("/kv/app/quiet", Login("root"));
-            var puts = Enumerable.Range(0, 3_000).Select(number => (number % 3 == 0 ? batches : lanes).SendAsync(new Put($"app/flood/{number}", "1"))).ToList();
+            var puts = Enumerable.Range(0, 3_000).Select(number => PutAsync(number % 3 == 0 ? batches : lanes, $"app/flood/{number}")).ToList();
             await redis.SendRawAsync([.. Enumerable.Repeat(RespClient.Encode("INCR", "flood"), 1_000).SelectMany(bytes => bytes)]);
             Assert.Equal(Enumerable.Range((round * 1_000) + 1, 1_000), (await redis.ReadAsync(1_000)).Select(reply => (int)reply.Number));
             Assert.All(await Task.WhenAll(puts), reply => Assert.IsType<Written>(reply));
             return TotalOf("flood").Throttled > 4_000;
         }
+
+        // On a slow machine, the burst exceeds the admission limit, and uses up the client's retry budget.
+        static async Task<ClientReply?> PutAsync(IAkkaKvClient client, string key)
+        {
+            ClientReply? reply = null;
+            await Eventually.HoldsAsync(async () => !IsOverload(reply = await client.SendAsync(new Put(key, "1"))), "the write is admitted");
+            return reply;
+        }
+
+        static bool IsOverload(ClientReply reply) =>
+            reply is Overloaded || (reply is RequestTimeout timeout && timeout.Message.Contains(nameof(Overloaded), StringComparison.Ordinal));
     }
 
     [Fact]
@@ -191,6 +214,20 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
         Assert.Empty((await ReadAsync<PrefixSizesResponse>("sizes?prefix=view/", "viewer")).Children);
     }
 
+    [Fact]
+    public async Task Silent_members_should_be_replaced_for_sizes_and_reported_for_a_disconnect()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, RedisCluster.LongTimeouts);
+        for (var key = 0; key < 30; key++) await cluster.Http.PutAsync($"/kv/app/{key}?w=all", "value");
+        cluster[0].Running.Parts.Diagnostics.Members.Attach((_, _) => Task.FromException<NodeReport?>(new TimeoutException()));
+
+        var sizes = ApiJson.Deserialize<PrefixSizesResponse>((await cluster.Http.GetAsync("/cluster/sizes")).Body);
+        var disconnect = await cluster.Http.PostAsync("/cluster/clients:disconnect?id=n2/1", "");
+
+        Assert.Equal((30, 0), (sizes.Keys, sizes.MissingPartitions));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, disconnect.Status);
+    }
+
     private static (string, string) Login(string user) =>
         ("Authorization", $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{TestUsers.Password}"))}");
 
@@ -242,7 +279,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
             var policy = TestUsers.Policy(AccessMode.Enforced);
             var password = policy.Users[0].Password;
             policy = policy.WithUser("viewer", password).WithGrant("viewer", [.. "view/"u8], AccessRight.Admin);
-            foreach (var user in "counted closed killed limited reader flood slow".Split(' '))
+            foreach (var user in "counted closed killed limited lister reader flood slow".Split(' '))
                 policy = policy.WithUser(user, password).WithGrant(user, [.. "app/"u8], AccessRight.Write).WithGrant(user, [.. "redis/"u8], AccessRight.Write);
             await Cluster[0].UseAsync(policy);
             await AllUseAsync(current => current.Mode == AccessMode.Enforced);

@@ -18,7 +18,7 @@ namespace AkkaKv.Node;
 /// </code>
 /// <para>An overloaded node rejects the whole request immediately. Once a request is accepted, no key fails from overload before its
 /// deadline: a key that the router rejects as overloaded had no effect, so it is resent as other keys complete. The router enforces the
-/// deadlines of the keys that it has accepted.</para>
+/// deadlines of the keys that it has accepted. Keys beyond <see cref="FairAdmission.MultiKeyLimit"/> wait in the same way.</para>
 /// <para>Bounds: no request is accepted while <see cref="WaitingLimit"/> keys are waiting, or while the node is at its admission limit
 /// (<see cref="Admission"/>).</para>
 /// </remarks>
@@ -79,6 +79,8 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
+    private bool HasRoom => _keys.Count < _traffic.Monitor.Fairness.MultiKeyLimit;
+
     public static Props Props(IActorRef router, NodeContext node, PeerTable peers, Traffic traffic) =>
         Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, peers, traffic));
 
@@ -113,7 +115,8 @@ internal sealed class MultiRequestActor : ReceiveActor
             var time = Shorter(one.Timeout, remaining) ?? _node.Settings.RequestTimeout;
             var key = new Key(pending, index, one, now + (long)time.TotalMilliseconds);
             if (usesVectors && VectorGets.CanServe(one, ring, _node.Self)) together.Add(key);
-            else Send(key, now);
+            else if (HasRoom || request.Requests.Count <= FairWindow.Minimum) Send(key, now);
+            else Hold(key);
         }
 
         foreach (var keys in together.Chunk(ReadKeys.MaximumKeys)) SendTogether(keys, now);
@@ -148,14 +151,19 @@ internal sealed class MultiRequestActor : ReceiveActor
         _toRouter.Add(_router, new RouterRequest(_last, key.Request, TimeSpan.FromMilliseconds(key.Deadline - now)));
     }
 
+    private void Hold(Key key)
+    {
+        _waiting.Enqueue(key);
+        _sweeper.Begin(Context);
+    }
+
     private void OnResponse(WorkResponse response)
     {
         if (_vectors.Remove(response.Number, out var keys)) OnVectorResponse(keys, response.Message as KeysRead);
         if (!_keys.Remove(response.Number, out var key)) return;
         if (response.Message is Overloaded && Now < key.Deadline)
         {
-            _waiting.Enqueue(key);
-            _sweeper.Begin(Context);
+            Hold(key);
             return;
         }
 
@@ -175,8 +183,9 @@ internal sealed class MultiRequestActor : ReceiveActor
     private void SendWaiting(int count)
     {
         var now = Now;
-        while (count > 0 && _waiting.TryDequeue(out var key))
+        while (count > 0 && _waiting.TryPeek(out var key) && (HasRoom || now >= key.Deadline))
         {
+            _waiting.Dequeue();
             if (now >= key.Deadline)
             {
                 Answered(key, new Overloaded(RetryAfter));

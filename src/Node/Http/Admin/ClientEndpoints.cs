@@ -18,7 +18,7 @@ internal static class ClientEndpoints
             () => ApiOperation.Returning<ClientsResponse>("clients", "List the busiest users, connections and keys")),
         new($"POST {DisconnectPath}", RouteRule.Admin, DisconnectAsync, () => new(
             "disconnect", "Close a client's connection", [Id], ApiResult.Ok<DisconnectResponse>("The connection is being closed."),
-            Invalid, ApiResult.Error(404, "There is no such connection, or its node did not respond."))),
+            Invalid, ApiResult.Error(404, "There is no such connection."), ApiResult.Error(503, "Its node did not respond."))),
         new($"GET {SlowLogPath}", RouteRule.Viewer, ReadSlowLogAsync, () => new(
             "slowLog", "List the latest slow requests of all members", [Limit, User], ApiResult.Ok<SlowLogResponse>("The log."), Invalid)),
         new($"GET {SizesPath}", RouteRule.Viewer, EstimateSizesAsync, () => new(
@@ -53,14 +53,15 @@ internal static class ClientEndpoints
             throw new BadHttpInput("A connection's ID is a node's name, a slash and a number, such as n1/17. 'akkakv top' shows the IDs.");
         var member = node.RequireRing().Members.FirstOrDefault(member => member.Name == name)
             ?? throw new BadHttpInput($"'{name}' is not a member. Run 'akkakv status' to list the members.");
-        if (await node.Diagnostics.Clients.DisconnectAsync(member, number).ConfigureAwait(false) is { } closed)
+        var response = await node.Diagnostics.Clients.DisconnectAsync(member, number).ConfigureAwait(false) switch
         {
-            await DiagnosticResponse.SendAsync(http, closed).ConfigureAwait(false);
-            return;
-        }
-
-        var message = $"{name} has no HTTP, lane or Redis connection {number}, or did not respond. 'akkakv top' shows the current ones.";
-        await HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", message)).ConfigureAwait(false);
+            { WasOpen: true } => DiagnosticResponse.SendAsync(http, new DisconnectResponse { Id = $"{name}/{number}" }),
+            { WasOpen: false } => HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error(
+                "NotFound", $"{name} has no HTTP, lane or Redis connection {number}. 'akkakv top' shows the current ones.")),
+            null => HttpDoor.JsonAsync(http, StatusCodes.Status503ServiceUnavailable, ApiJson.Error(
+                "Timeout", $"{name} did not respond or runs an earlier release, so the connection may be open. Run 'akkakv status'.")),
+        };
+        await response.ConfigureAwait(false);
     }
 
     private static async Task ReadSlowLogAsync(HttpContext http, NodeParts node)

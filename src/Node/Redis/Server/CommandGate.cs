@@ -66,8 +66,10 @@ internal sealed class CommandGate(RedisSession session, Action resume)
     public void Finish(in StartedCommand started, in RespValue reply, long now)
     {
         var (ticket, name, keyed, arguments) = started;
-        _monitor.Finish(ticket, ReplyBudget.Of(reply).PayloadBytes, reply.IsError, now);
-        if (IsAboutConnection(keyed) || IsBlocking(keyed, arguments) || !_monitor.NeedsLogging(ticket, now)) return;
+        var isTimed = !IsAboutConnection(keyed) && !IsBlocking(keyed, arguments);
+        var size = new ResponseSize(ReplyBudget.Of(reply).PayloadBytes, reply.Items.Length);
+        _monitor.Finish(ticket, size, reply.IsError, isTimed ? now : ticket.StartedAt);
+        if (!isTimed || !_monitor.NeedsLogging(ticket, now)) return;
         // The text of an error can contain values.
         var error = reply.IsClusterFailure ? reply.Cause.ToString() : "Error";
         _monitor.SlowLog.Add(ticket, now, new SlowOperation(name, KeysOf(keyed, arguments), reply.IsError ? error : null));
@@ -108,14 +110,14 @@ internal sealed class CommandGate(RedisSession session, Action resume)
     {
         if (_turnLeft > 0)
         {
-            _turnLeft -= ticket.Size.Cost;
+            _turnLeft -= ticket.Cost;
             return false;
         }
 
         if (_monitor.Fairness.MayEnter(ticket.Share, ticket.ArrivedAt)) return false;
         // Assume that the commands behind this one have the same size. The name and the framing take about 20 bytes.
         var commands = 1 + (bytesBehind / (ticket.Size.Bytes + 20));
-        WaitForTurn(ticket.Share, Math.Min(commands * ticket.Size.Cost, Math.Max(ticket.Size.Cost, FairAdmission.TurnCost)));
+        WaitForTurn(ticket.Share, FairAdmission.TurnOf(commands, ticket.Cost));
         return true;
     }
 

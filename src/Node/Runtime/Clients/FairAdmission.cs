@@ -9,12 +9,11 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class FairAdmission : IDisposable
 {
-    /// <summary>The most requests that a connection starts in one turn. Fewer would break up the batches of a pipeline.</summary>
-    public const int TurnCost = 32;
-
     /// <summary>This many bytes weigh as much as a request.</summary>
     public const int BytesPerCost = 4_096;
 
+    /// <summary>The most requests that a connection starts in one turn. Fewer would break up the batches of a pipeline.</summary>
+    private const int TurnCost = 32;
     private const int TickMilliseconds = 10;
     private const int GenerationMilliseconds = 250;
     private const int ActiveMilliseconds = 10_000;
@@ -60,11 +59,17 @@ internal sealed class FairAdmission : IDisposable
     /// <summary>The requests that each tenant may have in flight; null while there is no such limit.</summary>
     public int? Window => _window is var size and < int.MaxValue ? size : null;
 
+    /// <summary>How many keys of multi-key requests may be in flight. Otherwise, one such request could keep a slow node full.</summary>
+    public int MultiKeyLimit => _isShared ? Math.Max(1, _admission.Limit * 3 / 4) : int.MaxValue;
+
     /// <summary>A request that the node would reject waits instead, because the requests that fill it may be another tenant's.</summary>
     private int OpenWindow => _window == int.MaxValue || _admission.Count < _admission.Limit ? _window : 0;
 
     /// <summary>How much of a window a request takes.</summary>
     public static int CostOf(int keys, long bytes) => (int)Math.Min(Math.Max(1, keys) + (bytes / BytesPerCost), 1_024);
+
+    /// <summary>How much of a window to reserve for a connection whose waiting requests each have this cost.</summary>
+    public static int TurnOf(int requests, int cost) => Math.Clamp(TurnCost / cost, 1, requests) * cost;
 
     /// <summary>True if a request may start now. Otherwise, call <see cref="Wait"/>.</summary>
     public bool MayEnter(FairShare share, long now)
@@ -92,9 +97,11 @@ internal sealed class FairAdmission : IDisposable
     public Permit Enter(FairShare share, int cost) => _isShared ? share.Take(cost) : default;
 
     /// <summary>Ends a request. Its latency is a difference of timestamps.</summary>
-    public void Leave(FairShare share, Permit permit, long latency)
+    public void Leave(FairShare share, Permit permit, long latency, ResponseSize response)
     {
         if (permit.Cost == 0) return;
+        // One read at a time is never a backlog, however large it is.
+        share.RecordResponse((int)Math.Min(response.Cost, BacklogCost - 1));
         if (_window != int.MaxValue)
         {
             Interlocked.Add(ref _completedCost, permit.Cost);

@@ -13,15 +13,20 @@ internal readonly record struct Permit(int Generation, int Cost);
 internal sealed class FairShare
 {
     private const int Slots = 4;
+    private const int AveragedResponses = 16;
 
     private readonly int[] _inFlight = new int[Slots];
     private readonly Queue<(int Cost, Action<Permit> OnTurn)> _waiting = new();
     private volatile int _generation;
     private volatile int _waitingCost;
+    private int _responseCostSum;
 
     public int InFlight => Volatile.Read(ref SlotOf(_generation)) + Volatile.Read(ref SlotOf(_generation - 1));
 
     public int WaitingCost => _waitingCost;
+
+    /// <summary>The mean cost of recent responses. It is added to each request, whose size does not tell how much it will read.</summary>
+    public int ResponseCost => _responseCostSum / AveragedResponses;
 
     /// <summary>The latest tick at which the tenant sent a request; 0 while it is inactive. Set by <see cref="FairAdmission"/>.</summary>
     public long SeenAt { get; set; }
@@ -36,6 +41,13 @@ internal sealed class FairShare
     public void Return(Permit permit)
     {
         if (_generation - permit.Generation <= 1) Interlocked.Add(ref SlotOf(permit.Generation), -permit.Cost);
+    }
+
+    /// <summary>Updates <see cref="ResponseCost"/>. A race between threads only loses a sample.</summary>
+    public void RecordResponse(int cost)
+    {
+        var sum = _responseCostSum;
+        _responseCostSum = sum - (sum / AveragedResponses) + cost;
     }
 
     /// <summary>Begins a generation. Only one thread may call it at a time.</summary>

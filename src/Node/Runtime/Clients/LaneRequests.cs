@@ -80,7 +80,7 @@ internal sealed class LaneRequests(Traffic traffic, ClientConnection connection,
                 continue;
             }
 
-            left -= next.Ticket.Size.Cost;
+            left -= next.Ticket.Cost;
             Start(next.Request with { Remaining = timeout - waited }, next.Ticket, hasWaited: true);
         }
 
@@ -109,8 +109,9 @@ internal sealed class LaneRequests(Traffic traffic, ClientConnection connection,
 
     private void WaitForTurn()
     {
-        var share = _backlog.Peek().Ticket.Share;
-        var cost = Math.Min(_backlog.Count, FairAdmission.TurnCost);
+        var next = _backlog.Peek().Ticket;
+        var share = next.Share;
+        var cost = FairAdmission.TurnOf(_backlog.Count, next.Cost);
         _monitor.Fairness.Wait(share, cost, permit => port.ScheduleTurn(new Turn(share, permit)));
     }
 

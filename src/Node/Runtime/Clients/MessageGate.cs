@@ -59,7 +59,7 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
         var (ticket, request, span) = message;
         var error = RequestErrors.CodeOf(response);
         var now = node.Time.GetTimestamp();
-        monitor.Finish(ticket, MessageSizes.BytesOf(response), error is not null, now);
+        monitor.Finish(ticket, MessageSizes.OfResponse(response), error is not null, now);
         if (span is not null) NodeTracer.End(span, response);
         // An invalid request may have no keys, or keys of any length.
         if (response is BadRequest or KeyTooLarge) return;
@@ -77,7 +77,7 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
     {
         if (failure is not Overloaded)
         {
-            monitor.Finish(ticket, 0, isError: true, ticket.ArrivedAt);
+            monitor.Finish(ticket, response: default, isError: true, ticket.ArrivedAt);
             return failure;
         }
 
@@ -139,7 +139,7 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
         if (ticket.Share.WaitingCost >= WaitingCostLimit || limit <= TimeSpan.Zero || limit > RequestLimits.MaximumTimeout) return null;
         var loop = EventLoop.Current;
         var turn = new TaskCompletionSource<Permit?>();
-        monitor.Fairness.Wait(ticket.Share, ticket.Size.Cost, permit =>
+        monitor.Fairness.Wait(ticket.Share, ticket.Cost, permit =>
         {
             if (loop is null) ThreadPool.UnsafeQueueUserWorkItem(Deliver, permit, preferLocal: false);
             else loop.Post(_ => Deliver(permit), turn);

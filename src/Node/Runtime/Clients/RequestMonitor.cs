@@ -10,6 +10,17 @@ internal readonly record struct RequestSize(int Keys, int Bytes)
     public int Cost => FairAdmission.CostOf(Keys, Bytes);
 }
 
+/// <summary>The size of a response.</summary>
+/// <param name="Bytes">Its keys and values.</param>
+/// <param name="Rows">The rows of a listing, or the elements of a Redis array.</param>
+internal readonly record struct ResponseSize(long Bytes, int Rows)
+{
+    private const int RowsPerCost = 16;
+
+    /// <summary>The work beyond that of an ordinary request, in requests.</summary>
+    public long Cost => (Bytes / FairAdmission.BytesPerCost) + (Rows / RowsPerCost);
+}
+
 /// <summary>A client request between its arrival and its response.</summary>
 /// <param name="Source">The sender.</param>
 /// <param name="Size">Its size.</param>
@@ -22,6 +33,9 @@ internal readonly record struct RequestTicket(RequestSource Source, RequestSize 
     public Permit Permit { get; init; }
 
     public FairShare Share => Source.Tenant.Share;
+
+    /// <summary>How much of its tenant's window the request would take now.</summary>
+    public int Cost => Size.Cost + Share.ResponseCost;
 }
 
 /// <summary>
@@ -33,11 +47,13 @@ internal sealed class RequestMonitor : IDisposable
 {
     private readonly NodeContext _node;
     private readonly long _slowTimestamps;
+    private readonly double _microsecondsPerTimestamp;
 
     public RequestMonitor(NodeContext node, Admission admission)
     {
         _node = node;
         _slowTimestamps = (long)(node.Settings.Telemetry.SlowRequest.TotalSeconds * node.Time.TimestampFrequency);
+        _microsecondsPerTimestamp = 1e6 / node.Time.TimestampFrequency;
         Clients = new ClientRegistry(node.Time);
         Fairness = new FairAdmission(admission, node.Time);
         SlowLog = new SlowLog(node.Settings.Name, node.Time);
@@ -63,18 +79,19 @@ internal sealed class RequestMonitor : IDisposable
     /// <summary>Counts a request toward its tenant's window.</summary>
     public RequestTicket Start(in RequestTicket ticket, bool hasWaited) => ticket with
     {
-        Permit = Fairness.Enter(ticket.Share, ticket.Size.Cost),
+        Permit = Fairness.Enter(ticket.Share, ticket.Cost),
         StartedAt = hasWaited ? Time.GetTimestamp() : ticket.ArrivedAt,
     };
 
     /// <summary>Ends a request, whether or not it has started.</summary>
-    public void Finish(in RequestTicket ticket, long responseBytes, bool isError, long now)
+    public void Finish(in RequestTicket ticket, ResponseSize response, bool isError, long now)
     {
-        Fairness.Leave(ticket.Share, ticket.Permit, now - ticket.StartedAt);
+        Fairness.Leave(ticket.Share, ticket.Permit, now - ticket.StartedAt, response);
         var keys = ticket.Size.Keys;
         var throttled = ticket.StartedAt > ticket.ArrivedAt ? keys : 0;
-        ticket.Source.Count(new Usage(keys, ticket.Size.Bytes + responseBytes, isError ? 1 : 0, throttled));
-        if (responseBytes > 0) LimiterOf(ticket.Source)?.Reserve(0, responseBytes, Monotonic.Milliseconds(Time));
+        var microseconds = (long)(keys * (now - ticket.StartedAt) * _microsecondsPerTimestamp);
+        ticket.Source.Count(new Usage(keys, ticket.Size.Bytes + response.Bytes, isError ? 1 : 0, throttled, microseconds));
+        if (response.Bytes > 0) LimiterOf(ticket.Source)?.Reserve(0, response.Bytes, Monotonic.Milliseconds(Time));
     }
 
     /// <summary>Charges a request to its user's rate limit. If that rejects it, the request has ended.</summary>

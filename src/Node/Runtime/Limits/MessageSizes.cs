@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -5,6 +6,9 @@ namespace AkkaKv.Node;
 /// <summary>Measures the keys and values of client messages, which do not depend on how a listener encodes them.</summary>
 internal static class MessageSizes
 {
+    /// <summary>Even an empty page takes seeks in many stores, and may have skipped many rows.</summary>
+    private const int PageOverheadRows = 256;
+
     public static RequestSize Of(IProtocolMessage request) => request switch
     {
         Get get => new RequestSize(1, get.Key.Length),
@@ -13,6 +17,13 @@ internal static class MessageSizes
         MultiRequest several => Sum(several.Requests),
         Transact { Operations.IsDefault: false } transaction => Sum(transaction.Operations),
         _ => new RequestSize(1, 0),
+    };
+
+    public static ResponseSize OfResponse(IProtocolMessage response) => response switch
+    {
+        ScanPage page => Sum(page.Rows),
+        KeyPage page => Sum(page.Rows),
+        _ => new ResponseSize(BytesOf(response), Rows: 0),
     };
 
     /// <summary>The size of the values in a response.</summary>
@@ -49,6 +60,9 @@ internal static class MessageSizes
 
         return bytes;
     }
+
+    private static ResponseSize Sum(ImmutableArray<ScanRow> rows) =>
+        new(rows.Sum(row => row.Key.Length + BytesOf(row.Row)), rows.Length + PageOverheadRows);
 
     private static RequestSize Sum(IReadOnlyList<ClientRequest> entries) =>
         new(Math.Max(1, entries.Count), int.CreateSaturating(entries.Sum(entry => (long)Of(entry).Bytes)));

@@ -26,6 +26,18 @@ public sealed class ClientRegistryTests
     }
 
     [Fact]
+    public void Requests_in_flight_should_be_their_total_duration_per_second()
+    {
+        var registry = new ClientRegistry(_time);
+        var source = registry.Local.SourceOf(Caller.Anonymous, null);
+
+        _time.Advance(TimeSpan.FromSeconds(5));
+        source.Count(new Usage(Requests: 30, 0, 0, 0, Microseconds: 30 * 2_000_000));
+
+        Assert.Equal(12, Assert.Single(registry.ActiveTenants()).PerSecond.InFlight);
+    }
+
+    [Fact]
     public void Metric_series_should_be_bounded_and_cover_all_users()
     {
         var registry = new ClientRegistry(_time);

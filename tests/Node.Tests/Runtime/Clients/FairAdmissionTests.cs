@@ -12,6 +12,7 @@ public sealed class FairAdmissionTests : IDisposable
     private readonly FairAdmission _fairness;
     private readonly Queue<(Client Client, long SentAt, Permit Turn)> _turns = new();
     private readonly Queue<(Client Client, long SentAt, long StartedAt, Permit Permit)> _running = new();
+    private int _workDone;
 
     public FairAdmissionTests()
     {
@@ -33,6 +34,30 @@ public sealed class FairAdmissionTests : IDisposable
         // Behind the whole flood, a request would take 450 ms.
         Assert.InRange(quiet.Latencies.Max(), unloadedMilliseconds, (3 * unloadedMilliseconds) + 6);
         Assert.InRange(flood.Latencies.Count, 0.85 * 20_000 * PerMillisecond, 20_000 * PerMillisecond);
+    }
+
+    [Fact]
+    public void Few_expensive_requests_should_not_queue_in_front_of_another_tenant()
+    {
+        var listings = new Client(concurrency: 40) { Work = 200, Response = new ResponseSize(Bytes: 20_000, Rows: 1_000) };
+        var quiet = new Client(concurrency: 2);
+
+        Run(6_000, 1, listings, quiet);
+        Run(20_000, 1, listings, quiet);
+
+        // Behind all listings, a request would take 400 ms.
+        Assert.InRange(quiet.Latencies.Max(), 1, 40);
+        Assert.InRange(listings.Latencies.Count * listings.Work, 0.85 * 20_000 * PerMillisecond, 20_000 * PerMillisecond);
+    }
+
+    [Fact]
+    public void One_large_read_at_a_time_should_not_limit_any_tenant()
+    {
+        var export = new Client(concurrency: 1) { Work = 200, Response = new ResponseSize(Bytes: 4_000_000, Rows: 1_000) };
+
+        Run(5_000, 1, export, new Client(concurrency: 50));
+
+        Assert.Null(_fairness.Window);
     }
 
     [Fact]
@@ -112,14 +137,14 @@ public sealed class FairAdmissionTests : IDisposable
         for (; client.Idle > 0; client.Idle--)
         {
             if (_fairness.MayEnter(client.Share, now)) Start(client, now);
-            else _fairness.Wait(client.Share, 1, permit => _turns.Enqueue((client, now, permit)));
+            else _fairness.Wait(client.Share, client.Cost, permit => _turns.Enqueue((client, now, permit)));
         }
     }
 
     private void Start(Client client, long sentAt)
     {
         Assert.True(_admission.TryEnter(), "The node has rejected a request.");
-        _running.Enqueue((client, sentAt, _time.GetTimestamp(), _fairness.Enter(client.Share, 1)));
+        _running.Enqueue((client, sentAt, _time.GetTimestamp(), _fairness.Enter(client.Share, client.Cost)));
     }
 
     private void Complete(TimeSpan unloaded)
@@ -127,9 +152,11 @@ public sealed class FairAdmissionTests : IDisposable
         for (var served = 0; served < PerMillisecond; served++)
         {
             if (!_running.TryPeek(out var next) || _time.GetElapsedTime(next.StartedAt) < unloaded) return;
+            if (++_workDone < next.Client.Work) continue;
+            _workDone = 0;
             _running.Dequeue();
             _admission.Leave();
-            _fairness.Leave(next.Client.Share, next.Permit, _time.GetTimestamp() - next.StartedAt);
+            _fairness.Leave(next.Client.Share, next.Permit, _time.GetTimestamp() - next.StartedAt, next.Client.Response);
             next.Client.Latencies.Add(_time.GetElapsedTime(next.SentAt).TotalMilliseconds);
             next.Client.Idle++;
         }
@@ -138,6 +165,13 @@ public sealed class FairAdmissionTests : IDisposable
     private sealed class Client(int concurrency)
     {
         public FairShare Share { get; } = new();
+
+        /// <summary>The node's work for each request, in ordinary requests.</summary>
+        public int Work { get; init; } = 1;
+
+        public ResponseSize Response { get; init; }
+
+        public int Cost => 1 + Share.ResponseCost;
 
         public int Idle { get; set; } = concurrency;
 

@@ -2,6 +2,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
+/// <summary>Whether a member had the connection that it was asked to close.</summary>
+internal sealed record DisconnectAnswer(bool WasOpen);
+
 /// <summary>Gathers the busiest clients of all members, and closes their connections.</summary>
 internal sealed class ClusterClients
 {
@@ -10,7 +13,7 @@ internal sealed class ClusterClients
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
 
     private readonly MemberQuery<int, ClientsResponse> _list;
-    private readonly MemberQuery<long, DisconnectResponse?> _disconnect;
+    private readonly MemberQuery<long, DisconnectAnswer> _disconnect;
 
     public ClusterClients(string node, RequestMonitor monitor, MemberQueries members)
     {
@@ -21,7 +24,7 @@ internal sealed class ClusterClients
             HotKeys = [.. SelfReport.Describe(monitor.HotKeys)],
         }));
         _disconnect = members.Define("disconnect", MemberQueries.Timeout, (long id) =>
-            Task.FromResult(monitor.Clients.TryDisconnect(id) ? new DisconnectResponse { Id = $"{node}/{id}" } : null));
+            Task.FromResult(new DisconnectAnswer(monitor.Clients.TryDisconnect(id))));
     }
 
     public async Task<ClientsResponse> ListAsync(Ring ring)
@@ -42,12 +45,12 @@ internal sealed class ClusterClients
         };
     }
 
-    /// <summary>Returns null if the member has no such connection, or does not respond.</summary>
-    public Task<DisconnectResponse?> DisconnectAsync(RingMember member, long connection) => _disconnect(member, connection);
+    /// <summary>Returns null if the member does not respond.</summary>
+    public Task<DisconnectAnswer?> DisconnectAsync(RingMember member, long connection) => _disconnect(member, connection);
 
-    /// <summary>Weighs requests and bytes as fair admission does.</summary>
+    /// <summary>Time shows the cost of requests better than their number or size does.</summary>
     private static List<T> Busiest<T>(List<T> clients, Func<T, UsageInfo> usageOf, int count) =>
-        [.. clients.OrderByDescending(one => usageOf(one).Requests + (usageOf(one).Bytes / FairAdmission.BytesPerCost)).Take(count)];
+        [.. clients.OrderByDescending(one => usageOf(one).InFlight).ThenByDescending(one => usageOf(one).Requests).Take(count)];
 
     private static UsageInfo Sum(List<UsageInfo> rates) => new()
     {
@@ -55,5 +58,6 @@ internal sealed class ClusterClients
         Bytes = Math.Round(rates.Sum(rate => rate.Bytes), 1),
         Errors = Math.Round(rates.Sum(rate => rate.Errors), 1),
         Throttled = Math.Round(rates.Sum(rate => rate.Throttled), 1),
+        InFlight = Math.Round(rates.Sum(rate => rate.InFlight), 3),
     };
 }

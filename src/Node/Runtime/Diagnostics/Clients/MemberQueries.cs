@@ -72,7 +72,7 @@ internal sealed class MemberQueries(NodeContext node, PeerTable peers)
 [JsonSerializable(typeof(ClientsResponse))]
 [JsonSerializable(typeof(Delay[]))]
 [JsonSerializable(typeof(DelayQuestion))]
-[JsonSerializable(typeof(DisconnectResponse))]
+[JsonSerializable(typeof(DisconnectAnswer))]
 [JsonSerializable(typeof(PrefixQuestion))]
 [JsonSerializable(typeof(PrefixSample))]
 [JsonSerializable(typeof(SlowLogQuestion))]
