@@ -12,12 +12,11 @@ internal sealed class RemoteActorDriver(ActorSystem system, IActorRef[] routers)
     /// <param name="host">A loopback address. Actors have no login, so nodes tell them apart by it.</param>
     public static async Task<IClusterDriver> ConnectAsync(ClusterAccess access, string host)
     {
-        var system = ActorSystem.Create("client", $$"""
+        var serializer = SerializerRegistration.ConfigFor<ProtocolSerializer>("akkakv", [typeof(IProtocolMessage)]);
+        var system = ActorSystem.Create("client", serializer.WithFallback($$"""
             akka { actor.provider = remote, loglevel = OFF, stdout-loglevel = OFF }
-            akka.actor.serializers.akkakv = "{{typeof(ProtocolSerializer).AssemblyQualifiedName}}"
-            akka.actor.serialization-bindings { "{{typeof(IProtocolMessage).AssemblyQualifiedName}}" = akkakv }
             akka.remote.dot-netty.tcp { hostname = {{host}}, port = 0 }
-            """);
+            """));
         var routers = access.Nodes.Select(node => system.ActorSelection($"akka.tcp://akkakv@{node.Contact}/user/kv").ResolveOne(ServerGroup.StartLimit));
         return new RemoteActorDriver(system, await Task.WhenAll(routers));
     }

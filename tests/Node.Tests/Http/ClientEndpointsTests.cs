@@ -161,6 +161,62 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
     }
 
     [Fact]
+    public async Task Actors_that_wait_for_their_turn_should_each_get_their_own_reply()
+    {
+        var router = await Cluster[0].Running.ActorSystem.ActorSelection("/user/kv").ResolveOne(Eventually.Limit);
+        for (var key = 0; key < 7; key++) await Cluster.Http.PutAsync($"/kv/app/actor/{key}", new byte[key], Login("root"));
+
+        await Eventually.HoldsAsync(FloodAsync, "fair admission delays the actors");
+
+        async Task<bool> FloodAsync()
+        {
+            await Cluster.Http.GetAsync("/kv/app/quiet", Login("root"));
+            await Task.WhenAll(Enumerable.Range(0, 2_000).Select(ReadOwnKeyAsync));
+            return TotalOf("(anonymous)").Throttled > 2_000;
+        }
+
+        async Task ReadOwnKeyAsync(int number)
+        {
+            var get = new Get($"app/actor/{number % 7}");
+            var reply = await router.Ask<ClientReply>(number % 10 == 0 ? new MultiGet([get]) : get, Eventually.Limit);
+            if (reply is MultiReply several) reply = Assert.Single(several.Replies);
+            if (reply is not Overloaded) Assert.Equal(number % 7, Assert.Single(Assert.IsType<Found>(reply).Versions).Value.Length);
+        }
+    }
+
+    [Fact]
+    public async Task Pipelined_transactions_should_wait_for_their_turn_and_keep_their_order()
+    {
+        using var redis = await LogInAsync("batcher");
+        var increments = Enumerable.Repeat(RespClient.Encode("INCR", "batched"), 50).SelectMany(bytes => bytes);
+        byte[] transaction = [.. RespClient.Encode("MULTI"), .. increments, .. RespClient.Encode("EXEC")];
+        var total = 0;
+
+        await Eventually.HoldsAsync(FloodAsync, "fair admission delays the transactions");
+
+        async Task<bool> FloodAsync()
+        {
+            await Cluster[1].Http.GetAsync("/kv/app/quiet", Login("root"));
+            await redis.SendRawAsync([.. Enumerable.Repeat(transaction, 400).SelectMany(bytes => bytes)]);
+            foreach (var replies in (await redis.ReadAsync(400 * 52)).Chunk(52)) Assert.Equal(total += 50, replies[^1].Items[^1].Number);
+            return TotalOf("batcher").Throttled > 0;
+        }
+    }
+
+    [Fact]
+    public async Task Transaction_that_begins_with_a_blocking_pop_should_be_timed()
+    {
+        using var redis = await LogInAsync("popper");
+        await redis.CallAsync("MULTI");
+        await redis.CallAsync("BLPOP", "empty", 0);
+        var before = TotalOf("popper").Microseconds;
+
+        await redis.CallAsync("EXEC");
+
+        Assert.NotEqual(before, TotalOf("popper").Microseconds);
+    }
+
+    [Fact]
     public async Task Slow_log_should_name_the_slow_disk_and_show_a_key_only_to_its_readers()
     {
         using var own = await LogInAsync("slow");
@@ -279,7 +335,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
             var policy = TestUsers.Policy(AccessMode.Enforced);
             var password = policy.Users[0].Password;
             policy = policy.WithUser("viewer", password).WithGrant("viewer", [.. "view/"u8], AccessRight.Admin);
-            foreach (var user in "counted closed killed limited lister reader flood slow".Split(' '))
+            foreach (var user in "batcher counted closed killed limited lister popper reader flood slow".Split(' '))
                 policy = policy.WithUser(user, password).WithGrant(user, [.. "app/"u8], AccessRight.Write).WithGrant(user, [.. "redis/"u8], AccessRight.Write);
             await Cluster[0].UseAsync(policy);
             await AllUseAsync(current => current.Mode == AccessMode.Enforced);

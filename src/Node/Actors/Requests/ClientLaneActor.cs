@@ -17,7 +17,7 @@ namespace AkkaKv.Node;
 /// WorkResponse         a response                -> the client
 /// Batch                of WorkResponse
 /// LaneWatches.Ready    batches of watches        -> the client
-/// LaneRequests.Turn    starts requests that have waited for fair admission
+/// BacklogTurn          starts requests that have waited for fair admission
 /// LaneAck              the client has capacity for more responses
 /// LaneHello            the client's login, at most once
 /// ConnectionAccepted   the client's TCP connection, if the lane is still unused
@@ -165,8 +165,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
                 _watches.TakeCompleted();
                 SchedulePump();
                 return true;
-            case LaneRequests.Turn turn:
-                Requests.TakeTurn(turn);
+            case BacklogTurn turn:
+                turn.Take();
                 FlushRequests();
                 return true;
             case LanePump:
@@ -219,7 +219,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     {
         var address = _login.Source is { } ip ? ClientRegistry.TextOf(ip) : _client.Path.Address.Host ?? ClientRegistry.LocalAddress;
         var connection = _traffic.Monitor.Clients.Open("lane", address, () => _self.Tell(PoisonPill.Instance, _self));
-        return new LaneRequests(_traffic, connection, this, _node.Settings.RequestTimeout);
+        return new LaneRequests(_traffic, connection, _self, this, _node.Settings.RequestTimeout);
     }
 
     private void OnAccepted(ConnectionAccepted accepted)
@@ -380,8 +380,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         request is WriteRequest write && !_node.Ring!.Conflicts.IsStrong(write.Key.Span);
 
     public void Reject(ulong number, RequestFailure failure) => SendResponse(number, failure);
-
-    public void ScheduleTurn(LaneRequests.Turn turn) => _self.Tell(turn, _self);
 
     public void Run(in LaneRequest request)
     {

@@ -20,6 +20,7 @@ namespace AkkaKv.Node;
 /// RouterRequest            from a listener       -> WorkResponse(ClientReply) to its sender, or ClientReply to its ReplyTo
 /// WorkResponse             from a coordinator    -> the client, or a retry at the next owner
 /// Batch                    of RouterRequest or WorkResponse
+/// BacklogTurn              starts actors' requests that have waited for fair admission
 /// PeerLost                 retries that peer's requests at the next owner
 /// RingChanged              applies to new requests, and to those waiting for a newer ring
 /// Sweep                    checks deadlines and silent coordinators, every 10 ms while there are requests
@@ -74,7 +75,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
             Ring = node.Ring,
         };
         _multi = loop == 0 ? Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi") : null;
-        _actors = new ActorRequests(traffic, Self, node.Settings.RequestTimeout);
+        _actors = new ActorRequests(traffic, Self, OnRouterRequest, node.Settings.RequestTimeout);
         Receive<IClientRequest>(request => ActorRequests.IsUnmeasured(request, Sender), request => _actors.Send(request, Sender));
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
@@ -93,6 +94,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
             foreach (var request in batch.Span) OnRouterRequest(request);
             batch.Dispose();
         });
+        Receive<BacklogTurn>(turn => turn.Take());
         Receive<PeerLost>(lost => _router.OnPeerLost(lost.Replica));
         Receive<RingChanged>(changed => _router.Ring = changed.Ring);
         Receive<IWatchCommand>(command => path.Subscriptions.Forward(command));

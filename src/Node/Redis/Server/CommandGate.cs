@@ -7,7 +7,9 @@ namespace AkkaKv.Node;
 /// <param name="Name">Its name.</param>
 /// <param name="Keyed">The command that names its keys. For <c>EXEC</c>, that is the first queued one with a key.</param>
 /// <param name="Arguments">The arguments of that command.</param>
-internal readonly record struct StartedCommand(RequestTicket Ticket, string Name, RedisCommand Keyed, CommandArguments Arguments);
+/// <param name="IsTimed">False if its duration says nothing about the node's load.</param>
+internal readonly record struct StartedCommand(
+    RequestTicket Ticket, string Name, RedisCommand Keyed, CommandArguments Arguments, bool IsTimed);
 
 /// <summary>Passes one connection's commands through the <see cref="RequestMonitor"/>. Used only on the connection's loop.</summary>
 /// <remarks>Redis clients do not retry, so a command is never rejected. The connection pauses, and TCP slows the client down.</remarks>
@@ -27,6 +29,7 @@ internal sealed class CommandGate(RedisSession session, Action resume)
     private (RedisCommand Command, CommandArguments Arguments)? _firstQueued;
     private bool _isPaused;
     private int _turnLeft;
+    private int _queuedCost;
 
     /// <summary>The user's limit; 0 for none.</summary>
     public long BytesPerSecond => _monitor.LimiterOf(Source)?.Limit.BytesPerSecond ?? 0;
@@ -42,31 +45,36 @@ internal sealed class CommandGate(RedisSession session, Action resume)
     {
         started = default;
         if (_isPaused) return false;
-        var ticket = _held ?? new RequestTicket(Source, SizeOf(command, arguments), _monitor.Time.GetTimestamp());
+        var ticket = _held ?? Arrive(command, arguments);
+        var isTimed = false;
         if (!IsAboutConnection(command))
         {
-            if (MustWaitForRate(ticket) || MustWaitForTurn(ticket, bytesBehind))
+            // The work of a queued command is done by EXEC, which takes the turn for it.
+            var isQueued = CommandExecutor.IsQueued(session, command);
+            if (MustWaitForRate(ticket) || (!isQueued && MustWaitForTurn(ticket, bytesBehind)))
             {
                 _held = ticket;
                 _isPaused = true;
                 return false;
             }
 
+            if (isQueued) _queuedCost += ticket.Size.Cost;
             // A command that waits for a key puts no load on the node.
-            if (!IsBlocking(command, arguments)) ticket = _monitor.Start(ticket, hasWaited: _held is not null);
+            isTimed = !isQueued && !IsBlocking(command, arguments);
+            if (isTimed) ticket = _monitor.Start(ticket, hasWaited: _held is not null);
+            else if (_held is not null) ticket = ticket with { StartedAt = _monitor.Time.GetTimestamp() };
         }
 
         _held = null;
         if (session.Client.Connection.SamplesNext()) SampleKeys(command, arguments);
         var (keyed, keyedArguments) = KeyedCommandOf(command, arguments);
-        started = new StartedCommand(ticket, command.Name, keyed, keyedArguments);
+        started = new StartedCommand(ticket, command.Name, keyed, keyedArguments, isTimed);
         return true;
     }
 
     public void Finish(in StartedCommand started, in RespValue reply, long now)
     {
-        var (ticket, name, keyed, arguments) = started;
-        var isTimed = !IsAboutConnection(keyed) && !IsBlocking(keyed, arguments);
+        var (ticket, name, keyed, arguments, isTimed) = started;
         var size = new ResponseSize(ReplyBudget.Of(reply).PayloadBytes, reply.Items.Length);
         _monitor.Finish(ticket, size, reply.IsError, isTimed ? now : ticket.StartedAt);
         if (!isTimed || !_monitor.NeedsLogging(ticket, now)) return;
@@ -80,7 +88,8 @@ internal sealed class CommandGate(RedisSession session, Action resume)
 
     /// <summary>Logins, health checks and diagnostics are counted, but never delayed.</summary>
     private static bool IsAboutConnection(RedisCommand command) =>
-        (command.Traits & (CommandTraits.BeforeLogin | CommandTraits.WhileLoading | CommandTraits.WhileSubscribed)) != 0;
+        (command.Traits & (CommandTraits.BeforeLogin | CommandTraits.WhileLoading | CommandTraits.WhileSubscribed)) != 0
+        && command.Name is not ("exec" or "watch");
 
     private static bool IsBlocking(RedisCommand command, CommandArguments arguments) =>
         command is MultiKeyCommand { Blocking: { } rule } && rule.TimeoutOf(arguments) is not null;
@@ -93,6 +102,14 @@ internal sealed class CommandGate(RedisSession session, Action resume)
         if (command.Traits.HasFlag(CommandTraits.BeforeLogin)) bytes = 0;
         var keys = command is MultiKeyCommand or ScriptCommand ? command.Keys.IndexesIn(arguments).Count() : 1;
         return new RequestSize(Math.Max(1, keys), bytes);
+    }
+
+    private RequestTicket Arrive(RedisCommand command, CommandArguments arguments)
+    {
+        var ticket = new RequestTicket(Source, SizeOf(command, arguments), _monitor.Time.GetTimestamp());
+        if (!session.Transaction.IsOpen) _queuedCost = 0;
+        else if (command.Name == "exec") return ticket with { DeferredCost = FairAdmission.CostOf(_queuedCost, bytes: 0) };
+        return ticket;
     }
 
     private bool MustWaitForRate(in RequestTicket ticket)

@@ -4,7 +4,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>The queues of event loops, lanes and stores serve requests in the order of arrival, so fairness depends on keeping them short.
 /// While several tenants are active and one has a standing backlog, each gets the same <see cref="FairWindow"/> of requests in flight. Its
-/// further requests wait in a queue of its own. A tenant that stays within the window never waits.</para>
+/// further requests wait in a queue of its own. A tenant that stays within the window never waits, and one that uses far less than its
+/// share gets a larger window, so that it catches up quickly after a stall.</para>
 /// <para>A lone tenant is neither counted nor delayed, and neither is a short burst.</para>
 /// </remarks>
 internal sealed class FairAdmission : IDisposable
@@ -19,7 +20,10 @@ internal sealed class FairAdmission : IDisposable
     private const int ActiveMilliseconds = 10_000;
 
     /// <summary>A tenant with more in flight has a backlog.</summary>
-    private const int BacklogCost = 64;
+    private const int BacklogCost = FairWindow.Minimum;
+
+    /// <summary>The least window of a tenant that has lately received less than half as much as one with a backlog.</summary>
+    private const int LightWindow = 512;
 
     /// <summary>The window applies once the ticks with a backlog outweigh those without by this much.</summary>
     private const int StandingMilliseconds = 100;
@@ -40,6 +44,7 @@ internal sealed class FairAdmission : IDisposable
     private double _pressureMilliseconds;
     private bool _isTimerSet;
     private volatile bool _isShared;
+    private volatile int _lightCost;
     private volatile int _window = int.MaxValue;
 
     // The measurements of the window's current interval.
@@ -62,9 +67,6 @@ internal sealed class FairAdmission : IDisposable
     /// <summary>How many keys of multi-key requests may be in flight. Otherwise, one such request could keep a slow node full.</summary>
     public int MultiKeyLimit => _isShared ? Math.Max(1, _admission.Limit * 3 / 4) : int.MaxValue;
 
-    /// <summary>A request that the node would reject waits instead, because the requests that fill it may be another tenant's.</summary>
-    private int OpenWindow => _window == int.MaxValue || _admission.Count < _admission.Limit ? _window : 0;
-
     /// <summary>How much of a window a request takes.</summary>
     public static int CostOf(int keys, long bytes) => (int)Math.Min(Math.Max(1, keys) + (bytes / BytesPerCost), 1_024);
 
@@ -76,7 +78,7 @@ internal sealed class FairAdmission : IDisposable
     {
         var tickedAt = Volatile.Read(ref _tickedAt);
         if (share.SeenAt != tickedAt || now - tickedAt >= _tickTimestamps) Touch(share, now);
-        return _window == int.MaxValue || (share.WaitingCost == 0 && share.InFlight < OpenWindow);
+        return _window == int.MaxValue || (share.WaitingCost == 0 && share.InFlight < WindowOf(share));
     }
 
     /// <summary>Queues for a turn.</summary>
@@ -89,7 +91,7 @@ internal sealed class FairAdmission : IDisposable
     {
         _hasDelayed = true;
         share.Enqueue(cost, onTurn);
-        share.Dispatch(OpenWindow);
+        share.Dispatch(WindowOf(share));
         if (share.SeenAt == 0) Touch(share, _time.GetTimestamp());
         SetTimer();
     }
@@ -101,7 +103,7 @@ internal sealed class FairAdmission : IDisposable
     {
         if (permit.Cost == 0) return;
         // One read at a time is never a backlog, however large it is.
-        share.RecordResponse((int)Math.Min(response.Cost, BacklogCost - 1));
+        share.RecordResponse(permit, (int)Math.Min(response.Cost, BacklogCost - 1));
         if (_window != int.MaxValue)
         {
             Interlocked.Add(ref _completedCost, permit.Cost);
@@ -114,10 +116,21 @@ internal sealed class FairAdmission : IDisposable
     public void Return(FairShare share, Permit permit)
     {
         share.Return(permit);
-        if (share.WaitingCost > 0) share.Dispatch(OpenWindow);
+        if (share.WaitingCost > 0) share.Dispatch(WindowOf(share));
     }
 
     public void Dispose() => _timer.Dispose();
+
+    private static bool HasBacklog(FairShare share) => share.WaitingCost > 0 || share.InFlight > BacklogCost;
+
+    private int WindowOf(FairShare share)
+    {
+        var window = _window;
+        if (window == int.MaxValue) return window;
+        // A request that the node would reject waits instead, because the requests that fill it may be another tenant's.
+        if (_admission.Count >= _admission.Limit) return 0;
+        return share.RecentCost < _lightCost ? Math.Max(window, Math.Min(LightWindow, _admission.Limit / 4)) : window;
+    }
 
     private void Touch(FairShare share, long now)
     {
@@ -154,10 +167,11 @@ internal sealed class FairAdmission : IDisposable
         Volatile.Write(ref _tickedAt, now);
         if ((now - _agedAt) * _millisecondsPerTimestamp >= GenerationMilliseconds) Age(now);
         _isShared = _active.Count > 1;
-        var backlogs = _active.Count(share => share.WaitingCost > 0 || share.InFlight > BacklogCost);
+        var backlogs = _active.Count(HasBacklog);
+        _lightCost = backlogs == 0 ? 0 : _active.Where(HasBacklog).Max(share => share.RecentCost) / 2;
         _pressureMilliseconds = NextPressure(backlogs > 0, elapsed);
         _window = _pressureMilliseconds >= StandingMilliseconds ? NextWindow(backlogs, now * _millisecondsPerTimestamp) : int.MaxValue;
-        foreach (var share in _active) share.Dispatch(OpenWindow);
+        foreach (var share in _active) share.Dispatch(WindowOf(share));
     }
 
     private void Age(long now)
@@ -185,7 +199,8 @@ internal sealed class FairAdmission : IDisposable
         if (_window == int.MaxValue) _adaptive.Resume(nowMilliseconds);
         var completed = Volatile.Read(ref _completedCost);
         var latencySum = Volatile.Read(ref _latencySum);
-        if (_adaptive.TryAdapt(completed, latencySum * _millisecondsPerTimestamp / completed, _hasDelayed, nowMilliseconds))
+        if (_adaptive.TryBeginPeriod(_time.GetUtcNow(), nowMilliseconds)
+            || _adaptive.TryAdapt(completed, latencySum * _millisecondsPerTimestamp / completed, _hasDelayed, nowMilliseconds))
         {
             Interlocked.Add(ref _completedCost, -completed);
             Interlocked.Add(ref _latencySum, -latencySum);

@@ -14,12 +14,14 @@ internal sealed class FairShare
 {
     private const int Slots = 4;
     private const int AveragedResponses = 16;
+    private const int AveragedGenerations = 16;
 
     private readonly int[] _inFlight = new int[Slots];
     private readonly Queue<(int Cost, Action<Permit> OnTurn)> _waiting = new();
     private volatile int _generation;
     private volatile int _waitingCost;
     private int _responseCostSum;
+    private int _recentCost;
 
     public int InFlight => Volatile.Read(ref SlotOf(_generation)) + Volatile.Read(ref SlotOf(_generation - 1));
 
@@ -27,6 +29,9 @@ internal sealed class FairShare
 
     /// <summary>The mean cost of recent responses. It is added to each request, whose size does not tell how much it will read.</summary>
     public int ResponseCost => _responseCostSum / AveragedResponses;
+
+    /// <summary>The cost of the completed requests. It decays with each generation.</summary>
+    public int RecentCost => _recentCost;
 
     /// <summary>The latest tick at which the tenant sent a request; 0 while it is inactive. Set by <see cref="FairAdmission"/>.</summary>
     public long SeenAt { get; set; }
@@ -43,9 +48,10 @@ internal sealed class FairShare
         if (_generation - permit.Generation <= 1) Interlocked.Add(ref SlotOf(permit.Generation), -permit.Cost);
     }
 
-    /// <summary>Updates <see cref="ResponseCost"/>. A race between threads only loses a sample.</summary>
-    public void RecordResponse(int cost)
+    /// <summary>Updates <see cref="ResponseCost"/> and <see cref="RecentCost"/>. A race between threads only loses a sample.</summary>
+    public void RecordResponse(Permit permit, int cost)
     {
+        _recentCost += permit.Cost;
         var sum = _responseCostSum;
         _responseCostSum = sum - (sum / AveragedResponses) + cost;
     }
@@ -55,6 +61,7 @@ internal sealed class FairShare
     {
         Volatile.Write(ref SlotOf(_generation + 1), 0);
         _generation++;
+        _recentCost -= _recentCost / AveragedGenerations;
     }
 
     public void Enqueue(int cost, Action<Permit> onTurn)

@@ -2,25 +2,35 @@ namespace AkkaKv.Node;
 
 /// <summary>Finds how many requests each tenant may have in flight without building a queue that delays the others.</summary>
 /// <remarks>
-/// A fixed latency target would cripple a cluster with slow disks or distant replicas. As in TCP Vegas, the target is relative to the
-/// latency without a queue, which is measured from time to time with the smallest window. Pure, and not thread-safe.
+/// <para>A fixed latency target would cripple a cluster with slow disks or distant replicas. As in TCP Vegas, the target is relative to a
+/// baseline: the latency without a queue, which is measured with a very small window. Pure, and not thread-safe.</para>
+/// <para>All nodes measure at the same time of day. They share the replicas' queues, so a node that measured alone would take the others'
+/// queues for its baseline, and the nodes would keep raising each other's targets.</para>
 /// </remarks>
 internal sealed class FairWindow
 {
-    public const int Minimum = 16;
+    /// <summary>A smaller window would break up batches, and cost far more throughput than it saves latency.</summary>
+    public const int Minimum = 64;
 
+    private const int MeasuringSize = 32;
     private const int Maximum = 4_096;
     private const double ShortestIntervalMilliseconds = 40;
     private const double SparseIntervalMilliseconds = 250;
     private const double LongestIntervalMilliseconds = 1_000;
-    private const double BaselineLifeMilliseconds = 10_000;
+    private const long PeriodMilliseconds = 4_000;
+
+    /// <summary>After this many intervals at twice the target despite the smallest window, the baseline is out of date.</summary>
+    private const int SlowIntervalLimit = 3;
 
     /// <summary>Larger batches take longer, but raise the throughput, so the target lies above the baseline.</summary>
     private const double TargetFactor = 1.5;
     private const double TargetSlackMilliseconds = 3;
 
     private double _baseline = double.PositiveInfinity;
-    private double _baselineAt;
+    private double _lastMeasured = double.PositiveInfinity;
+    private long _period;
+    private int _slowIntervals;
+    private bool _isMeasuring = true;
     private double _intervalStart;
 
     /// <summary>The size to continue from after measuring the baseline.</summary>
@@ -29,7 +39,7 @@ internal sealed class FairWindow
     /// <summary>True while requests from a larger window may still be completing.</summary>
     private bool _isDraining = true;
 
-    public int Size { get; private set; } = Minimum;
+    public int Size { get; private set; } = MeasuringSize;
 
     private double Target => (TargetFactor * _baseline) + TargetSlackMilliseconds;
 
@@ -38,6 +48,18 @@ internal sealed class FairWindow
     {
         _intervalStart = now;
         _isDraining = true;
+    }
+
+    /// <summary>Discards the current interval and begins to measure the baseline, if it is time for that.</summary>
+    public bool TryBeginPeriod(DateTimeOffset timeOfDay, double now)
+    {
+        var period = timeOfDay.ToUnixTimeMilliseconds() / PeriodMilliseconds;
+        if (period == _period) return false;
+        _period = period;
+        if (_isMeasuring) return false;
+        _intervalStart = now;
+        BeginMeasuring();
+        return true;
     }
 
     /// <summary>Ends the current interval and adapts the size, unless the interval is still too short to tell.</summary>
@@ -52,32 +74,33 @@ internal sealed class FairWindow
         var shortest = completed >= Size ? ShortestIntervalMilliseconds : SparseIntervalMilliseconds;
         if (now - _intervalStart < Math.Clamp(1.5 * meanMilliseconds, shortest, LongestIntervalMilliseconds)) return false;
         _intervalStart = now;
+        _slowIntervals = Size == Minimum && meanMilliseconds > 2 * Target ? _slowIntervals + 1 : 0;
         if (_isDraining) _isDraining = false;
-        else if (Size == Minimum) SetBaseline(meanMilliseconds, now);
-        else if (hasDelayed && now - _baselineAt >= BaselineLifeMilliseconds) BeginMeasuring();
+        else if (_isMeasuring) SetBaseline(meanMilliseconds);
+        else if (_slowIntervals >= SlowIntervalLimit) BeginMeasuring();
         else ApproachTarget(meanMilliseconds, mayGrow: hasDelayed);
         return true;
     }
 
-    private void SetBaseline(double meanMilliseconds, double now)
+    private void SetBaseline(double meanMilliseconds)
     {
-        // A single stall, or the load of other nodes, can inflate one measurement. A lasting rise soon leads to the next.
-        _baseline = Math.Min(meanMilliseconds, Target);
-        _baselineAt = now;
-        Size = Math.Max(2 * Minimum, _resumeSize);
-        _resumeSize = Minimum;
+        // A stall can inflate one measurement. A rise counts at once only if it has already closed the window.
+        _baseline = _resumeSize == Minimum ? meanMilliseconds : Math.Min(meanMilliseconds, _lastMeasured);
+        _lastMeasured = meanMilliseconds;
+        _isMeasuring = false;
+        Size = _resumeSize;
     }
 
     private void BeginMeasuring()
     {
         _resumeSize = Size;
         _isDraining = true;
-        Size = Minimum;
+        _isMeasuring = true;
+        Size = MeasuringSize;
     }
 
     private void ApproachTarget(double meanMilliseconds, bool mayGrow)
     {
-        _baseline = Math.Min(_baseline, meanMilliseconds);
         var factor = Math.Clamp(Target / meanMilliseconds, 0.5, mayGrow ? 1.5 : 1);
         Size = (int)Math.Clamp(Size * factor, Minimum, Maximum);
     }

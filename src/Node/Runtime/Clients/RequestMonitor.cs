@@ -32,10 +32,13 @@ internal readonly record struct RequestTicket(RequestSource Source, RequestSize 
 
     public Permit Permit { get; init; }
 
+    /// <summary>The cost of earlier requests that this one carries out.</summary>
+    public int DeferredCost { get; init; }
+
     public FairShare Share => Source.Tenant.Share;
 
     /// <summary>How much of its tenant's window the request would take now.</summary>
-    public int Cost => Size.Cost + Share.ResponseCost;
+    public int Cost => Size.Cost + DeferredCost + Share.ResponseCost;
 }
 
 /// <summary>
@@ -47,13 +50,11 @@ internal sealed class RequestMonitor : IDisposable
 {
     private readonly NodeContext _node;
     private readonly long _slowTimestamps;
-    private readonly double _microsecondsPerTimestamp;
 
     public RequestMonitor(NodeContext node, Admission admission)
     {
         _node = node;
         _slowTimestamps = (long)(node.Settings.Telemetry.SlowRequest.TotalSeconds * node.Time.TimestampFrequency);
-        _microsecondsPerTimestamp = 1e6 / node.Time.TimestampFrequency;
         Clients = new ClientRegistry(node.Time);
         Fairness = new FairAdmission(admission, node.Time);
         SlowLog = new SlowLog(node.Settings.Name, node.Time);
@@ -89,7 +90,7 @@ internal sealed class RequestMonitor : IDisposable
         Fairness.Leave(ticket.Share, ticket.Permit, now - ticket.StartedAt, response);
         var keys = ticket.Size.Keys;
         var throttled = ticket.StartedAt > ticket.ArrivedAt ? keys : 0;
-        var microseconds = (long)(keys * (now - ticket.StartedAt) * _microsecondsPerTimestamp);
+        var microseconds = (long)(keys * Time.GetElapsedTime(ticket.StartedAt, now).TotalMicroseconds);
         ticket.Source.Count(new Usage(keys, ticket.Size.Bytes + response.Bytes, isError ? 1 : 0, throttled, microseconds));
         if (response.Bytes > 0) LimiterOf(ticket.Source)?.Reserve(0, response.Bytes, Monotonic.Milliseconds(Time));
     }

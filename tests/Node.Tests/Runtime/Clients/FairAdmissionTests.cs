@@ -61,6 +61,20 @@ public sealed class FairAdmissionTests : IDisposable
     }
 
     [Fact]
+    public void Light_tenant_should_send_a_burst_without_waiting()
+    {
+        var flood = new Client(concurrency: 1_000);
+        var light = new Client(concurrency: 1);
+        Run(5_000, 1, flood, light);
+
+        light.Idle += 400;
+        Run(10, 1, flood, light);
+
+        Assert.InRange(_fairness.Window!.Value, 1, 200);
+        Assert.Equal(0, light.Waits);
+    }
+
+    [Fact]
     public void Tenants_with_backlogs_should_get_equal_shares()
     {
         var large = new Client(concurrency: 4_000);
@@ -136,8 +150,14 @@ public sealed class FairAdmissionTests : IDisposable
         var now = _time.GetTimestamp();
         for (; client.Idle > 0; client.Idle--)
         {
-            if (_fairness.MayEnter(client.Share, now)) Start(client, now);
-            else _fairness.Wait(client.Share, client.Cost, permit => _turns.Enqueue((client, now, permit)));
+            if (_fairness.MayEnter(client.Share, now))
+            {
+                Start(client, now);
+                continue;
+            }
+
+            client.Waits++;
+            _fairness.Wait(client.Share, client.Cost, permit => _turns.Enqueue((client, now, permit)));
         }
     }
 
@@ -174,6 +194,8 @@ public sealed class FairAdmissionTests : IDisposable
         public int Cost => 1 + Share.ResponseCost;
 
         public int Idle { get; set; } = concurrency;
+
+        public int Waits { get; set; }
 
         public List<double> Latencies { get; } = [];
     }
