@@ -168,7 +168,7 @@ internal sealed class FairAdmission : IDisposable
         if ((now - _agedAt) * _millisecondsPerTimestamp >= GenerationMilliseconds) Age(now);
         _isShared = _active.Count > 1;
         var backlogs = _active.Count(HasBacklog);
-        _lightCost = backlogs == 0 ? 0 : _active.Where(HasBacklog).Max(share => share.RecentCost) / 2;
+        _lightCost = (_active.Where(HasBacklog).Max(share => (int?)share.RecentCost) ?? 0) / 2;
         _pressureMilliseconds = NextPressure(backlogs > 0, elapsed);
         _window = _pressureMilliseconds >= StandingMilliseconds ? NextWindow(backlogs, now * _millisecondsPerTimestamp) : int.MaxValue;
         foreach (var share in _active) share.Dispatch(WindowOf(share));
