@@ -121,8 +121,6 @@ internal sealed class FairAdmission : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private static bool HasBacklog(FairShare share) => share.WaitingCost > 0 || share.InFlight > BacklogCost;
-
     private int WindowOf(FairShare share)
     {
         var window = _window;
@@ -167,8 +165,15 @@ internal sealed class FairAdmission : IDisposable
         Volatile.Write(ref _tickedAt, now);
         if ((now - _agedAt) * _millisecondsPerTimestamp >= GenerationMilliseconds) Age(now);
         _isShared = _active.Count > 1;
-        var backlogs = _active.Count(HasBacklog);
-        _lightCost = (_active.Where(HasBacklog).Max(share => (int?)share.RecentCost) ?? 0) / 2;
+        var (backlogs, heaviest) = (0, 0);
+        foreach (var share in _active)
+        {
+            if (share.WaitingCost == 0 && share.InFlight <= BacklogCost) continue;
+            backlogs++;
+            heaviest = Math.Max(heaviest, share.RecentCost);
+        }
+
+        _lightCost = heaviest / 2;
         _pressureMilliseconds = NextPressure(backlogs > 0, elapsed);
         _window = _pressureMilliseconds >= StandingMilliseconds ? NextWindow(backlogs, now * _millisecondsPerTimestamp) : int.MaxValue;
         foreach (var share in _active) share.Dispatch(WindowOf(share));

@@ -92,26 +92,15 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
     /// <param name="timeout">The request's timeout.</param>
     /// <param name="send">Sends the request with its remaining time. It is called on the caller's event loop, if there is one.</param>
     /// <param name="header">The parent in an HTTP header; null for none.</param>
-    public async Task<ClientReply> SendAsync(
+    public Task<ClientReply> SendAsync(
         RequestSource source, IProtocolMessage request, TimeSpan timeout, Func<IProtocolMessage, TimeSpan, Task<ClientReply>> send,
         TraceParent? header = null)
     {
         var ticket = Arrive(source, request);
-        if (monitor.CheckRate(ticket) is { } limited) return limited;
-        Permit? turn = null;
-        if (!monitor.Fairness.MayEnter(ticket.Share, ticket.ArrivedAt))
-        {
-            turn = await WaitForTurnAsync(ticket, timeout / 2).ConfigureAwait(false);
-            timeout -= node.Time.GetElapsedTime(ticket.ArrivedAt);
-            if (turn is null || timeout <= TimeSpan.Zero) return Reject(ticket, request, Rejection);
-            request = Within(request, timeout);
-        }
-
-        var started = Start(ticket, request, hasWaited: turn is not null, header);
-        if (turn is { } reserved) monitor.Fairness.Return(ticket.Share, reserved);
-        var reply = await send(started.Request, timeout).ConfigureAwait(false);
-        Finish(started, reply);
-        return reply;
+        if (monitor.CheckRate(ticket) is { } limited) return Task.FromResult<ClientReply>(limited);
+        if (!monitor.Fairness.MayEnter(ticket.Share, ticket.ArrivedAt)) return SendInTurnAsync(ticket, request, timeout, send, header);
+        var started = Start(ticket, request, hasWaited: false, header);
+        return FinishAsync(started, send(started.Request, timeout));
     }
 
     private static string NameOf(IProtocolMessage request) => request switch
@@ -121,6 +110,25 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
         ListKeys => "list",
         _ => request.GetType().Name.ToLowerInvariant(),
     };
+
+    private async Task<ClientReply> SendInTurnAsync(
+        RequestTicket ticket, IProtocolMessage request, TimeSpan timeout, Func<IProtocolMessage, TimeSpan, Task<ClientReply>> send,
+        TraceParent? header)
+    {
+        var turn = await WaitForTurnAsync(ticket, timeout / 2).ConfigureAwait(false);
+        timeout -= node.Time.GetElapsedTime(ticket.ArrivedAt);
+        if (turn is not { } reserved || timeout <= TimeSpan.Zero) return Reject(ticket, request, Rejection);
+        var started = Start(ticket, Within(request, timeout), hasWaited: true, header);
+        monitor.Fairness.Return(ticket.Share, reserved);
+        return await FinishAsync(started, send(started.Request, timeout)).ConfigureAwait(false);
+    }
+
+    private async Task<ClientReply> FinishAsync(StartedMessage started, Task<ClientReply> sending)
+    {
+        var reply = await sending.ConfigureAwait(false);
+        Finish(started, reply);
+        return reply;
+    }
 
     private void SampleKeys(IProtocolMessage request)
     {
