@@ -27,7 +27,7 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
         // Use a background thread, because the wait may last until the process exits.
         new Thread(() =>
         {
-            if (IsClosed(Forever)) closed.SetResult();
+            if (OperatingSystem.IsWindows() ? WindowsOutput.WaitUntilClosed() : IsClosed(Forever)) closed.SetResult();
         })
         { IsBackground = true }.Start();
         return closed.Task;
@@ -35,6 +35,12 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            if (!WindowsOutput.TryWrite(buffer) && !IsOptional) throw new OutputClosedException();
+            return;
+        }
+
         if (!IsOptional && IsClosed(timeoutMilliseconds: 0)) throw new OutputClosedException();
         output.Write(buffer);
     }
@@ -45,7 +51,7 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
     private static bool IsClosed(int timeoutMilliseconds)
     {
         var descriptor = new PollDescriptor { Descriptor = StandardOutput };
-        return !OperatingSystem.IsWindows() && Poll(ref descriptor, 1, timeoutMilliseconds) > 0 && (descriptor.Returned & Closed) != 0;
+        return Poll(ref descriptor, 1, timeoutMilliseconds) > 0 && (descriptor.Returned & Closed) != 0;
     }
 
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]

@@ -198,6 +198,8 @@ public sealed class FaultInjectionFileSystem : IFileSystem
                     effectOfFailure?.Invoke();
                     var failure = new IOException($"Injected failure of call {call.Number}: {operation} {path}");
                     throw operation is IoOperation.Create or IoOperation.Reuse or IoOperation.OpenRead ? new FileOpenException(failure) : failure;
+                case IoFault.InUse:
+                    throw new FileOpenException(new IOException($"{path} is in use by another program"));
                 case IoFault.Lie:
                     return default!;
                 case IoFault.Crash:

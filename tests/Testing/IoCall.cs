@@ -31,6 +31,9 @@ public enum IoFault
     /// <summary>The call throws. An append may have written a prefix, and an fsync may have permanently lost its data.</summary>
     Fail,
 
+    /// <summary>The call throws and has no effect, as on Windows when another program keeps the file open.</summary>
+    InUse,
+
     /// <summary>The call claims success and has no effect: a canary that must be caught.</summary>
     Lie,
 

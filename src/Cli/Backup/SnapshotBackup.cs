@@ -60,7 +60,8 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
         {
             if (await source.TryBeginSnapshotAsync(plan.Checkpoint.ClusterId, cancellation) is { } snapshot)
                 return plan with { Checkpoint = plan.Checkpoint with { SnapshotId = snapshot } };
-            if (!isWaiting) warn("Another backup of the cluster is running, so this one waits for it.");
+            // A repeated request cannot recognize the snapshot that its first attempt has begun, and waits until that is idle.
+            if (!isWaiting) warn("Another backup, or an attempt that has just timed out, holds the snapshot, so this one waits for it.");
             await Task.Delay(PollInterval, time, cancellation);
         }
     }

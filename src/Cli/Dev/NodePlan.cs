@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Cli;
 
@@ -34,7 +35,7 @@ internal sealed record NodePlan(string Name, string Folder, int HttpPort, int Re
         if (!Directory.Exists(DataDirectory)) return;
         var place = 1;
         while (Directory.Exists(Aside(place))) place++;
-        Directory.Move(DataDirectory, Aside(place));
+        DirectoryEntries.RenameDirectory(DataDirectory, Aside(place));
 
         string Aside(int number) => string.Create(CultureInfo.InvariantCulture, $"{DataDirectory}-left-{number}");
     }

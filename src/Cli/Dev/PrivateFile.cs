@@ -1,19 +1,38 @@
+using System.Runtime.Versioning;
+using System.Security.AccessControl;
+using System.Security.Principal;
+
 namespace AkkaKv.Cli;
 
-/// <summary>Creates files that only their owner may read, because configuration contains secrets, and logs contain keys.</summary>
+/// <summary>Creates files that only their owner may read, for secrets, logs and backups.</summary>
 internal static class PrivateFile
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    public const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     public static FileStream Open(string path, FileMode mode)
     {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite };
-        if (OperatingSystem.IsWindows())
-            return new FileStream(path, options);
-        options.UnixCreateMode = OwnerOnly;
-        var file = new FileStream(path, options);
+        var file = Create(path, new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite });
         // The file may have existed before, with other permissions.
-        File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly);
+        return file;
+    }
+
+    /// <summary>Opens a file for writing. An existing file keeps its permissions.</summary>
+    public static FileStream Create(string path, FileStreamOptions options)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = OwnerOnly;
+            return new FileStream(path, options);
+        }
+
+        var security = ForOwner(new FileSecurity(), InheritanceFlags.None);
+        var rights = FileSystemRights.Write | FileSystemRights.ReadAttributes | FileSystemRights.Synchronize;
+        var file = new FileInfo(path).Create(
+            options.Mode, rights, options.Share, Math.Max(1, options.BufferSize), options.Options, security);
+        if (options.Mode == FileMode.Append)
+            file.Seek(0, SeekOrigin.End);
         return file;
     }
 
@@ -21,8 +40,19 @@ internal static class PrivateFile
     public static void CreateFolder(string path)
     {
         if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(path);
+            ForOwner(new DirectorySecurity(), InheritanceFlags.ContainerInherit | InheritanceFlags.ObjectInherit).CreateDirectory(path);
         else
             Directory.CreateDirectory(path, OwnerOnly | UnixFileMode.UserExecute);
+    }
+
+    [SupportedOSPlatform("windows")]
+    private static T ForOwner<T>(T security, InheritanceFlags inheritance)
+        where T : FileSystemSecurity
+    {
+        using var identity = WindowsIdentity.GetCurrent();
+        security.SetAccessRuleProtection(isProtected: true, preserveInheritance: false);
+        security.AddAccessRule(new FileSystemAccessRule(
+            identity.User!, FileSystemRights.FullControl, inheritance, PropagationFlags.None, AccessControlType.Allow));
+        return security;
     }
 }

@@ -33,7 +33,7 @@ internal sealed class AtomicFile : ExportTarget
         };
         if (OperatingSystem.IsWindows() || (mode is null && !File.Exists(_path)))
         {
-            _stream = new FileStream(_temporaryPath, options);
+            _stream = mode == PrivateFile.OwnerOnly ? PrivateFile.Create(_temporaryPath, options) : new FileStream(_temporaryPath, options);
             return;
         }
 
@@ -64,7 +64,7 @@ internal sealed class AtomicFile : ExportTarget
     {
         _sync.SyncFile(_stream);
         await _stream.DisposeAsync();
-        File.Move(_temporaryPath, _path, overwrite: true);
+        DirectoryEntries.Rename(_temporaryPath, _path);
         _isComplete = true;
         try
         {

@@ -12,12 +12,12 @@ internal static partial class FileKind
     private const ushort Folder = 0x4000;
 
     /// <summary>
-    /// True if the path, after following links, is neither a regular file nor a directory. Outside Linux, true for paths under /dev.
+    /// True if the path, after following links, is neither a regular file nor a directory. Outside Linux, true for device paths.
     /// </summary>
     public static bool IsSpecial(string path)
     {
         if (!OperatingSystem.IsLinux())
-            return Path.GetFullPath(path).StartsWith("/dev/", StringComparison.Ordinal);
+            return Path.GetFullPath(path).StartsWith(OperatingSystem.IsWindows() ? @"\\.\" : "/dev/", StringComparison.Ordinal);
         return FileStatus(CurrentDirectory, path, 0, TypeMask, out var status) == 0
             && (status.Mode & TypeBits) is not (RegularFile or Folder);
     }

@@ -194,6 +194,7 @@ internal sealed class KvClient : IDisposable
         AllowAutoRedirect = false,
         UseCookies = false,
         UseProxy = false,
+        ConnectCallback = HttpConnector.ConnectAsync,
         ConnectTimeout = connectLimit,
     }))
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Cli;
 
@@ -41,8 +42,8 @@ internal sealed class ImportState
     {
         var fresh = Path + ".new";
         File.WriteAllBytes(fresh, JsonSerializer.SerializeToUtf8Bytes(position, JsonSerializerOptions.Web));
-        File.Move(fresh, Path, overwrite: true);
+        DirectoryEntries.Rename(fresh, Path);
     }
 
-    public void Delete() => File.Delete(Path);
+    public void Delete() => DirectoryEntries.Delete(Path);
 }

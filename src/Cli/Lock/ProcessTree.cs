@@ -22,7 +22,7 @@ internal sealed record ProcessTree(int Id, Task<int> Exited, Task Empty)
     {
         if (OperatingSystem.IsWindows())
         {
-            var process = Process.Start(words[0], words.Skip(1));
+            var process = Process.Start(WindowsCommand.Describe(words, Environment.GetEnvironmentVariable))!;
             var (processId, exit) = (process.Id, ExitCodeAsync(process));
             return new ProcessTree(processId, exit, exit);
         }

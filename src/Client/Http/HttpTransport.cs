@@ -168,6 +168,7 @@ internal sealed class HttpTransport : IDisposable
         {
             AllowAutoRedirect = followsRedirects,
             PooledConnectionLifetime = TimeSpan.FromMinutes(1),
+            ConnectCallback = HttpConnector.ConnectAsync,
             ConnectTimeout = ProbeTimeout,
             // The response to a watch never ends, and the node keeps the watch until the connection closes.
             ResponseDrainTimeout = TimeSpan.Zero,

@@ -52,7 +52,7 @@ internal sealed class EventLoop : IDisposable
     /// <summary>Starts a loop.</summary>
     /// <param name="name">The thread's name.</param>
     public EventLoop(string name)
-        : this(name, OperatingSystem.IsLinux() ? new EpollPoller() : new SelectPoller())
+        : this(name, OperatingSystem.IsLinux() && !SelectPoller.IsForced ? new EpollPoller() : new SelectPoller())
     {
     }
 

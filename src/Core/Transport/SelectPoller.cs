@@ -22,6 +22,9 @@ internal sealed class SelectPoller : ISocketPoller
         _wake.Blocking = false;
     }
 
+    /// <summary>Lets tests on Linux use this poller.</summary>
+    public static bool IsForced { get; } = Environment.GetEnvironmentVariable("FORCE_SELECT_POLLER") == "1";
+
     /// <inheritdoc/>
     public void Add(SocketPump socket) => _sockets.Add(socket.Socket, (socket, true, false));
 

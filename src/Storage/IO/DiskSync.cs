@@ -56,11 +56,14 @@ internal static partial class DiskSync
             File(file, path);
     }
 
-    /// <summary>Syncs the names in a directory. Windows has no such operation.</summary>
+    /// <summary>Syncs the names in a directory.</summary>
     public static void Directory(string path)
     {
         if (OperatingSystem.IsWindows())
+        {
+            WindowsFiles.FlushDirectory(path);
             return;
+        }
 
         var descriptor = Open(path, OpenReadOnly);
         if (descriptor < 0)

@@ -1,8 +1,9 @@
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The OS could not open or create a file, for example because too many files are open or the disk did not respond. Previously written data
-/// is unaffected, so the operation can be retried.
+/// The OS could not open or create a file, for example because too many files are open or the disk did not respond. On Windows, this
+/// includes the rename or deletion of a file that another program keeps open. Previously written data is unaffected, so the operation can
+/// be retried.
 /// </summary>
 public sealed class FileOpenException : IOException
 {

@@ -15,11 +15,11 @@ public sealed class LocalFileSystem : IFileSystem
 
     /// <inheritdoc/>
     public IWritableFile Create(string path) =>
-        new WritableFile(OpenFile(path, FileMode.CreateNew, FileAccess.Write, FileShare.Read), path);
+        new WritableFile(OpenFile(path, FileMode.CreateNew, FileAccess.Write, FileShare.Read | FileShare.Delete), path);
 
     /// <inheritdoc/>
     public IWritableFile Reuse(string path) =>
-        new WritableFile(OpenFile(path, FileMode.Open, FileAccess.Write, FileShare.Read), path);
+        new WritableFile(OpenFile(path, FileMode.Open, FileAccess.Write, FileShare.Read | FileShare.Delete), path);
 
     /// <inheritdoc/>
     public IReadableFile OpenRead(string path) =>
@@ -51,7 +51,7 @@ public sealed class LocalFileSystem : IFileSystem
     }
 
     /// <inheritdoc/>
-    public void Rename(string source, string target) => TranslateAccessDenied(() => File.Move(source, target, overwrite: true));
+    public void Rename(string source, string target) => ChangeEntry(() => DirectoryEntries.Rename(source, target));
 
     /// <inheritdoc/>
     public void Link(string source, string target)
@@ -62,20 +62,32 @@ public sealed class LocalFileSystem : IFileSystem
     }
 
     /// <inheritdoc/>
-    public void Delete(string path) => TranslateAccessDenied(() => File.Delete(path));
+    public void Delete(string path) => ChangeEntry(() => DirectoryEntries.Delete(path));
 
     /// <inheritdoc/>
     public void SyncDirectory(string directory) => DiskSync.Directory(directory);
 
     /// <inheritdoc/>
-    public IDisposable Lock(string path) => Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+    public IDisposable Lock(string path) => Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, SharingRetry.Brief);
+
+    private static void ChangeEntry(Action change)
+    {
+        try
+        {
+            TranslateAccessDenied(change);
+        }
+        catch (IOException error) when (error.HResult == SharingRetry.SharingViolation)
+        {
+            throw new FileOpenException(error);
+        }
+    }
 
     /// <summary>Wraps errors in <see cref="FileOpenException"/>, except "already exists" and "not found".</summary>
     private static SafeFileHandle OpenFile(string path, FileMode mode, FileAccess access, FileShare share)
     {
         try
         {
-            return Open(path, mode, access, share);
+            return Open(path, mode, access, share, SharingRetry.Default);
         }
         catch (IOException error) when (File.Exists(path) != (mode == FileMode.CreateNew))
         {
@@ -83,10 +95,10 @@ public sealed class LocalFileSystem : IFileSystem
         }
     }
 
-    private static SafeFileHandle Open(string path, FileMode mode, FileAccess access, FileShare share)
+    private static SafeFileHandle Open(string path, FileMode mode, FileAccess access, FileShare share, SharingRetry retry)
     {
         SafeFileHandle? handle = null;
-        TranslateAccessDenied(() => handle = File.OpenHandle(path, mode, access, share));
+        TranslateAccessDenied(() => retry.Open($"open {path}", () => handle = File.OpenHandle(path, mode, access, share)));
         return handle!;
     }
 

@@ -18,7 +18,7 @@ public sealed class BackupTargetTests
         Assert.Single(Directory.GetDirectories(folder["new/backups/data"]));
     }
 
-    [Fact]
+    [LinuxFact("symbolic links")]
     public async Task Directory_should_not_delete_or_overwrite_files_through_links()
     {
         using var folder = new TemporaryFolder();

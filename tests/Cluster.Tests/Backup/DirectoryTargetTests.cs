@@ -1,3 +1,5 @@
+using AkkaKv.Testing;
+
 namespace AkkaKv.Cli.Tests;
 
 public sealed class DirectoryTargetTests : IDisposable
@@ -43,7 +45,7 @@ public sealed class DirectoryTargetTests : IDisposable
         Assert.False(Directory.Exists(_folder["backups"]));
     }
 
-    [Theory]
+    [LinuxTheory("its path syntax")]
     [InlineData("admin@storage:/var/backups", "a remote address")]
     [InlineData("storage:backups", "a remote address")]
     [InlineData("storage01:22/backups", "a remote address")]
@@ -74,8 +76,6 @@ public sealed class DirectoryTargetTests : IDisposable
     [InlineData("~/backups", "home directory is unknown")]
     public void Text_that_is_not_meant_as_a_local_path_should_be_rejected(string location, string expected)
     {
-        if (OperatingSystem.IsWindows()) return;
-
         var failure = Assert.Throws<CliException>(() => BackupTarget.Open(location, _ => null));
 
         Assert.Equal(ExitCode.Usage, failure.ExitCode);

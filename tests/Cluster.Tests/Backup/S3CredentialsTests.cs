@@ -169,6 +169,14 @@ public sealed class S3CredentialsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Profile_of_aws_login_should_be_refused_with_the_way_to_use_it()
+    {
+        Write(".aws/config", "[default]\nregion = eu-west-1\nlogin_session = arn:aws:iam::123456789012:user/backup");
+
+        await AssertFailsAsync(ExitCode.Usage, "credential_process = aws configure export-credentials --format process --profile default");
+    }
+
+    [Fact]
     public async Task Rejected_web_identity_should_name_the_role_and_the_cause()
     {
         Write(".aws/credentials", Keys);

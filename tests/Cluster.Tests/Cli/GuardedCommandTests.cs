@@ -23,7 +23,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         _stop.Dispose();
     }
 
-    [Fact]
+    [LinuxFact("bash and signals")]
     public async Task Command_should_have_the_token_and_its_exit_code_should_be_passed_on()
     {
         await using var lease = await _kv.AcquireAsync("lock", Duration);
@@ -32,7 +32,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         Assert.Equal(ExitCode.CommandNotFound, exception.ExitCode);
     }
 
-    [ProgramFact("true")]
+    [LinuxFact("its environment of raw bytes", "true")]
     public async Task Variable_that_is_not_utf8_should_cause_a_warning()
     {
         await using var lease = await _kv.AcquireAsync("lock", Duration);
@@ -83,7 +83,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         Assert.False(Directory.Exists($"/proc/{(await File.ReadAllTextAsync(folder["pid"])).Trim()}"));
     }
 
-    [Fact]
+    [LinuxFact("bash and signals")]
     public async Task Command_should_be_terminated_when_the_lock_is_lost()
     {
         await using var lease = await _kv.AcquireAsync("lock", Duration);
@@ -92,7 +92,7 @@ public sealed class GuardedCommandTests : IAsyncDisposable
         Assert.Equal((ExitCode.Unavailable, "LeaseLost"), await ErrorOf(run));
     }
 
-    [Fact]
+    [LinuxFact("bash and signals")]
     public async Task Command_should_keep_running_without_the_lock_if_requested()
     {
         using var folder = new TemporaryFolder();

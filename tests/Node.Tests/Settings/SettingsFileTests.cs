@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
@@ -48,7 +49,7 @@ public sealed class SettingsFileTests
         Assert.Contains("Line 1 of", Assert.Throws<SettingsException>(() => NodeSettings.FromFile(file.Path)).Message, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LinuxFact("/dev/zero")]
     public void Endless_file_should_be_rejected() =>
         Assert.Contains("not a configuration file", Assert.Throws<SettingsException>(() => NodeSettings.FromFile("/dev/zero")).Message, StringComparison.Ordinal);
 }

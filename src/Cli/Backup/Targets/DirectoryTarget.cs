@@ -1,3 +1,5 @@
+using AkkaKv.Storage;
+
 namespace AkkaKv.Cli;
 
 /// <summary>A local or mounted directory. Files and folders are accessible only to their owner, because they contain all data.</summary>
@@ -52,10 +54,10 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
         var folder = Path.GetDirectoryName(final)!;
         lock (_folders) CreateFolder(folder);
         // Never write through a link that is left in place of the temporary file.
-        File.Delete(temporary);
+        DirectoryEntries.Delete(temporary);
         try
         {
-            using var file = new FileStream(temporary, Private(FileMode.CreateNew));
+            using var file = OpenPrivate(temporary, FileMode.CreateNew);
             file.Write(content.Span);
             _sync.SyncFile(file);
         }
@@ -65,7 +67,7 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
             throw;
         }
 
-        File.Move(temporary, final, overwrite: true);
+        DirectoryEntries.Rename(temporary, final);
         _sync.SyncDirectory(folder);
         return true;
     }), cancellation);
@@ -77,7 +79,7 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
         lock (_folders)
         {
             if (!file.Exists) return false;
-            file.Delete();
+            DirectoryEntries.Delete(file.FullName);
             _sync.SyncDirectory(folder);
             if (folder != _root && new DirectoryInfo(folder).LinkTarget is null && !Directory.EnumerateFileSystemEntries(folder).Any())
                 Directory.Delete(folder);
@@ -91,7 +93,7 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
         lock (_folders) CreateFolder(_root);
         try
         {
-            return new FileLock(new FileStream(PathOf("lock"), Private(FileMode.OpenOrCreate)));
+            return new FileLock(OpenPrivate(PathOf("lock"), FileMode.OpenOrCreate));
         }
         catch (IOException e) when (IsSharingViolation(e))
         {
@@ -105,14 +107,10 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
     }
 
     /// <summary>EWOULDBLOCK on Linux and macOS, or ERROR_SHARING_VIOLATION on Windows.</summary>
-    private static bool IsSharingViolation(IOException e) => e.HResult is 11 or 35 or unchecked((int)0x80070020);
+    private static bool IsSharingViolation(IOException e) => e.HResult is 11 or 35 or SharingRetry.SharingViolation;
 
-    private static FileStreamOptions Private(FileMode mode)
-    {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return options;
-    }
+    private static FileStream OpenPrivate(string path, FileMode mode) =>
+        PrivateFile.Create(path, new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 });
 
     /// <summary>Cleans up after a failure, without hiding that failure behind another one.</summary>
     private static void Undo(Action step)

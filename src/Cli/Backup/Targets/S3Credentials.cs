@@ -60,6 +60,14 @@ internal sealed class S3Credentials
                 : throw CliException.Usage("AWS_WEB_IDENTITY_TOKEN_FILE is set without AWS_ROLE_ARN.", "Set it to the role to assume.");
         }
 
+        if (profile is { Options: { LoginSession: not null, AccessKey: null, RoleArn: null, SsoAccountId: null, CredentialProcess: null } })
+        {
+            throw CliException.Usage(
+                $"The AWS profile {profile.Name} uses `aws login`, whose sessions only the AWS CLI can renew for this program.",
+                "Set AWS_PROFILE to another profile with `credential_process = aws configure export-credentials --format process "
+                + $"--profile {CommandText.Quote(profile.Name)}`.");
+        }
+
         if (profile is { CanCreateAWSCredentials: true })
         {
             AWSCredentials Open() => AWSCredentialsFactory.GetAWSCredentials(profile, profiles, nonCallbackOnly: true);

@@ -255,10 +255,10 @@ public sealed class ExportCommandTests : IDisposable
         Assert.Equal((ExitCode.Siblings, ""), (run.ExitCode, run.Text));
     }
 
-    [ProgramFact("mkfifo")]
+    [LinuxFact("file modes and named pipes", "mkfifo")]
+    [System.Runtime.Versioning.SupportedOSPlatform("linux")]
     public async Task Export_should_leave_links_pipes_and_modes_as_they_are()
     {
-        if (!OperatingSystem.IsLinux()) return;
         await using var server = await FakeServer.OpenAsync();
         server.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
         var file = _folder.Write("real", "before");

@@ -46,6 +46,24 @@ public sealed class StoreOutageTests
         await TakesWritesAgainAsync(cluster, () => _files.OnCall = null);
     }
 
+    [Theory]
+    [InlineData(IoOperation.Rename)]
+    [InlineData(IoOperation.Delete)]
+    public async Task Store_should_resume_writes_once_another_program_closes_its_file(IoOperation blocked)
+    {
+        await using var cluster = await StartAsync();
+        await cluster.Http.PutAsync("/kv/before", "x");
+        await cluster.StopAllAsync();
+        var current = Path.Combine("store-0", "CURRENT");
+        _files.OnCall = call => call.Operation == blocked && call.Path.Contains(current, StringComparison.Ordinal) ? IoFault.InUse : IoFault.None;
+
+        await cluster[0].StartAndServeAsync();
+
+        await IsToldAsync(cluster, "in use by another program");
+        await TakesWritesAgainAsync(cluster, () => _files.OnCall = null);
+        Assert.Equal("x", (await cluster.Http.GetAsync("/kv/before")).Json.GetProperty("value").GetString());
+    }
+
     [Fact]
     public void Only_failures_that_cannot_lose_data_should_recover_automatically()
     {
