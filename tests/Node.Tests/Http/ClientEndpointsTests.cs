@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Text.Json;
 using Akka.Actor;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -185,6 +186,25 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
     }
 
     [Fact]
+    public async Task Multi_key_requests_that_exceed_the_window_should_write_every_key()
+    {
+        await Eventually.HoldsAsync(FloodAsync, "fair admission delays the requests");
+
+        async Task<bool> FloodAsync()
+        {
+            foreach (var node in Cluster.Nodes) await node.Http.GetAsync("/kv/app/quiet", Login("root"));
+            var keys = Enumerable.Range(0, 500).Select(number => $"app/loaded/{Guid.NewGuid()}/{number}");
+            await Parallel.ForAsync(0, 6, new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (_, _) =>
+            {
+                var body = JsonSerializer.Serialize(new { writes = keys.Select(key => new { key, value = "1" }) });
+                var reply = await Cluster.Http.PostAsync("/kv:put", body, Login("loader"));
+                Assert.Equal(500, reply.Json.GetProperty("replies").EnumerateArray().Count(one => !one.TryGetProperty("error", out var _)));
+            });
+            return TotalOf("loader").Throttled > 0;
+        }
+    }
+
+    [Fact]
     public async Task Pipelined_transactions_should_wait_for_their_turn_and_keep_their_order()
     {
         using var redis = await LogInAsync("batcher");
@@ -335,7 +355,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
             var policy = TestUsers.Policy(AccessMode.Enforced);
             var password = policy.Users[0].Password;
             policy = policy.WithUser("viewer", password).WithGrant("viewer", [.. "view/"u8], AccessRight.Admin);
-            foreach (var user in "batcher counted closed killed limited lister popper reader flood slow".Split(' '))
+            foreach (var user in "batcher counted closed killed limited lister loader popper reader flood slow".Split(' '))
                 policy = policy.WithUser(user, password).WithGrant(user, [.. "app/"u8], AccessRight.Write).WithGrant(user, [.. "redis/"u8], AccessRight.Write);
             await Cluster[0].UseAsync(policy);
             await AllUseAsync(current => current.Mode == AccessMode.Enforced);

@@ -24,8 +24,6 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class MultiRequestActor : ReceiveActor
 {
-    private const int WaitingLimit = 2 * MultiRequest.MaximumEntries;
-
     /// <summary>How many waiting keys <see cref="Retry"/> sends.</summary>
     private const int RetryBatchSize = 64;
 
@@ -73,11 +71,18 @@ internal sealed class MultiRequestActor : ReceiveActor
     private sealed record PendingRequest(IActorRef Client, ulong? ListenerNumber, MultiResponses Results);
 
     /// <summary>One key of a request, with its index in the request.</summary>
-    private sealed record Key(PendingRequest Parent, int Index, ClientRequest Request, long Deadline);
+    private sealed record Key(PendingRequest Parent, int Index, ClientRequest Request, long Deadline)
+    {
+        /// <summary>The timestamp of its latest attempt.</summary>
+        public long SentAt { get; set; }
+    }
 
     private sealed class Retry : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private long Now => Monotonic.Milliseconds(_node.Time);
+
+    /// <summary>Under fair admission, waiting is the normal case, and each busy user has a request here.</summary>
+    private int WaitingLimit => (_traffic.Monitor.Fairness.Window is null ? 2 : 32) * MultiRequest.MaximumEntries;
 
     private bool HasRoom => _keys.Count < _traffic.Monitor.Fairness.MultiKeyLimit;
 
@@ -127,6 +132,7 @@ internal sealed class MultiRequestActor : ReceiveActor
     private void SendTogether(Key[] keys, long now)
     {
         var read = new ReadKeys(Array.ConvertAll(keys, key => key.Request.Key)) { Trace = keys[0].Request.Trace };
+        keys[0].SentAt = _node.Time.GetTimestamp();
         _vectors.Add(++_last, keys);
         _toRouter.Add(_router, new RouterRequest(_last, read, TimeSpan.FromMilliseconds((keys.Min(key => key.Deadline) - now) / 2)));
     }
@@ -135,6 +141,7 @@ internal sealed class MultiRequestActor : ReceiveActor
     /// <param name="read">Null if the vector has failed.</param>
     private void OnVectorResponse(Key[] keys, KeysRead? read)
     {
+        Measure(keys[0], keys.Length);
         var now = Now;
         for (var index = 0; index < keys.Length; index++)
         {
@@ -147,6 +154,7 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     private void Send(Key key, long now)
     {
+        key.SentAt = _node.Time.GetTimestamp();
         _keys.Add(++_last, key);
         _toRouter.Add(_router, new RouterRequest(_last, key.Request, TimeSpan.FromMilliseconds(key.Deadline - now)));
     }
@@ -167,9 +175,13 @@ internal sealed class MultiRequestActor : ReceiveActor
             return;
         }
 
+        Measure(key, count: 1);
         Answered(key, (ClientReply)response.Message);
         SendWaiting(1);
     }
+
+    private void Measure(Key first, int count) =>
+        _traffic.Monitor.Fairness.Measure(count, _node.Time.GetTimestamp() - first.SentAt, hasDelayed: _waiting.Count > 0);
 
     private void OnRetry()
     {

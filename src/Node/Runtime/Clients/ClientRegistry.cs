@@ -115,6 +115,12 @@ internal sealed class ClientRegistry(TimeProvider time)
         }
     }
 
+    public TenantId[] FindTenants(Predicate<FairShare> matches, int limit)
+    {
+        lock (_gate)
+            return [.. _users.Values.Concat(_addresses.Values).Where(one => matches(one.Share)).Take(limit).Select(one => one.Id)];
+    }
+
     /// <summary>The rates of the tenants that have recently completed requests.</summary>
     public List<TenantInfo> ActiveTenants()
     {

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// While several tenants are active and one has a standing backlog, each gets the same <see cref="FairWindow"/> of requests in flight. Its
 /// further requests wait in a queue of its own. A tenant that stays within the window never waits, and one that uses far less than its
 /// share gets a larger window, so that it catches up quickly after a stall.</para>
-/// <para>A lone tenant is neither counted nor delayed, and neither is a short burst.</para>
+/// <para>The cluster's only tenant is neither counted nor delayed, and neither is a short burst.</para>
 /// </remarks>
 internal sealed class FairAdmission : IDisposable
 {
@@ -18,6 +18,9 @@ internal sealed class FairAdmission : IDisposable
     private const int TickMilliseconds = 10;
     private const int GenerationMilliseconds = 250;
     private const int ActiveMilliseconds = 10_000;
+
+    /// <summary>Ticks need requests, so this takes about a second under load, and an idle node sends nothing.</summary>
+    private const int TicksPerLook = 50;
 
     /// <summary>A tenant with more in flight has a backlog.</summary>
     private const int BacklogCost = FairWindow.Minimum;
@@ -41,6 +44,8 @@ internal sealed class FairAdmission : IDisposable
     private readonly FairWindow _adaptive = new();
     private long _tickedAt = 1;
     private long _agedAt;
+    private long _remoteSeenAt;
+    private long _loneTicks;
     private double _pressureMilliseconds;
     private bool _isTimerSet;
     private volatile bool _isShared;
@@ -61,11 +66,14 @@ internal sealed class FairAdmission : IDisposable
         _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>Called from time to time while there is a single tenant. It may only schedule work.</summary>
+    public Action? LookForRemoteTenants { get; set; }
+
     /// <summary>The requests that each tenant may have in flight; null while there is no such limit.</summary>
     public int? Window => _window is var size and < int.MaxValue ? size : null;
 
-    /// <summary>How many keys of multi-key requests may be in flight. Otherwise, one such request could keep a slow node full.</summary>
-    public int MultiKeyLimit => _isShared ? Math.Max(1, _admission.Limit * 3 / 4) : int.MaxValue;
+    /// <summary>How many keys of multi-key requests may be in flight. One such request can be many times as large as a window.</summary>
+    public int MultiKeyLimit => _isShared ? Math.Clamp(_admission.Limit * 3 / 4, 1, _window) : int.MaxValue;
 
     /// <summary>How much of a window a request takes.</summary>
     public static int CostOf(int keys, long bytes) => (int)Math.Min(Math.Max(1, keys) + (bytes / BytesPerCost), 1_024);
@@ -96,30 +104,45 @@ internal sealed class FairAdmission : IDisposable
         SetTimer();
     }
 
-    public Permit Enter(FairShare share, int cost) => _isShared ? share.Take(cost) : default;
+    public Permit Enter(FairShare share, int cost, bool isSplit = false) => _isShared ? share.Take(cost, isSplit) : default;
 
-    /// <summary>Ends a request. Its latency is a difference of timestamps.</summary>
-    public void Leave(FairShare share, Permit permit, long latency, ResponseSize response)
+    /// <summary>Ends a request. Its latency is a difference of timestamps, or null if its parts have been measured.</summary>
+    public void Leave(FairShare share, Permit permit, long? latency, ResponseSize response)
     {
         if (permit.Cost == 0) return;
         // One read at a time is never a backlog, however large it is.
         share.RecordResponse(permit, (int)Math.Min(response.Cost, BacklogCost - 1));
-        if (_window != int.MaxValue)
-        {
-            Interlocked.Add(ref _completedCost, permit.Cost);
-            Interlocked.Add(ref _latencySum, permit.Cost * latency);
-        }
-
+        if (latency is { } measured) Measure(permit.Cost, measured, hasDelayed: false);
         Return(share, permit);
+    }
+
+    /// <summary>Adapts the window to completed work.</summary>
+    /// <param name="cost">The cost of the work.</param>
+    /// <param name="latency">A difference of timestamps, without any wait for the window.</param>
+    /// <param name="hasDelayed">True if other work is waiting for the window outside this type.</param>
+    public void Measure(int cost, long latency, bool hasDelayed)
+    {
+        if (_window == int.MaxValue) return;
+        Interlocked.Add(ref _completedCost, cost);
+        Interlocked.Add(ref _latencySum, cost * latency);
+        if (hasDelayed) _hasDelayed = true;
     }
 
     public void Return(FairShare share, Permit permit)
     {
-        share.Return(permit);
+        permit.Count?.Return(permit);
         if (share.WaitingCost > 0) share.Dispatch(WindowOf(share));
     }
 
+    /// <summary>True if the tenant has recently sent a request.</summary>
+    public bool IsActive(FairShare share) => IsRecent(share.SeenAt, _time.GetTimestamp());
+
+    /// <summary>Records that another node serves a tenant that this one does not.</summary>
+    public void NoteRemoteTenant() => Volatile.Write(ref _remoteSeenAt, _time.GetTimestamp());
+
     public void Dispose() => _timer.Dispose();
+
+    private bool IsRecent(long seenAt, long now) => seenAt != 0 && (now - seenAt) * _millisecondsPerTimestamp <= ActiveMilliseconds;
 
     private int WindowOf(FairShare share)
     {
@@ -164,7 +187,8 @@ internal sealed class FairAdmission : IDisposable
         var elapsed = (now - _tickedAt) * _millisecondsPerTimestamp;
         Volatile.Write(ref _tickedAt, now);
         if ((now - _agedAt) * _millisecondsPerTimestamp >= GenerationMilliseconds) Age(now);
-        _isShared = _active.Count > 1;
+        if (_active.Count == 1 && ++_loneTicks % TicksPerLook == 0) LookForRemoteTenants?.Invoke();
+        _isShared = _active.Count > 1 || IsRecent(Volatile.Read(ref _remoteSeenAt), now);
         var (backlogs, heaviest) = (0, 0);
         foreach (var share in _active)
         {
@@ -186,7 +210,7 @@ internal sealed class FairAdmission : IDisposable
         {
             share.Age();
             if (share.WaitingCost > 0) share.SeenAt = now;
-            else if ((now - share.SeenAt) * _millisecondsPerTimestamp > ActiveMilliseconds) share.SeenAt = 0;
+            else if (!IsRecent(share.SeenAt, now)) share.SeenAt = 0;
         }
 
         _active.RemoveAll(share => share.SeenAt == 0);

@@ -2,9 +2,6 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A part of a tenant's window. The default holds nothing.</summary>
-internal readonly record struct Permit(int Generation, int Cost);
-
 /// <summary>One tenant's requests in flight, and those that wait for <see cref="FairAdmission"/>. Thread-safe.</summary>
 /// <remarks>
 /// Only the permits of the last two generations count. An older request is waiting for a lock or a lost node, and must not keep out the
@@ -12,18 +9,19 @@ internal readonly record struct Permit(int Generation, int Cost);
 /// </remarks>
 internal sealed class FairShare
 {
-    private const int Slots = 4;
+    /// <summary>A multi-key request ages this much more slowly, because its keys take several round trips.</summary>
+    private const int SplitGenerations = 6;
     private const int AveragedResponses = 16;
     private const int AveragedGenerations = 16;
 
-    private readonly int[] _inFlight = new int[Slots];
+    private readonly AgingCount _inFlight = new();
+    private readonly AgingCount _splitInFlight = new();
     private readonly Queue<(int Cost, Action<Permit> OnTurn)> _waiting = new();
-    private volatile int _generation;
     private volatile int _waitingCost;
     private int _responseCostSum;
     private int _recentCost;
 
-    public int InFlight => Volatile.Read(ref SlotOf(_generation)) + Volatile.Read(ref SlotOf(_generation - 1));
+    public int InFlight => _inFlight.Value + _splitInFlight.Value;
 
     public int WaitingCost => _waitingCost;
 
@@ -36,17 +34,7 @@ internal sealed class FairShare
     /// <summary>The latest tick at which the tenant sent a request; 0 while it is inactive. Set by <see cref="FairAdmission"/>.</summary>
     public long SeenAt { get; set; }
 
-    public Permit Take(int cost)
-    {
-        var generation = _generation;
-        Interlocked.Add(ref SlotOf(generation), cost);
-        return new Permit(generation, cost);
-    }
-
-    public void Return(Permit permit)
-    {
-        if (_generation - permit.Generation <= 1) Interlocked.Add(ref SlotOf(permit.Generation), -permit.Cost);
-    }
+    public Permit Take(int cost, bool isSplit = false) => (isSplit ? _splitInFlight : _inFlight).Take(cost);
 
     /// <summary>Updates <see cref="ResponseCost"/> and <see cref="RecentCost"/>. A race between threads only loses a sample.</summary>
     public void RecordResponse(Permit permit, int cost)
@@ -59,8 +47,7 @@ internal sealed class FairShare
     /// <summary>Begins a generation. Only one thread may call it at a time.</summary>
     public void Age()
     {
-        Volatile.Write(ref SlotOf(_generation + 1), 0);
-        _generation++;
+        if (_inFlight.Age() % SplitGenerations == 0) _splitInFlight.Age();
         _recentCost -= _recentCost / AveragedGenerations;
     }
 
@@ -87,6 +74,4 @@ internal sealed class FairShare
             }
         }
     }
-
-    private ref int SlotOf(int generation) => ref _inFlight[generation & (Slots - 1)];
 }

@@ -19,6 +19,9 @@ internal sealed class FairWindow
     private const double LongestIntervalMilliseconds = 1_000;
     private const long PeriodMilliseconds = 4_000;
 
+    /// <summary>A node whose own requests drain quickly must still wait until the others have measured.</summary>
+    private const double MeasuringMilliseconds = 300;
+
     /// <summary>After this many intervals at twice the target despite the smallest window, the baseline is out of date.</summary>
     private const int SlowIntervalLimit = 3;
 
@@ -28,6 +31,8 @@ internal sealed class FairWindow
 
     private double _baseline = double.PositiveInfinity;
     private double _lastMeasured = double.PositiveInfinity;
+    private double _lowest = double.PositiveInfinity;
+    private double _measuringUntil;
     private long _period;
     private int _slowIntervals;
     private bool _isMeasuring = true;
@@ -76,17 +81,19 @@ internal sealed class FairWindow
         _intervalStart = now;
         _slowIntervals = Size == Minimum && meanMilliseconds > 2 * Target ? _slowIntervals + 1 : 0;
         if (_isDraining) _isDraining = false;
-        else if (_isMeasuring) SetBaseline(meanMilliseconds);
+        else if (_isMeasuring) ContinueMeasuring(meanMilliseconds, now);
         else if (_slowIntervals >= SlowIntervalLimit) BeginMeasuring();
         else ApproachTarget(meanMilliseconds, mayGrow: hasDelayed);
         return true;
     }
 
-    private void SetBaseline(double meanMilliseconds)
+    private void ContinueMeasuring(double meanMilliseconds, double now)
     {
+        _lowest = Math.Min(_lowest, meanMilliseconds);
+        if (now < _measuringUntil) return;
         // A stall can inflate one measurement. A rise counts at once only if it has already closed the window.
-        _baseline = _resumeSize == Minimum ? meanMilliseconds : Math.Min(meanMilliseconds, _lastMeasured);
-        _lastMeasured = meanMilliseconds;
+        _baseline = _resumeSize == Minimum ? _lowest : Math.Min(_lowest, _lastMeasured);
+        _lastMeasured = _lowest;
         _isMeasuring = false;
         Size = _resumeSize;
     }
@@ -94,6 +101,8 @@ internal sealed class FairWindow
     private void BeginMeasuring()
     {
         _resumeSize = Size;
+        _lowest = double.PositiveInfinity;
+        _measuringUntil = _intervalStart + MeasuringMilliseconds;
         _isDraining = true;
         _isMeasuring = true;
         Size = MeasuringSize;

@@ -7,6 +7,9 @@ namespace AkkaKv.Node;
 /// <param name="Bytes">Its keys and values.</param>
 internal readonly record struct RequestSize(int Keys, int Bytes)
 {
+    /// <summary>True if its keys run separately, so that its own latency says little about the queues.</summary>
+    public bool IsSplit { get; init; }
+
     public int Cost => FairAdmission.CostOf(Keys, Bytes);
 }
 
@@ -80,14 +83,14 @@ internal sealed class RequestMonitor : IDisposable
     /// <summary>Counts a request toward its tenant's window.</summary>
     public RequestTicket Start(in RequestTicket ticket, bool hasWaited) => ticket with
     {
-        Permit = Fairness.Enter(ticket.Share, ticket.Cost),
+        Permit = Fairness.Enter(ticket.Share, ticket.Cost, ticket.Size.IsSplit),
         StartedAt = hasWaited ? Time.GetTimestamp() : ticket.ArrivedAt,
     };
 
     /// <summary>Ends a request, whether or not it has started.</summary>
     public void Finish(in RequestTicket ticket, ResponseSize response, bool isError, long now)
     {
-        Fairness.Leave(ticket.Share, ticket.Permit, now - ticket.StartedAt, response);
+        Fairness.Leave(ticket.Share, ticket.Permit, ticket.Size.IsSplit ? null : now - ticket.StartedAt, response);
         var keys = ticket.Size.Keys;
         var throttled = ticket.StartedAt > ticket.ArrivedAt ? keys : 0;
         var microseconds = (long)(keys * Time.GetElapsedTime(ticket.StartedAt, now).TotalMicroseconds);

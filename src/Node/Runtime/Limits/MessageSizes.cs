@@ -14,7 +14,7 @@ internal static class MessageSizes
         Get get => new RequestSize(1, get.Key.Length),
         Put put => new RequestSize(1, put.Key.Length + put.Value.Length),
         ClientRequest other => new RequestSize(1, other.Key.Length),
-        MultiRequest several => Sum(several.Requests),
+        MultiRequest several => Sum(several.Requests) with { IsSplit = true },
         Transact { Operations.IsDefault: false } transaction => Sum(transaction.Operations),
         _ => new RequestSize(1, 0),
     };

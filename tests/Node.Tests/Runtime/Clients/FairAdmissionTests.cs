@@ -95,10 +95,24 @@ public sealed class FairAdmissionTests : IDisposable
 
         Run(1_000, 1, flood, new Client(concurrency: 1));
         Assert.NotNull(_fairness.Window);
+        Assert.Equal(_fairness.Window, _fairness.MultiKeyLimit);
 
         Run(11_000, 1, flood);
         Assert.Null(_fairness.Window);
         Assert.Equal(0, flood.Share.WaitingCost);
+    }
+
+    [Fact]
+    public void Window_should_apply_while_another_node_has_another_tenant()
+    {
+        var flood = new Client(concurrency: 4_000);
+        _fairness.LookForRemoteTenants = _fairness.NoteRemoteTenant;
+        Run(12_000, 1, flood);
+        Assert.NotNull(_fairness.Window);
+
+        _fairness.LookForRemoteTenants = null;
+        Run(11_000, 1, flood);
+        Assert.Null(_fairness.Window);
     }
 
     [Fact]
@@ -124,6 +138,20 @@ public sealed class FairAdmissionTests : IDisposable
         for (var tick = 0; tick < 60; tick++) _time.Advance(TimeSpan.FromMilliseconds(10));
 
         Assert.NotEmpty(_turns);
+    }
+
+    [Fact]
+    public void Multi_key_request_should_count_for_longer_than_others_but_not_forever()
+    {
+        var share = new FairShare();
+        share.Take(1);
+        share.Take(500, isSplit: true);
+
+        for (var generation = 0; generation < 6; generation++) share.Age();
+        Assert.Equal(500, share.InFlight);
+
+        for (var generation = 0; generation < 6; generation++) share.Age();
+        Assert.Equal(0, share.InFlight);
     }
 
     public void Dispose() => _fairness.Dispose();

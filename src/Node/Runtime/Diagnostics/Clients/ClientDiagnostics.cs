@@ -6,6 +6,7 @@ internal sealed class ClientDiagnostics
     public ClientDiagnostics(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic)
     {
         Members = new MemberQueries(node, peers);
+        traffic.Monitor.Fairness.LookForRemoteTenants = new RemoteTenants(node, traffic.Monitor, Members).Look;
         Clients = new ClusterClients(node.Settings.Name, traffic.Monitor, Members);
         SlowLog = new ClusterSlowLog(node, traffic.Monitor.SlowLog, Members);
         PrefixSizes = new ClusterPrefixSizes(node, disk, traffic.Router, Members);

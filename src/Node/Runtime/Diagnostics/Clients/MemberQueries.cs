@@ -77,4 +77,5 @@ internal sealed class MemberQueries(NodeContext node, PeerTable peers)
 [JsonSerializable(typeof(PrefixSample))]
 [JsonSerializable(typeof(SlowLogQuestion))]
 [JsonSerializable(typeof(SlowLogResponse))]
+[JsonSerializable(typeof(TenantId[]))]
 internal sealed partial class MemberJsonContext : JsonSerializerContext;
