@@ -3,6 +3,7 @@ name: Release
 on:
   push:
     tags: ["v*"]
+  workflow_call:
   workflow_dispatch:
 
 permissions:
@@ -36,3 +37,26 @@ jobs:
           name: release
           path: artifacts/release
           if-no-files-found: error
+
+  smoke:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, ubuntu-24.04-arm, windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/download-artifact@v4
+        with:
+          name: release
+          path: artifacts/release
+      - name: Run the archive for this machine
+        shell: bash
+        env:
+          AKKAKV_RELEASE: ${{ github.workspace }}/artifacts/release
+        run: dotnet test tests/Deployment.Tests --filter FullyQualifiedName~SmokeTests.Native -- RunConfiguration.TreatNoTestsAsError=true

@@ -5,13 +5,13 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>
 /// Clients compete for one key after another while nodes pause and links fail, so that writes are hedged and attempts arrive late. Every
 /// fourth seed also runs the slower <see cref="Checker"/>.
-/// <c>AKKAKV_ORACLE_SEEDS=n</c> runs n seeds; <c>AKKAKV_ORACLE_SEED=n</c> runs only seed n and prints its trace.
+/// <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
 public sealed class ClientOracleTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_write_should_replace_only_what_its_writer_has_seen() => Seeds.Run(
-        output, "AKKAKV_ORACLE_SEED", 125, (seed, trace) => Simulation.RunContended(seed, trace, isModelled: seed % 4 == 0),
+        output, "oracle", 125, (seed, trace) => Simulation.RunContended(seed, trace, isModelled: seed % 4 == 0),
         "value kept", "value replaced", "siblings", "not found", "write hedged", "coordinator lost", "refused: Overdue");
 
     [Theory]

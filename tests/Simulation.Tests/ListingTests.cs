@@ -3,14 +3,14 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Runs seeds in which keys are listed in order under load, faults and ring changes. <c>AKKAKV_LISTING_SEEDS=n</c> runs n seeds;
-/// <c>AKKAKV_LISTING_SEED=n</c> runs only seed n and prints its trace.
+/// Runs seeds in which keys are listed in order under load, faults and ring changes. <c>AKKAKV_SEEDS=n</c> runs n seeds;
+/// <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
 public sealed class ListingTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_listing_should_be_sorted_and_include_the_acknowledged_writes() => Seeds.Run(
-        output, "AKKAKV_LISTING_SEED", 15, (seed, trace) => Simulation.RunListing(seed, trace: trace),
+        output, "listing", 15, (seed, trace) => Simulation.RunListing(seed, trace: trace),
         "promised and listed", "listed during a move", "listed with a node down", "listing failed: NotEnoughReplicas", "listed at rest");
 
     [Fact]

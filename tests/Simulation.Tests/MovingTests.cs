@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Runs seeds in which members join and leave under load and faults. <c>AKKAKV_MOVING_SEEDS=n</c> runs n seeds; <c>AKKAKV_MOVING_SEED=n</c>
+/// Runs seeds in which members join and leave under load and faults. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c>
 /// runs only seed n and prints its trace.
 /// </summary>
 public sealed class MovingTests(ITestOutputHelper output)
@@ -13,13 +13,13 @@ public sealed class MovingTests(ITestOutputHelper output)
 
     [Fact]
     public void Every_seed_should_satisfy_the_model_while_partitions_move() => Seeds.Run(
-        output, "AKKAKV_MOVING_SEED", DefaultSeeds, (seed, trace) => Simulation.RunMoving(seed, trace: trace),
+        output, "moving", DefaultSeeds, (seed, trace) => Simulation.RunMoving(seed, trace: trace),
         "put", "found", "ring changed", "partition pulled", "partition dropped", "row ingested", "partitions cut", "partitions joined", "number of copies changed", "asked by an older ring",
         "asked by a newer ring", "read begun again", "promised and seen");
 
     [Fact]
     public void Interrupted_streams_and_handoffs_should_lose_no_write() => Seeds.Run(
-        output, "AKKAKV_MOVING_SEED", DefaultSeeds, (seed, trace) => Simulation.RunStreaming(seed, trace: trace),
+        output, "moving", DefaultSeeds, (seed, trace) => Simulation.RunStreaming(seed, trace: trace),
         "pull failed", "pull resumed", "row ingested", "handoff failed", "partition dropped", "promised and seen");
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
     [Fact]
     public void Every_seed_should_satisfy_the_model() => Seeds.Run(
-        output, "AKKAKV_SEED", DefaultSeeds, (seed, trace) => Simulation.Run(seed, trace: trace),
+        output, "protocol", DefaultSeeds, (seed, trace) => Simulation.Run(seed, trace: trace),
         "put", "delete", "found", "not found", "siblings", "sloppy", "condition failed", "repetition known", "repetition known by reading",
         "coordinator lost", "digest equal", "delete of nothing", "RequestTimeout", "NotEnoughReplicas", "BadContext", "ClockOff", "expiring found", "expired",
         "value dropped", "last write won", "coordinator silent", "silence ended", "write hedged");

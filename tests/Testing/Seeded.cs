@@ -1,12 +1,17 @@
+using System.Globalization;
+
 namespace AkkaKv.Testing;
 
 /// <summary>Runs randomized tests. A failure reports its seed so that it can be reproduced.</summary>
 public static class Seeded
 {
     /// <summary>Runs a test with each seed from 1 to <paramref name="last"/>.</summary>
-    public static void Run(int last, Action<int> test)
+    public static void Run(int last, Action<int> test) => Run(Enumerable.Range(1, last), test);
+
+    /// <summary>Runs a test with each of these seeds.</summary>
+    public static void Run(IEnumerable<int> seeds, Action<int> test)
     {
-        for (var seed = 1; seed <= last; seed++)
+        foreach (var seed in seeds)
         {
             try
             {
@@ -37,6 +42,14 @@ public static class Seeded
             throw Named(seed, failure);
         }
     }
+
+    /// <summary>The seeds that <c>.ci/simulate</c> has selected, or else those from 1 to <paramref name="last"/>.</summary>
+    public static int[] Selected(int last) =>
+        Number("AKKAKV_SEED") is { } only ? [only] : [.. Enumerable.Range(Number("AKKAKV_FIRST_SEED") ?? 1, Number("AKKAKV_SEEDS") ?? last)];
+
+    /// <summary>The number in an environment variable, or null if there is none.</summary>
+    public static int? Number(string variable) =>
+        int.TryParse(Environment.GetEnvironmentVariable(variable), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 
     private static InvalidOperationException Named(int seed, Exception failure) => new($"Seed {seed}: {failure.Message}", failure);
 }

@@ -16,18 +16,15 @@ public partial class TestCommandTests
     }
 
     [Fact]
-    public void Soak_script_should_set_every_documented_size()
+    public void Every_simulation_should_be_listed_under_the_name_that_its_failure_prints()
     {
-        var script = LinesOf(".ci/soak").ToList();
-        var rows = LinesOf("docs/contributing.md").Select(line => SizeRow().Match(line)).Where(row => row.Success).ToList();
+        var filters = LinesOf(".ci/simulations").Where(line => !line.StartsWith('#'))
+            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToDictionary(row => row[0], row => row[2].Split('.'));
+        var runs = Repository.Files("tests/Simulation.Tests", ".cs").SelectMany(path => SimulationRun().Matches(File.ReadAllText(path))
+            .Select(run => (Name: run.Groups[1].Value, Class: Path.GetFileNameWithoutExtension(path)))).ToList();
 
-        Assert.NotEmpty(rows);
-        Violations.AssertNone(rows.Where(row => !script.Exists(line => Sets(line, row.Groups))).Select(row => row.Value));
-
-        // A test of the Soak category needs only its variable. Any other test must also be selected by name.
-        static bool Sets(string line, GroupCollection row) =>
-            line.Contains($"{row["variable"]}=$(size ", StringComparison.Ordinal)
-            || Regex.IsMatch(line, $@"^randomized {row["variable"]} \d+ {row["size"]} {row["project"]} {Regex.Escape(row["filter"].Value)}$");
+        Assert.NotEmpty(runs);
+        Violations.AssertNone(runs.Where(run => filters.GetValueOrDefault(run.Name)?.Contains(run.Class) != true).Select(run => $"{run}"));
     }
 
     [Theory]
@@ -46,6 +43,6 @@ public partial class TestCommandTests
     [GeneratedRegex(@"\bdotnet (build|msbuild|pack|publish|restore|run|test)\b")]
     private static partial Regex BuildCommand();
 
-    [GeneratedRegex(@"`(?<variable>AKKAKV_\w+)=(?<size>\d+)` \| (?<project>\w+) \| `(?<filter>[\w.]+)`")]
-    private static partial Regex SizeRow();
+    [GeneratedRegex(@"Seeds\.Run\(\s*output, ""([^""]+)""")]
+    private static partial Regex SimulationRun();
 }

@@ -1,13 +1,14 @@
 using AkkaKv.Cli;
 using AkkaKv.Cli.Tests;
 using AkkaKv.Protocol;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Counters and locks from the terminal, on real nodes.</summary>
 public sealed class LockTests
 {
-    [Fact]
+    [LinuxFact("bash and signals")]
     public async Task Script_should_count_and_lock_with_the_strong_keys_of_a_cluster()
     {
         await using var cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/", "counter/"]""");

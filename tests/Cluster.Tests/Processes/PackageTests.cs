@@ -9,6 +9,7 @@ namespace AkkaKv.Cluster.Tests;
 /// <summary>Installs the packages and the archive of a release in empty folders, as a user would.</summary>
 [Trait("Category", "Slow")]
 [Trait("Category", "Soak")]
+[Trait("Category", "Release")]
 public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRelease>
 {
     [Fact]
@@ -19,6 +20,26 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
         var files = Directory.EnumerateFiles(release.Folder, "*", SearchOption.AllDirectories)
             .Select(path => Path.GetRelativePath(release.Folder, path)).Except(["SHA256SUMS"]);
         Assert.Equal(files.Select(file => $"{file}: OK").Order(), verified.TrimEnd().Split('\n').Order());
+    }
+
+    [Theory]
+    [InlineData("linux-x64")]
+    [InlineData("linux-arm64")]
+    [InlineData("win-x64")]
+    [InlineData("osx-arm64")]
+    public async Task Archive_should_have_the_license_text_of_every_package(string runtime)
+    {
+        using var folder = new TemporaryFolder();
+
+        var licenses = Path.Combine(Path.GetDirectoryName(await release.ExtractAsync(runtime, folder.Path))!, "licenses");
+
+        Assert.All(Directory.GetDirectories(licenses), package => Assert.Matches("(?i)warrant", TextOf(package)));
+        Assert.Contains("Apache License", TextOf("akka"), StringComparison.Ordinal);
+        Assert.Contains("Google Inc.", TextOf("google.protobuf"), StringComparison.Ordinal);
+        Assert.Contains("MIT", TextOf($"microsoft.netcore.app.runtime.{runtime}"), StringComparison.Ordinal);
+
+        string TextOf(string package) => File.ReadAllText(Assert.Single(
+            Directory.GetFiles(Path.Combine(licenses, package), "license*", new EnumerationOptions { MatchCasing = MatchCasing.CaseInsensitive })));
     }
 
     [Theory]
@@ -168,9 +189,6 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
         await Command.RunAsync(folder.Path, "tar", "--extract", "--strip-components=1", "--file", Assert.Single(archives));
         Assert.Equal(["LICENSE", "akkakv"], Directory.GetFiles(folder.Path).Select(Path.GetFileName)
             .Where(name => !name!.EndsWith(".so", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
-        Assert.Contains("Apache-2.0", await File.ReadAllTextAsync(folder["licenses/akka/akka.nuspec"]), StringComparison.Ordinal);
-        var runtime = Assert.Single(Directory.GetDirectories(folder["licenses"], "microsoft.netcore.app.runtime.*"));
-        Assert.Contains("MIT", await File.ReadAllTextAsync(Path.Combine(runtime, "LICENSE.TXT")), StringComparison.Ordinal);
     }
 
     /// <summary>Runs a program over installed packages, and returns what it printed. Its first argument is a folder for its data.</summary>

@@ -7,7 +7,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_operation_should_need_only_the_replicas_of_its_own_keys() => Seeds.Run(
-        output, "AKKAKV_AVAILABILITY_SEED", 25, AvailabilityRun.Run,
+        output, "availability", 25, AvailabilityRun.Run,
         "upgraded", "renamed", "forwarded", "backup running", "intent recovered", "writer replaced");
 
     [Theory]

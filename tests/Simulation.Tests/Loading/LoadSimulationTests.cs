@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary><c>AKKAKV_LOAD_SEEDS=n</c> runs n seeds; <c>AKKAKV_LOAD_SEED=n</c> runs only seed n and prints its trace.</summary>
+/// <summary><c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.</summary>
 public sealed class LoadSimulationTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 50;
@@ -11,7 +11,7 @@ public sealed class LoadSimulationTests(ITestOutputHelper output)
 
     [Fact]
     public void Bulk_load_should_lose_and_invent_nothing() => Seeds.Run(
-        output, "AKKAKV_LOAD_SEED", DefaultSeeds, (seed, trace) => LoadRun.Run(seed, trace: trace),
+        output, "load", DefaultSeeds, (seed, trace) => LoadRun.Run(seed, trace: trace),
         "chunk committed", "chunk rejected: StalePurge", "range dropped", "crash");
 
     /// <summary>In this seed, a flush saves the leaves during the last ingestion.</summary>

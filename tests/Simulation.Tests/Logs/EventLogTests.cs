@@ -16,7 +16,7 @@ public sealed class EventLogTests(ITestOutputHelper output)
 
     [Fact]
     public void Log_of_three_writers_should_keep_what_was_acknowledged_or_recovered() => Seeds.Run(
-        output, "AKKAKV_SEED", DefaultSeeds, (seed, _) => Run(seed, Settings),
+        output, "event-log", DefaultSeeds, (seed, _) => Run(seed, Settings),
         "written", "recovered", "stopped", "second writer", nameof(RequestTimeout), nameof(NotEnoughReplicas));
 
     [Fact]

@@ -15,11 +15,11 @@ public sealed class TagIndexTests(ITestOutputHelper output)
 
     [Fact]
     public void Tag_consumers_should_get_each_event_once_in_the_same_order_despite_crashes() =>
-        Seeds.Run(output, "AKKAKV_SEED", DefaultSeeds, (seed, _) => Run(seed, Settings), "written", "consumed", "died", "consumer failed", nameof(RequestTimeout));
+        Seeds.Run(output, "tags", DefaultSeeds, (seed, _) => Run(seed, Settings), "written", "consumed", "died", "consumer failed", nameof(RequestTimeout));
 
     [Fact]
     public void Consumers_of_all_events_should_get_each_once_in_the_same_order_although_some_writers_have_no_index() =>
-        Seeds.Run(output, "AKKAKV_SEED", DefaultSeeds, (seed, _) => Run(seed, Settings with { AllEvents = true }), "consumed", "died", "backfill died");
+        Seeds.Run(output, "tags", DefaultSeeds, (seed, _) => Run(seed, Settings with { AllEvents = true }), "consumed", "died", "backfill died");
 
     private static IReadOnlyDictionary<string, int> Run(int seed, PersistenceSettings settings) => LogSeeds.InOrder(() =>
     {

@@ -1,10 +1,11 @@
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
 /// Detection times, false suspicions and heartbeat rates in clusters that are too large for a full mesh. <c>AKKAKV_GOSSIP_NODES</c> and
-/// <c>AKKAKV_GOSSIP_SEEDS</c> set the size of the run, and each test prints its measurements. Lanes are idle and do not notice cuts, which
+/// <c>AKKAKV_SEEDS</c> set the size of the run, and each test prints its measurements. Lanes are idle and do not notice cuts, which
 /// is the slowest case.
 /// </summary>
 public sealed class GossipTests(ITestOutputHelper output)
@@ -17,8 +18,8 @@ public sealed class GossipTests(ITestOutputHelper output)
     /// <summary>How long the tests of false suspicions run for each seed.</summary>
     private const long Observation = 20_000;
 
-    private static readonly int Nodes = Seeds.Number("AKKAKV_GOSSIP_NODES") ?? 24;
-    private static readonly int SeedCount = Seeds.Number("AKKAKV_GOSSIP_SEEDS") ?? 3;
+    private static readonly int Nodes = Seeded.Number("AKKAKV_GOSSIP_NODES") ?? 24;
+    private static readonly int[] Selected = Seeded.Selected(3);
 
     [Fact]
     public void Healthy_node_should_send_the_same_number_of_heartbeats_in_a_cluster_of_any_size()
@@ -160,7 +161,7 @@ public sealed class GossipTests(ITestOutputHelper output)
         ForSeeds(world =>
         {
             world.Loss = loss;
-            rate += HeartbeatRate(world, Observation) / SeedCount;
+            rate += HeartbeatRate(world, Observation) / Selected.Length;
             suspicions += world.Changes.Count(change => change.Kind == HealthState.Suspected);
             downs += world.Changes.Count(change => change.Kind == HealthState.Down);
         });
@@ -197,7 +198,7 @@ public sealed class GossipTests(ITestOutputHelper output)
         if (longest < LivenessWorld.Settings.SuspectAfter) Assert.Equal(0, ofPaused);
     }
 
-    private static double NodeMinutes => Nodes * SeedCount * Observation / 60_000.0;
+    private static double NodeMinutes => Nodes * Selected.Length * Observation / 60_000.0;
 
     /// <summary>Measures how long the other nodes take to mark the failed ones as down, and checks that the cluster recovers.</summary>
     /// <param name="name">The failure, for the output.</param>
@@ -240,7 +241,7 @@ public sealed class GossipTests(ITestOutputHelper output)
 
     private static void ForSeeds(Action<LivenessWorld> run, int? nodes = null)
     {
-        for (var seed = 1; seed <= SeedCount; seed++)
+        foreach (var seed in Selected)
         {
             try
             {

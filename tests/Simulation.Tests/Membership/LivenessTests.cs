@@ -1,9 +1,11 @@
+using AkkaKv.Testing;
+
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>Properties of <see cref="Liveness"/> over <c>AKKAKV_SEEDS</c> seeds, and scenarios in which one observer is wrong.</summary>
 public sealed class LivenessTests
 {
-    private static readonly int SeedCount = Seeds.Number("AKKAKV_SEEDS") ?? 100;
+    private static readonly int[] Selected = Seeded.Selected(100);
 
     /// <summary>
     /// The time for all nodes to detect a failure: the silence, a heartbeat that reports it, and the receiver's next tick.
@@ -186,7 +188,7 @@ public sealed class LivenessTests
 
     private static void ForSeeds(Action<int> run)
     {
-        for (var seed = 1; seed <= SeedCount; seed++)
+        foreach (var seed in Selected)
         {
             try
             {

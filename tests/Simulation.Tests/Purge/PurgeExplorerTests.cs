@@ -1,27 +1,22 @@
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
 /// Checks thousands of random histories: no deleted value reappears, no later acknowledged write is lost, and no tombstone remains at the
-/// end. <c>AKKAKV_PURGE_SEEDS</c> sets the number of histories, and <c>AKKAKV_PURGE_SEED</c> runs a single one.
+/// end. <c>AKKAKV_SEEDS</c> sets the number of histories, and <c>AKKAKV_SEED</c> runs a single one.
 /// </summary>
 public sealed class PurgeExplorerTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_history_should_keep_writes_and_purge_deletes()
     {
-        if (Seeds.Number("AKKAKV_PURGE_SEED") is { } one)
-        {
-            PurgeWorld.Explore(one);
-            return;
-        }
-
-        Parallel.For(0, Seeds.Number("AKKAKV_PURGE_SEEDS") ?? 2_000, new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));
+        Parallel.ForEach(Seeded.Selected(2_000), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));
     }
 
     /// <summary>Two of the bugs take thousands of histories to find, so they are included only when more seeds are requested.</summary>
-    public static TheoryData<string> Bugs => Seeds.Number("AKKAKV_PURGE_SEEDS") is null
+    public static TheoryData<string> Bugs => Seeded.Number("AKKAKV_SEEDS") is null
         ? ["NumberNotRaised", "EpochNotRaised", "MemberNotAsked"]
         : ["NumberNotRaised", "EpochNotRaised", "MemberNotAsked", "HashNotChecked", "NotSettled"];
 

@@ -3,13 +3,13 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Redis commands under faults. <c>AKKAKV_REDIS_SEEDS=n</c> runs n seeds; <c>AKKAKV_REDIS_SEED=n</c> runs only seed n and prints its trace.
+/// Redis commands under faults. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
 public sealed class RedisSimulationTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_history_should_be_linearizable() => Seeds.Run(
-        output, "AKKAKV_REDIS_SEED", 100, (seed, trace) => RedisRun.Run(seed, trace: trace),
+        output, "redis", 100, (seed, trace) => RedisRun.Run(seed, trace: trace),
         "Found", "Written", "Added", "PreconditionFailed", "watched key changed", "UNCERTAIN", "connection lost",
         "Put: PreconditionFailed", "Put again: Written", "Put again: PreconditionFailed", "Reserve: Found", "Reserve: NoValue");
 

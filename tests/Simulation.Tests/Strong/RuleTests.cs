@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Keys that become strong, and ordinary again, under faults. <c>AKKAKV_RULE_SEEDS=n</c> runs n seeds; <c>AKKAKV_RULE_SEED=n</c> runs only
+/// Keys that become strong, and ordinary again, under faults. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only
 /// seed n and prints its trace.
 /// </summary>
 public sealed class RuleTests(ITestOutputHelper output)
@@ -13,7 +13,7 @@ public sealed class RuleTests(ITestOutputHelper output)
 
     [Fact]
     public void Nothing_should_be_lost_when_keys_become_strong_or_ordinary() => Seeds.Run(
-        output, "AKKAKV_RULE_SEED", DefaultSeeds, (seed, trace) => RuleRun.Run(seed, trace: trace),
+        output, "rule", DefaultSeeds, (seed, trace) => RuleRun.Run(seed, trace: trace),
         "Found", "Written", "RequestTimeout", "given up", "given", "partition pulled", "asked by an older ring", "answered strongly",
         "retried");
 

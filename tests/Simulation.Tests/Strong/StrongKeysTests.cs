@@ -1,9 +1,10 @@
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Strong keys under faults. <c>AKKAKV_STRONG_SEEDS=n</c> runs n seeds; <c>AKKAKV_STRONG_SEED=n</c> runs only seed n and prints its trace.
+/// Strong keys under faults. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
 public sealed class StrongKeysTests(ITestOutputHelper output)
 {
@@ -46,7 +47,7 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
 
     [Fact]
     public void Every_history_should_be_linearizable() => Seeds.Run(
-        output, "AKKAKV_STRONG_SEED", DefaultSeeds, (seed, trace) => StrongRun.Run(seed, trace: trace),
+        output, "strong", DefaultSeeds, (seed, trace) => StrongRun.Run(seed, trace: trace),
         "Found", "NotFound", "Written", "Deleted", "Added", "UnfitValue", "Acquired", "LeaseHeld", "PreconditionFailed", "NotEnoughReplicas",
         "NoValue", "sent again", "given up", "partition pulled", "partition dropped", "purged", "disk lost", "disk restored", "recovered", "asked by an older ring",
         "new key written without a prepare", "evicted key written without a prepare", "chosen register sent to the local replica");
@@ -64,7 +65,7 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     private void Find(StrongBug bug)
     {
         var first = LikelySeeds.GetValueOrDefault(bug, 1);
-        var count = Seeds.Number("AKKAKV_STRONG_SEEDS") ?? SeedsForBugs;
+        var count = Seeded.Number("AKKAKV_SEEDS") ?? SeedsForBugs;
         Seeds.Find(output, bug.ToString(), (first, first + count - 1), seed => StrongRun.Run(seed, bug));
     }
 }

@@ -2,12 +2,12 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary><c>AKKAKV_TRANSACTION_SEEDS=n</c> runs n seeds; <c>AKKAKV_TRANSACTION_SEED=n</c> runs only seed n and prints its trace.</summary>
+/// <summary><c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.</summary>
 public sealed class TransactionSimulationTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_history_should_be_strictly_serializable_and_leave_no_garbage() => Seeds.Run(
-        output, "AKKAKV_TRANSACTION_SEED", 120, (seed, trace) => TransactionRun.Run(seed, trace),
+        output, "transaction", 120, (seed, trace) => TransactionRun.Run(seed, trace),
         "Transact: Transacted", "Transact: ConditionFailed", "body: Transacted", "stage: Conflict", "lock: Done", "lock: Conflict", "lock: Blocked",
         "retried", "listed", "backed up", "drained", "purged", "partition pulled", "pipelined: answered",
         "vector: settled", "vector: unsettled", "vector read from disk",
@@ -15,19 +15,19 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
 
     [Fact]
     public void Collections_should_be_strictly_serializable_and_leave_no_orphaned_page() => Seeds.Run(
-        output, "AKKAKV_COLLECTION_SEED", 30, (seed, trace) => TransactionRun.Run(seed, trace, workload: "collections"),
+        output, "collection", 30, (seed, trace) => TransactionRun.Run(seed, trace, workload: "collections"),
         "pipelined: answered", "backed up pages", "subtree swept", "anchor deleted", "purged", "partition pulled",
         "forwarded: ForwardedReplies", "forwarded: delayed", "forwarded: duplicated", "forwarded: response lost");
 
     [Fact]
     public void Large_transactions_should_be_strictly_serializable_when_they_are_staged_in_slices() => Seeds.Run(
-        output, "AKKAKV_LARGE_SEED", 50, (seed, trace) => TransactionRun.Run(seed, trace, workload: "large"),
+        output, "large", 50, (seed, trace) => TransactionRun.Run(seed, trace, workload: "large"),
         "key list", "key list recovered", "key list: List", "key list: Set", "key list: SortedSet", "key list: Hash", "key list: Stream",
         "stale members", "pages gathered", "lock: Blocked", "backed up pages", "partition pulled");
 
     [Fact]
     public void Backups_should_not_tear_when_transactions_cannot_read_their_marker() => Seeds.Run(
-        output, "AKKAKV_MARKER_SEED", 20, (seed, trace) => TransactionRun.Run(seed, trace, workload: "outages"), "backed up", "SnapshotLost");
+        output, "marker", 20, (seed, trace) => TransactionRun.Run(seed, trace, workload: "outages"), "backed up", "SnapshotLost");
 
     [Theory]
     [InlineData(TransactionBug.ReadPassesIntent, "skew", 24)]

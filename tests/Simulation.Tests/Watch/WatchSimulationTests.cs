@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Watchers under faults and moves. <c>AKKAKV_WATCH_SEEDS=n</c> runs n seeds; <c>AKKAKV_WATCH_SEED=n</c> runs only seed n and prints its
+/// Watchers under faults and moves. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its
 /// trace.
 /// </summary>
 public sealed class WatchSimulationTests(ITestOutputHelper output)
@@ -13,7 +13,7 @@ public sealed class WatchSimulationTests(ITestOutputHelper output)
 
     [Fact]
     public void Every_view_should_converge_on_the_store() => Seeds.Run(
-        output, "AKKAKV_WATCH_SEED", DefaultSeeds, (seed, trace) => WatchRun.Run(seed, trace: trace),
+        output, "watch", DefaultSeeds, (seed, trace) => WatchRun.Run(seed, trace: trace),
         "view verified", "strong value shown", "resumed without a reset", "reset: TokenExpired", "reset: SlowConsumer", "reset: ChangesLost",
         "watch read needed a round", "partition pulled", "row ingested");
 

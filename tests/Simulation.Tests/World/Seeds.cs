@@ -1,13 +1,9 @@
-using System.Globalization;
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>
-/// Runs a randomized test with many seeds. The test's environment variable, such as <c>AKKAKV_STRONG_SEED=n</c>, runs only that seed and
-/// prints its trace. The plural form, <c>AKKAKV_STRONG_SEEDS=n</c>, sets the number of seeds. <c>AKKAKV_FIRST_SEED=n</c> sets the first
-/// seed, which defaults to 1.
-/// </summary>
+/// <summary>Runs a simulation with the seeds that <c>.ci/simulate</c> selects. A single seed prints its trace.</summary>
 internal static class Seeds
 {
     /// <summary>The run stops after this many seeds have failed.</summary>
@@ -15,14 +11,14 @@ internal static class Seeds
 
     /// <summary>Runs the seeds and reports those that fail.</summary>
     /// <param name="output">Receives the coverage counters.</param>
-    /// <param name="variable">The environment variable that selects a single seed.</param>
+    /// <param name="name">The simulation's name in <c>.ci/simulations</c>.</param>
     /// <param name="count">The default number of seeds.</param>
     /// <param name="run">Runs one seed, writes its trace to the callback if there is one, and returns its coverage counters.</param>
     /// <param name="expected">The coverage counters that must be nonzero.</param>
     public static void Run(
-        ITestOutputHelper output, string variable, int count, Func<int, Action<string>?, IReadOnlyDictionary<string, int>> run, params string[] expected)
+        ITestOutputHelper output, string name, int count, Func<int, Action<string>?, IReadOnlyDictionary<string, int>> run, params string[] expected)
     {
-        if (Number(variable) is { } only)
+        if (Seeded.Number("AKKAKV_SEED") is { } only)
         {
             run(only, output.WriteLine);
             return;
@@ -30,8 +26,8 @@ internal static class Seeds
 
         var coverage = new SortedDictionary<string, int>(StringComparer.Ordinal);
         var faults = new List<string>();
-        var (first, wanted) = (Number("AKKAKV_FIRST_SEED") ?? 1, Number($"{variable}S") ?? count);
-        for (var seed = first; seed < first + wanted && faults.Count < FaultLimit; seed++)
+        var seeds = Seeded.Selected(count);
+        foreach (var seed in seeds.TakeWhile(_ => faults.Count < FaultLimit))
         {
             try
             {
@@ -44,7 +40,9 @@ internal static class Seeds
         }
 
         foreach (var (what, times) in coverage) output.WriteLine($"{times,9:N0} {what}");
-        if (faults.Count > 0) throw new SimulationFault($"{string.Join('\n', faults)}\nSet {variable}=n to print the trace of seed n.");
+        if (faults.Count > 0) throw new SimulationFault($"{string.Join('\n', faults)}\nRun `.ci/simulate {name} SEED` to print a trace.");
+        // Fewer seeds than the default need not reach every case.
+        if (seeds.Length < count) return;
         Assert.All(expected, what => Assert.True(coverage.GetValueOrDefault(what) > 0, $"No seed covered: {what}."));
     }
 
@@ -70,8 +68,4 @@ internal static class Seeds
 
         Assert.Fail($"Seeds {seeds.First} to {seeds.Last} did not detect the planted bug {mistake}.");
     }
-
-    /// <summary>The number in an environment variable, or null if there is none.</summary>
-    public static int? Number(string variable) =>
-        int.TryParse(Environment.GetEnvironmentVariable(variable), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using AkkaKv.Testing;
 using Xunit.Abstractions;
 
@@ -11,8 +10,7 @@ public sealed class ScalingSimulationTests(ITestOutputHelper output)
     private const double Tolerance = 0.1;
     private const double DiskLimit = 0.72;
 
-    private static readonly int Seeds =
-        int.Parse(Environment.GetEnvironmentVariable("AKKAKV_SCALING_SEEDS") ?? "4", CultureInfo.InvariantCulture);
+    private static readonly int[] Seeds = Seeded.Selected(4);
 
     [Fact]
     public void Cluster_should_follow_a_daily_cycle_in_time_and_without_flapping() => ForEachSeed(cluster =>
@@ -111,6 +109,6 @@ public sealed class ScalingSimulationTests(ITestOutputHelper output)
             test(cluster);
             (excess, disk) = (Math.Max(excess, cluster.PeakUtilization - cluster.Threshold), Math.Max(disk, cluster.PeakDiskUsage));
         });
-        output.WriteLine($"{Seeds} seeds: demand at most {excess:P1} above the threshold, disk usage at most {disk:P1}");
+        output.WriteLine($"{Seeds.Length} seeds: demand at most {excess:P1} above the threshold, disk usage at most {disk:P1}");
     }
 }
