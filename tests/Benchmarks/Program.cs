@@ -34,6 +34,7 @@ return args switch
     ["fairness", .. var rest] => await FairnessSuite.RunAsync(FairnessOptions.Parse(rest)),
     [QuietUser.Verb] => await QuietUser.RunChildAsync(),
     ["limits", .. var rest] => await LimitSuite.RunAsync(LimitOptions.Parse(rest)),
+    ["tables", var page, var results] => await TableWriter.RunAsync(page, results),
     _ => Usage(),
 };
 
@@ -65,5 +66,6 @@ static int Usage()
     Console.Error.WriteLine(CollectionOptions.Usage);
     Console.Error.WriteLine(LimitOptions.Usage);
     Console.Error.WriteLine(FairnessOptions.Usage);
+    Console.Error.WriteLine(TableWriter.Usage);
     return 2;
 }

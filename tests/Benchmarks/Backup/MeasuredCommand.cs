@@ -18,7 +18,7 @@ internal sealed record MeasuredCommand(JsonElement Json, double Seconds, long Pe
     {
         var addresses = string.Join(',', servers.HttpAddresses);
         var start = new ProcessStartInfo(
-            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
+            Machine.Dotnet,
             [Path.Combine(AppContext.BaseDirectory, "akkakv.dll"), .. arguments, "--json", "--server", addresses])
         {
             RedirectStandardOutput = true,

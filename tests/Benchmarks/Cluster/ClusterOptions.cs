@@ -9,7 +9,7 @@ internal sealed record ClusterOptions
     public const string Usage = """
         cluster [--peers | --faults] [--quick] [--rounds N] [--only WORKLOAD[@A,B]] [--systems A,B]
                 [--release PATH] [--program PATH] [--keep-running] [--concurrency N,M] [--clients N] [--rows N] [--rate N] [--warm-up N]
-                [--ramp-up N] [--seconds N] [--server-cpus LIST] [--json FILE] [--directory DIR]
+                [--value-bytes N] [--ramp-up N] [--seconds N] [--server-cpus LIST] [--json FILE] [--directory DIR]
           --peers        Also run AkkaKv strong and, if they are on PATH, etcd, Valkey and Redis Cluster
           --faults       Measure writes at a fixed rate while a server hangs, crashes, recovers or joins (default systems: AkkaKv, etcd)
           --quick        Smoke test: 20,000 rows, one round, one second per workload
@@ -24,6 +24,7 @@ internal sealed record ClusterOptions
           --concurrency  Comma-separated numbers of requests in flight (default 64,1024)
           --clients      Number of AkkaKvClient instances, each starting at a different node (default 1)
           --rows         Number of rows to load before measuring (default 200,000)
+          --value-bytes  Size of each value (default 100)
           --rate         Requests per second for --faults (default 1,000) and for the half-load workloads (default: half of the system's
                          peak; with --keep-running, half of the slowest system's peak, so that all get the same rate)
           --warm-up      Seconds of mixed load after the rows are loaded (default: ramp-up plus measurement, at most 30)
@@ -63,6 +64,8 @@ internal sealed record ClusterOptions
 
     public int Rows { get; init; } = 200_000;
 
+    public int ValueBytes { get; init; } = 100;
+
     /// <summary>The full path of another build's node program, to be measured as an additional column.</summary>
     public string? ReleaseProgram { get; init; }
 
@@ -91,7 +94,7 @@ internal sealed record ClusterOptions
     /// <summary>The time for which a mixed workload runs after the rows are loaded, so that the JIT optimizes the request path.</summary>
     public double WarmUpSeconds { get => field > 0 ? field : Math.Min(30, RampUpSeconds + Seconds); init; }
 
-    public RowSet RowSet => new(Rows, 100);
+    public RowSet RowSet => new(Rows, ValueBytes);
 
     public IReadOnlyList<ClusterWorkload> Workloads =>
         [.. ClusterWorkloads.Standard(Concurrencies).Where(workload => Only.Count == 0 || Only.Any(filter => filter.Matches(workload)))];
@@ -143,6 +146,7 @@ internal sealed record ClusterOptions
                 "--server-cpus" => options with { ServerCpus = Next() },
                 "--json" => options with { JsonFile = Next() },
                 "--directory" => options with { Directory = Next() },
+                "--value-bytes" => options with { ValueBytes = Number(Next()) },
                 "--rows" => options with { Rows = Number(Next()) },
                 "--program" => options with { Program = ExistingFile(Next()) },
                 "--release" => options with { ReleaseProgram = ExistingFile(Next()) },

@@ -8,6 +8,9 @@ internal static class Machine
 {
     private static readonly Lazy<string> CommitAtFirstUse = new(ReadCommit);
 
+    /// <summary>The program that runs an assembly.</summary>
+    public static string Dotnet { get; } = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+
     public static string Describe()
     {
         var model = Value("/proc/cpuinfo", "model name") ?? "unknown CPU";
@@ -17,6 +20,9 @@ internal static class Machine
 
     /// <summary>The load average of the last minute: what else the machine was doing.</summary>
     public static string Load() => File.ReadAllText("/proc/loadavg").Split(' ')[0];
+
+    /// <summary>The idle time of all CPUs since the machine started.</summary>
+    public static double IdleSeconds() => double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[1]);
 
     public static string Commit() => CommitAtFirstUse.Value;
 

@@ -16,6 +16,10 @@ internal sealed record ReportHead(
     public IReadOnlyList<(string Numerator, string Denominator)> ExtraRatios { get; init; } = [];
 }
 
+/// <summary>The rounds of one workload on one system.</summary>
+internal sealed record ReportRow(
+    string Data, string Work, string System, string Unit, double Median, double Min, double Max, int Rounds, double? Ratio, bool IsPartial);
+
 /// <summary>Collects the measurements of all rounds and writes their medians, ranges and ratios as tables or JSON.</summary>
 internal sealed class Report(ReportHead head)
 {
@@ -25,10 +29,6 @@ internal sealed class Report(ReportHead head)
     private readonly List<(string Table, string System, string Work, string Why)> _failures = [];
     private readonly List<string> _notes = [];
     private readonly string _loadBefore = Machine.Load();
-
-    private sealed record Row(
-        string Data, string Work, string System, string Unit, double Median, double Min, double Max, int Rounds, double? Ratio,
-        bool IsPartial);
 
     public bool HasFailures => _failures.Count > 0;
 
@@ -65,6 +65,7 @@ internal sealed class Report(ReportHead head)
             load = new { before = _loadBefore, after = Machine.Load() },
             commit = Machine.Commit(),
             options = head.Options,
+            systems = head.Systems,
             notes = _notes,
             rows = head.Tables.SelectMany(RowsOf),
             failures = _failures.Select(failure => new { data = failure.Table, failure.System, failure.Work, failure.Why }),
@@ -108,7 +109,7 @@ internal sealed class Report(ReportHead head)
     private bool IsMoreBetter(string table, string workload) =>
         _figures.First(entry => entry.Table == table && entry.Figure.Work == workload).Figure.MoreIsBetter;
 
-    private IEnumerable<Row> RowsOf(string table)
+    private IEnumerable<ReportRow> RowsOf(string table)
     {
         foreach (var workload in _figures.Where(entry => entry.Table == table).GroupBy(entry => entry.Figure.Work))
         {
@@ -117,18 +118,18 @@ internal sealed class Report(ReportHead head)
             {
                 var values = one.Select(entry => entry.Figure.Value).ToList();
                 double? ratio = medians.TryGetValue(head.Systems[0], out var own) && medians[one.Key] != 0 ? own / medians[one.Key] : null;
-                yield return new Row(
+                yield return new ReportRow(
                     table, workload.Key, one.Key, one.First().Figure.Unit, medians[one.Key], values.Min(), values.Max(), values.Count,
                     ratio, one.Any(entry => entry.Figure.IsPartial));
             }
         }
     }
 
-    private static string Cell(Row? row) => row is { Rounds: > 1, Unit: "ops/s" or "rows/s" }
+    private static string Cell(ReportRow? row) => row is { Rounds: > 1, Unit: "ops/s" or "rows/s" }
         ? $"{Text(row.Median)} ({Text(row.Min)}-{Text(row.Max)})"
         : Text(row?.Median) + (row is { IsPartial: true } ? " (partial)" : "");
 
-    private static string Ratio(Row? numerator, Row? denominator) =>
+    private static string Ratio(ReportRow? numerator, ReportRow? denominator) =>
         Text(denominator is { Median: not 0 } ? numerator?.Median / denominator.Median : null);
 
     public static double Median(IEnumerable<double> values)

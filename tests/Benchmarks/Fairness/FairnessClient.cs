@@ -5,6 +5,9 @@ internal sealed class FairnessClient : IAsyncDisposable
 {
     private const int SaturatingInFlight = 512;
 
+    /// <summary>HTTP needs a connection for each request that the flood keeps open.</summary>
+    private const int FloodConnections = 8_192;
+
     private static readonly ClusterWorkload Mixed = new("mixed", 0.5, 2, 2, SaturatingInFlight);
 
     private readonly IClusterDriver _driver;
@@ -25,7 +28,7 @@ internal sealed class FairnessClient : IAsyncDisposable
         var driver = name switch
         {
             "lanes" => new AkkaKvDriver(access, clients: isQuiet ? 1 : 4),
-            "HTTP" => await HttpDriver.ConnectAsync(access, connections: isQuiet ? 256 : 2_048),
+            "HTTP" => await HttpDriver.ConnectAsync(access, connections: isQuiet ? 256 : FloodConnections),
             "Redis" => await MultiplexerDriver.ConnectAsync(access),
             _ => await RemoteActorDriver.ConnectAsync(access, isQuiet ? "127.0.0.2" : "127.0.0.1"),
         };

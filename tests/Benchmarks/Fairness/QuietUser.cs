@@ -15,7 +15,7 @@ internal sealed class QuietUser(Process child) : IAsyncDisposable
     /// <summary>Returns once the user has logged in and sent its first requests.</summary>
     public static async Task<QuietUser> StartAsync(Plan plan, CancellationToken stop)
     {
-        var host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+        var host = Machine.Dotnet;
         // A real client does not wait for the servers' CPUs. Without the right to raise a priority, nice warns and continues.
         string[] arguments = ["-n", "-15", host, typeof(QuietUser).Assembly.Location, Verb];
         var start = new ProcessStartInfo("nice", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true };

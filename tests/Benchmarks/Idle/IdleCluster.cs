@@ -76,7 +76,7 @@ internal sealed class IdleCluster : ServerGroup
             """);
         string[] arguments = ["node", "--config", configuration, "--until-input-closes"];
         var process = program.EndsWith(".dll", StringComparison.Ordinal)
-            ? ServerProcess.Start(name, Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", own, [program, .. arguments])
+            ? ServerProcess.Start(name, Machine.Dotnet, own, [program, .. arguments])
             : ServerProcess.Start(name, program, own, arguments);
         Add(process);
         _processIds.Add(process.Id);

@@ -1,13 +1,13 @@
 namespace AkkaKv.Benchmarks;
 
-/// <summary>Compares the Redis listener with Valkey, and measures a node's memory with many clients.</summary>
+/// <summary>Compares the Redis listener with Valkey and Garnet, and measures a node's memory with many clients.</summary>
 internal static class RespSuite
 {
     private const int Connections = 64;
     private const int PipelineConnections = 16;
     private const int ManyConnections = 5_000;
     private const int BudgetMebibytes = 512;
-    private const string AkkaKv = "AkkaKv", Release = "AkkaKv release", Unordered = "AkkaKv unordered", Valkey = "Valkey";
+    private const string AkkaKv = "AkkaKv", Release = "AkkaKv release", Unordered = "AkkaKv unordered", Valkey = "Valkey", Garnet = "Garnet";
     private const string Throughput = "64 connections", Pipelines = "Pipelines", Memory = "5,000 connections";
 
     private sealed record Target(string System, ServerGroup Servers, int Port);
@@ -19,7 +19,7 @@ internal static class RespSuite
 
     public static Task<int> RunAsync(RespOptions options)
     {
-        string[] systems = options.ReleaseProgram is null ? [AkkaKv, Unordered, Valkey] : [AkkaKv, Unordered, Release, Valkey];
+        string[] systems = options.ReleaseProgram is null ? [AkkaKv, Unordered, Valkey, Garnet] : [AkkaKv, Unordered, Release, Valkey, Garnet];
         var report = new Report(new ReportHead([Throughput, Pipelines, Memory, BudgetCheck.Table], systems, options.Rounds, options));
         report.AddNote("Outside pipelines, each Valkey SET is followed by WAITAOF 1 1, and the pair counts as one operation.");
         var folder = SuiteRun.FolderIn(options.Directory);
@@ -45,7 +45,9 @@ internal static class RespSuite
         await using var release = options.ReleaseProgram is null ? null
             : await StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
+        await using var garnet = await GarnetServer.TryStartAsync(folder, stop);
         List<Target> targets = [new(Valkey, valkey, valkey.Primary.Port), TargetOf(AkkaKv, nodes)];
+        if (garnet is not null) targets.Add(new(Garnet, garnet, garnet.Port));
         if (release is not null) targets.Add(TargetOf(Release, release));
         foreach (var target in targets)
         {
@@ -69,7 +71,9 @@ internal static class RespSuite
         await using var release = options.ReleaseProgram is null ? null
             : await StartNodesAsync(new NodeLaunch(options.ReleaseProgram, ""), Path.Combine(folder, "release"), stop);
         await using var valkey = (ValkeyServers)await ValkeyServers.StartAsync(folder, stop);
+        await using var garnet = await GarnetServer.TryStartAsync(folder, stop);
         List<Target> targets = [new(Valkey, valkey, valkey.Primary.Port), TargetOf(AkkaKv, ordered), TargetOf(Unordered, unordered)];
+        if (garnet is not null) targets.Add(new(Garnet, garnet, garnet.Port));
         if (release is not null) targets.Add(TargetOf(Release, release));
         Workload[] workloads =
         [

@@ -128,7 +128,7 @@ internal sealed class StorageSuite
 
     private static Process Start(ChildRequest request)
     {
-        var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet")
+        var start = new ProcessStartInfo(Machine.Dotnet)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

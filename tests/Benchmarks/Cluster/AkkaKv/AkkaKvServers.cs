@@ -160,7 +160,7 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
             """);
         string[] arguments = ["node", "--config", configuration, "--until-input-closes"];
         var program = _launch.Program ?? Path.Combine(AppContext.BaseDirectory, "akkakv.dll");
-        var host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+        var host = Machine.Dotnet;
         string[] command = program.EndsWith(".dll", StringComparison.Ordinal) ? [host, program, .. arguments] : [program, .. arguments];
         if (_launch.Processors is { } processors) command = ["env", $"DOTNET_PROCESSOR_COUNT={processors}", .. command];
         var process = ServerProcess.Start(node.Name, command[0], node.Folder, command[1..]);
