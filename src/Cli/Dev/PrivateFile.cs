@@ -29,8 +29,8 @@ internal static class PrivateFile
 
         var security = ForOwner(new FileSecurity(), InheritanceFlags.None);
         var rights = FileSystemRights.Write | FileSystemRights.ReadAttributes | FileSystemRights.Synchronize;
-        var file = new FileInfo(path).Create(
-            options.Mode, rights, options.Share, Math.Max(1, options.BufferSize), options.Options, security);
+        var mode = options.Mode == FileMode.Append ? FileMode.OpenOrCreate : options.Mode;
+        var file = new FileInfo(path).Create(mode, rights, options.Share, Math.Max(1, options.BufferSize), options.Options, security);
         if (options.Mode == FileMode.Append)
             file.Seek(0, SeekOrigin.End);
         return file;

@@ -74,6 +74,9 @@ internal static class GuardedCommand
             Exited => (int)value,
             StartFailed when value == Posix.NoSuchFile => throw new CliException(
                 ExitCode.CommandNotFound, $"{program}: command not found.", "Check PATH, or use a path like ./job.", "CommandNotFound"),
+            StartFailed when value == WindowsCommand.UnsafeArgument => throw new CliException(
+                ExitCode.CannotExecute, $"Cannot run {program}: a batch file would misread a line break or a %VARIABLE% in its arguments.",
+                "Pass that text in a file or an environment variable.", "CannotExecute"),
             StartFailed => throw new CliException(
                 ExitCode.CannotExecute, $"Cannot run {program}: {Marshal.GetPInvokeErrorMessage((int)value)}.", error: "CannotExecute"),
             Aborted => throw new CliException(

@@ -7,13 +7,16 @@ namespace AkkaKv.Cli;
 /// <summary>Finds and starts a command as the Windows command prompt does, but passes its arguments literally.</summary>
 internal static partial class WindowsCommand
 {
-    /// <summary>Holds a percent sign. On a command line, cmd has no other escape for it, and it expands variables only once.</summary>
-    private const string PercentVariable = "LITERAL_PERCENT_SIGN";
-    private const int BadArguments = 160;
+    /// <summary>ERROR_BAD_ARGUMENTS, which is not an error number on other systems.</summary>
+    public const int UnsafeArgument = 160;
+
+    /// <summary>The variables that cmd computes itself.</summary>
+    private static readonly string[] DynamicVariables =
+        ["CD", "DATE", "TIME", "RANDOM", "ERRORLEVEL", "CMDEXTVERSION", "CMDCMDLINE", "HIGHESTNUMANODENUMBER", "__CD__", "__APPDIR__"];
 
     /// <param name="words">The command and its arguments.</param>
     /// <param name="variable">Looks up an environment variable.</param>
-    /// <exception cref="Win32Exception">An argument of a batch file contains a line break, which would end the command.</exception>
+    /// <exception cref="Win32Exception">An argument of a batch file contains a line break or a variable.</exception>
     public static ProcessStartInfo Describe(string[] words, Func<string, string?> variable)
     {
         var program = Candidates(words[0], variable).Where(File.Exists).Select(Path.GetFullPath).FirstOrDefault();
@@ -21,10 +24,12 @@ internal static partial class WindowsCommand
             return new ProcessStartInfo(program ?? words[0], words[1..]);
 
         var line = string.Join(' ', words[1..].Prepend(program).Select(QuoteForBatchFile));
-        return new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /v:off /s /c \"{line}\"")
-        {
-            Environment = { [PercentVariable] = "%" },
-        };
+        // No quoting protects these from cmd.
+        if (line.AsSpan().ContainsAny('\r', '\n') || line.Split('%').Skip(1).SkipLast(1).Select(text => text.Split(':')[0]).Any(IsVariable))
+            throw new Win32Exception(UnsafeArgument);
+        return new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /v:off /s /c \"{line}\"");
+
+        bool IsVariable(string name) => variable(name) is not null || DynamicVariables.Contains(name, StringComparer.OrdinalIgnoreCase);
     }
 
     private static IEnumerable<string> Candidates(string name, Func<string, string?> variable)
@@ -40,12 +45,9 @@ internal static partial class WindowsCommand
 
     private static string QuoteForBatchFile(string word)
     {
-        if (word.AsSpan().ContainsAny('\r', '\n')) throw new Win32Exception(BadArguments);
         if (Plain().IsMatch(word)) return word;
         // A doubled quote keeps the rest of the word quoted, both for cmd and for the program to which the batch file passes it.
-        var text = BackslashesBeforeQuote().Replace(word, "$0$0")
-            .Replace("\"", "\"\"", StringComparison.Ordinal)
-            .Replace("%", $"%{PercentVariable}%", StringComparison.Ordinal);
+        var text = BackslashesBeforeQuote().Replace(word, "$0$0").Replace("\"", "\"\"", StringComparison.Ordinal);
         return $"\"{text}\"";
     }
 

@@ -27,19 +27,22 @@ public sealed class WindowsCommandTests : IDisposable
     [InlineData("a&b", "\"a&b\"")]
     [InlineData("a\"&b", "\"a\"\"&b\"")]
     [InlineData("a b\\", "\"a b\\\\\"")]
-    [InlineData("%OS%", "\"%LITERAL_PERCENT_SIGN%OS%LITERAL_PERCENT_SIGN%\"")]
+    [InlineData("a%20b%20c", "\"a%20b%20c\"")]
     public void Argument_of_a_batch_file_should_stay_text(string argument, string quoted) =>
         Assert.EndsWith($" {quoted}\"", Describe("npm", argument).Arguments, StringComparison.Ordinal);
 
-    [Fact]
-    public void Line_break_should_be_refused_only_for_a_batch_file()
+    [Theory]
+    [InlineData("a\nb")]
+    [InlineData("5% of %PATH%")]
+    [InlineData("%cmdcmdline:~-1%")]
+    public void Text_that_cmd_would_change_should_be_refused_only_for_a_batch_file(string text)
     {
-        Assert.Throws<Win32Exception>(() => Describe("npm", "a\nb"));
-        Assert.Equal(["a\nb"], Describe("tool", "a\nb").ArgumentList);
+        Assert.Throws<Win32Exception>(() => Describe("npm", text));
+        Assert.Equal([text], Describe("tool", text).ArgumentList);
     }
 
     public void Dispose() => _folder.Dispose();
 
     private ProcessStartInfo Describe(params string[] words) =>
-        WindowsCommand.Describe(words, name => name == "PATH" ? $"missing;;\"{_folder.Path}\"" : ".exe;.cmd");
+        WindowsCommand.Describe(words, name => name == "PATH" ? $"missing;;\"{_folder.Path}\"" : name == "PATHEXT" ? ".exe;.cmd" : null);
 }

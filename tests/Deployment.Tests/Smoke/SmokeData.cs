@@ -37,7 +37,7 @@ internal sealed class SmokeData
     public async Task CompareAsync(SmokeCluster cluster)
     {
         await using var client = Connect(cluster);
-        Assert.Equal(_values.ToDictionary(), (await client.GetManyAsync<string>(_values.Keys)).ToDictionary());
+        await RetryAsync(async () => Assert.Equal(_values.ToDictionary(), (await client.GetManyAsync<string>(_values.Keys)).ToDictionary()));
         await WithRedisAsync(cluster, async redis => Assert.Equal(_hash, (await redis.HashGetAllAsync("hash")).ToStringDictionary()));
         Assert.Equal(_values.Keys, (await cluster.RunAsync("list", "smoke/")).Split('\n', StringSplitOptions.TrimEntries));
     }
@@ -51,18 +51,27 @@ internal sealed class SmokeData
 
     private static IAkkaKvClient Connect(SmokeCluster cluster) => AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [cluster.Http], Timeout = Timeout });
 
-    /// <summary>A Redis client cannot extend the node's timeout, which the first command of an emulated node can exceed.</summary>
     private static async Task WithRedisAsync(SmokeCluster cluster, Func<IDatabase, Task> idempotent)
     {
         await using var redis = await ConnectionMultiplexer.ConnectAsync($"{cluster.Redis},connectTimeout=60000,asyncTimeout=60000");
-        await Eventually.HoldsAsync(SmokeCluster.Limit, TryAsync, "the Redis command succeeds");
+        await RetryAsync(() => idempotent(redis.GetDatabase()));
+    }
+
+    /// <summary>An emulated node is so slow at first that it times out or sheds load. A wrong result is never retried.</summary>
+    private static Task RetryAsync(Func<Task> idempotent)
+    {
+        return Eventually.HoldsAsync(SmokeCluster.Limit, TryAsync, "the node serves the request");
 
         async Task<bool> TryAsync()
         {
             try
             {
-                await idempotent(redis.GetDatabase());
+                await idempotent();
                 return true;
+            }
+            catch (AkkaKvUnavailableException)
+            {
+                return false;
             }
             catch (RedisServerException error) when (error.Message.Split(' ')[0] is "TRYAGAIN" or "UNCERTAIN")
             {

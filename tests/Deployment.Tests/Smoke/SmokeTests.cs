@@ -40,6 +40,19 @@ public sealed class SmokeTests(BuiltRelease release) : IClassFixture<BuiltReleas
         await RunLifeAsync(wine, CheckWindowsCliAsync);
     }
 
+    [ProgramFact(WinePlatform.Loader)]
+    public async Task Windows_archive_should_run_a_development_cluster_under_wine()
+    {
+        await using var wine = await WinePlatform.StartAsync(await ExtractAsync("win-x64"), _folder["wine"]);
+        var port = LoopbackPorts.Reserve(2);
+        string[] arguments = ["dev", "--json", "--nodes", "1", "--http-port", $"{port}", "--remote-port", $"{port + 1}", "--redis-port", "off"];
+
+        await using var dev = new ChildProcess(wine.CommandLine(_folder.Path, arguments), _folder.Path);
+        await dev.WaitForLineAsync("\"event\":\"ready\"", SmokeCluster.Limit);
+
+        Assert.NotEqual(0, new FileInfo(_folder["akkakv-data/dev.log"]).Length);
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private static async Task CheckWindowsCliAsync(SmokeCluster cluster)
@@ -47,7 +60,7 @@ public sealed class SmokeTests(BuiltRelease release) : IClassFixture<BuiltReleas
         await cluster.RunAsync("export", "NUL");
 
         await File.WriteAllTextAsync(Path.Combine(cluster.CliFolder, "job.cmd"), "@echo %1 %2\r\n");
-        Assert.Equal("\"a&b\" \"%OS%\"", await cluster.RunAsync("lock", "redis/lock", "--", "job", "a&b", "%OS%"));
+        Assert.Equal("\"a&b\" \"c d\"", await cluster.RunAsync("lock", "redis/lock", "--", "job", "a&b", "c d"));
 
         string[] pipeline = ["-c", "\"$@\" | head -1 >/dev/null; echo -n ${PIPESTATUS[0]}", "bash", .. cluster.CliCommand("export")];
         Assert.Equal("141", await Command.RunAsync(cluster.CliFolder, "bash", pipeline));
