@@ -24,6 +24,9 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class MultiRequestActor : ReceiveActor
 {
+    /// <summary>A request of up to this many keys does not wait behind larger ones.</summary>
+    private const int SmallRequestKeys = 16;
+
     /// <summary>How many waiting keys <see cref="Retry"/> sends.</summary>
     private const int RetryBatchSize = 64;
 
@@ -120,7 +123,7 @@ internal sealed class MultiRequestActor : ReceiveActor
             var time = Shorter(one.Timeout, remaining) ?? _node.Settings.RequestTimeout;
             var key = new Key(pending, index, one, now + (long)time.TotalMilliseconds);
             if (usesVectors && VectorGets.CanServe(one, ring, _node.Self)) together.Add(key);
-            else if (HasRoom || request.Requests.Count <= FairWindow.Minimum) Send(key, now);
+            else if (HasRoom || request.Requests.Count <= SmallRequestKeys) Send(key, now);
             else Hold(key);
         }
 
