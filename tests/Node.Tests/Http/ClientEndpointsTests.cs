@@ -195,12 +195,19 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
             foreach (var node in Cluster.Nodes) await node.Http.GetAsync("/kv/app/quiet", Login("root"));
             var keys = Enumerable.Range(0, 500).Select(number => $"app/loaded/{Guid.NewGuid()}/{number}");
             await Parallel.ForAsync(0, 6, new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (_, _) =>
-            {
-                var body = JsonSerializer.Serialize(new { writes = keys.Select(key => new { key, value = "1" }) });
-                var reply = await Cluster.Http.PostAsync("/kv:put", body, Login("loader"));
-                Assert.Equal(500, reply.Json.GetProperty("replies").EnumerateArray().Count(one => !one.TryGetProperty("error", out var _)));
-            });
+                await Eventually.HoldsAsync(() => TryPutAsync(keys), "the request is admitted"));
             return TotalOf("loader").Throttled > 0;
+        }
+
+        // A node at its admission limit rejects the whole request, and the client sends it again.
+        async Task<bool> TryPutAsync(IEnumerable<string> keys)
+        {
+            var body = JsonSerializer.Serialize(new { writes = keys.Select(key => new { key, value = "1" }) });
+            var reply = await Cluster.Http.PostAsync("/kv:put", body, Login("loader"));
+            if (reply.Status == HttpStatusCode.ServiceUnavailable && reply.Error == nameof(Overloaded)) return false;
+            Assert.True(reply.Json.TryGetProperty("replies", out var replies), reply.Text);
+            Assert.Equal(500, replies.EnumerateArray().Count(one => !one.TryGetProperty("error", out _)));
+            return true;
         }
     }
 
