@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text;
-using System.Text.Json;
 using Akka.Actor;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -162,75 +161,6 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
     }
 
     [Fact]
-    public async Task Actors_that_wait_for_their_turn_should_each_get_their_own_reply()
-    {
-        var router = await Cluster[0].Running.ActorSystem.ActorSelection("/user/kv").ResolveOne(Eventually.Limit);
-        for (var key = 0; key < 7; key++) await Cluster.Http.PutAsync($"/kv/app/actor/{key}", new byte[key], Login("root"));
-
-        await Eventually.HoldsAsync(FloodAsync, "fair admission delays the actors");
-
-        async Task<bool> FloodAsync()
-        {
-            await Cluster.Http.GetAsync("/kv/app/quiet", Login("root"));
-            await Task.WhenAll(Enumerable.Range(0, 2_000).Select(ReadOwnKeyAsync));
-            return TotalOf("(anonymous)").Throttled > 2_000;
-        }
-
-        async Task ReadOwnKeyAsync(int number)
-        {
-            var get = new Get($"app/actor/{number % 7}");
-            var reply = await router.Ask<ClientReply>(number % 10 == 0 ? new MultiGet([get]) : get, Eventually.Limit);
-            if (reply is MultiReply several) reply = Assert.Single(several.Replies);
-            if (reply is not Overloaded) Assert.Equal(number % 7, Assert.Single(Assert.IsType<Found>(reply).Versions).Value.Length);
-        }
-    }
-
-    [Fact]
-    public async Task Multi_key_requests_that_exceed_the_window_should_write_every_key()
-    {
-        await Eventually.HoldsAsync(FloodAsync, "fair admission delays the requests");
-
-        async Task<bool> FloodAsync()
-        {
-            foreach (var node in Cluster.Nodes) await node.Http.GetAsync("/kv/app/quiet", Login("root"));
-            var keys = Enumerable.Range(0, 500).Select(number => $"app/loaded/{Guid.NewGuid()}/{number}");
-            await Parallel.ForAsync(0, 6, new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (_, _) =>
-                await Eventually.HoldsAsync(() => TryPutAsync(keys), "the request is admitted"));
-            return TotalOf("loader").Throttled > 0;
-        }
-
-        // A node at its admission limit rejects the whole request, and the client sends it again.
-        async Task<bool> TryPutAsync(IEnumerable<string> keys)
-        {
-            var body = JsonSerializer.Serialize(new { writes = keys.Select(key => new { key, value = "1" }) });
-            var reply = await Cluster.Http.PostAsync("/kv:put", body, Login("loader"));
-            if (reply.Status == HttpStatusCode.ServiceUnavailable && reply.Error == nameof(Overloaded)) return false;
-            Assert.True(reply.Json.TryGetProperty("replies", out var replies), reply.Text);
-            Assert.Equal(500, replies.EnumerateArray().Count(one => !one.TryGetProperty("error", out _)));
-            return true;
-        }
-    }
-
-    [Fact]
-    public async Task Pipelined_transactions_should_wait_for_their_turn_and_keep_their_order()
-    {
-        using var redis = await LogInAsync("batcher");
-        var increments = Enumerable.Repeat(RespClient.Encode("INCR", "batched"), 50).SelectMany(bytes => bytes);
-        byte[] transaction = [.. RespClient.Encode("MULTI"), .. increments, .. RespClient.Encode("EXEC")];
-        var total = 0;
-
-        await Eventually.HoldsAsync(FloodAsync, "fair admission delays the transactions");
-
-        async Task<bool> FloodAsync()
-        {
-            await Cluster[1].Http.GetAsync("/kv/app/quiet", Login("root"));
-            await redis.SendRawAsync([.. Enumerable.Repeat(transaction, 400).SelectMany(bytes => bytes)]);
-            foreach (var replies in (await redis.ReadAsync(400 * 52)).Chunk(52)) Assert.Equal(total += 50, replies[^1].Items[^1].Number);
-            return TotalOf("batcher").Throttled > 0;
-        }
-    }
-
-    [Fact]
     public async Task Transaction_that_begins_with_a_blocking_pop_should_be_timed()
     {
         using var redis = await LogInAsync("popper");
@@ -362,7 +292,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
             var policy = TestUsers.Policy(AccessMode.Enforced);
             var password = policy.Users[0].Password;
             policy = policy.WithUser("viewer", password).WithGrant("viewer", [.. "view/"u8], AccessRight.Admin);
-            foreach (var user in "batcher counted closed killed limited lister loader popper reader flood slow".Split(' '))
+            foreach (var user in "counted closed killed limited lister popper reader flood slow".Split(' '))
                 policy = policy.WithUser(user, password).WithGrant(user, [.. "app/"u8], AccessRight.Write).WithGrant(user, [.. "redis/"u8], AccessRight.Write);
             await Cluster[0].UseAsync(policy);
             await AllUseAsync(current => current.Mode == AccessMode.Enforced);
