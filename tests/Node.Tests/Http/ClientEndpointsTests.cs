@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Text.Json;
 using Akka.Actor;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -133,20 +134,15 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
         await using var lanes = await ConnectAsync("flood", isDirect: true);
         await using var batches = await ConnectAsync("flood", isDirect: false);
         using var redis = await LogInAsync("flood");
-        var rounds = 0;
+        using var overload = await NodeOverload.BeginAsync(Cluster);
 
-        await Eventually.HoldsAsync(FloodAsync, "fair admission delays the flood");
+        var puts = Enumerable.Range(0, 3_000).Select(number => PutAsync(number % 3 == 0 ? batches : lanes, $"app/flood/{number}")).ToList();
+        await redis.SendRawAsync([.. Enumerable.Repeat(RespClient.Encode("INCR", "flood"), 1_000).SelectMany(bytes => bytes)]);
+        await overload.EndOnceWaitingAsync("flood", Cluster[0], Cluster[1]);
 
-        async Task<bool> FloodAsync()
-        {
-            var round = rounds++;
-            foreach (var node in Cluster.Nodes) await node.Http.GetAsync("/kv/app/quiet", Login("root"));
-            var puts = Enumerable.Range(0, 3_000).Select(number => PutAsync(number % 3 == 0 ? batches : lanes, $"app/flood/{number}")).ToList();
-            await redis.SendRawAsync([.. Enumerable.Repeat(RespClient.Encode("INCR", "flood"), 1_000).SelectMany(bytes => bytes)]);
-            Assert.Equal(Enumerable.Range((round * 1_000) + 1, 1_000), (await redis.ReadAsync(1_000)).Select(reply => (int)reply.Number));
-            Assert.All(await Task.WhenAll(puts), reply => Assert.IsType<Written>(reply));
-            return TotalOf("flood").Throttled > 4_000;
-        }
+        Assert.Equal(Enumerable.Range(1, 1_000), (await redis.ReadAsync(1_000)).Select(reply => (int)reply.Number));
+        Assert.All(await Task.WhenAll(puts), reply => Assert.IsType<Written>(reply));
+        Assert.NotEqual(0, TotalOf("flood").Throttled);
 
         // On a slow machine, the burst exceeds the admission limit, and uses up the client's retry budget.
         static async Task<ClientReply?> PutAsync(IAkkaKvClient client, string key)
@@ -158,6 +154,70 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
 
         static bool IsOverload(ClientReply reply) =>
             reply is Overloaded || (reply is RequestTimeout timeout && timeout.Message.Contains(nameof(Overloaded), StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Actors_that_wait_for_their_turn_should_each_get_their_own_reply()
+    {
+        var router = await Cluster[0].Running.ActorSystem.ActorSelection("/user/kv").ResolveOne(Eventually.Limit);
+        for (var key = 0; key < 7; key++) await Cluster.Http.PutAsync($"/kv/app/actor/{key}", new byte[key], Login("root"));
+        using var overload = await NodeOverload.BeginAsync(Cluster);
+
+        var reads = Enumerable.Range(0, 2_000).Select(ReadOwnKeyAsync).ToList();
+        await overload.EndOnceWaitingAsync(ClientRegistry.LocalAddress, Cluster[0]);
+
+        Assert.Contains(true, await Task.WhenAll(reads));
+        Assert.NotEqual(0, TotalOf("(anonymous)").Throttled);
+
+        async Task<bool> ReadOwnKeyAsync(int number)
+        {
+            var get = new Get($"app/actor/{number % 7}");
+            var reply = await router.Ask<ClientReply>(number % 10 == 0 ? new MultiGet([get]) : get, Eventually.Limit);
+            if (reply is MultiReply several) reply = Assert.Single(several.Replies);
+            if (reply is Overloaded) return false;
+            Assert.Equal(number % 7, Assert.Single(Assert.IsType<Found>(reply).Versions).Value.Length);
+            return true;
+        }
+    }
+
+    [Fact]
+    public async Task Multi_key_requests_that_exceed_the_window_should_write_every_key()
+    {
+        using var overload = await NodeOverload.BeginAsync(Cluster);
+
+        var loads = Enumerable.Range(0, 4).Select(load => Eventually.HoldsAsync(() => TryPutAsync(load), "the request is admitted")).ToList();
+        await overload.EndOnceWaitingAsync("loader", Cluster[0]);
+
+        await Task.WhenAll(loads);
+        Assert.NotEqual(0, TotalOf("loader").Throttled);
+
+        // A node at its admission limit rejects the whole request, and the client sends it again.
+        async Task<bool> TryPutAsync(int load)
+        {
+            var keys = Enumerable.Range(0, 500).Select(number => $"app/loaded/{load}/{number}");
+            var body = JsonSerializer.Serialize(new { writes = keys.Select(key => new { key, value = "1" }) });
+            var reply = await Cluster.Http.PostAsync("/kv:put", body, Login("loader"));
+            if (reply.Status == HttpStatusCode.ServiceUnavailable && reply.Error == nameof(Overloaded)) return false;
+            Assert.True(reply.Json.TryGetProperty("replies", out var replies), reply.Text);
+            Assert.Equal(500, replies.EnumerateArray().Count(one => !one.TryGetProperty("error", out _)));
+            return true;
+        }
+    }
+
+    [Fact]
+    public async Task Pipelined_transactions_should_wait_for_their_turn_and_keep_their_order()
+    {
+        using var redis = await LogInAsync("batcher");
+        var increments = Enumerable.Repeat(RespClient.Encode("INCR", "batched"), 50).SelectMany(bytes => bytes);
+        byte[] transaction = [.. RespClient.Encode("MULTI"), .. increments, .. RespClient.Encode("EXEC")];
+        using var overload = await NodeOverload.BeginAsync(Cluster);
+
+        await redis.SendRawAsync([.. Enumerable.Repeat(transaction, 20).SelectMany(bytes => bytes)]);
+        await overload.EndOnceWaitingAsync("batcher", Cluster[1]);
+
+        var totals = (await redis.ReadAsync(20 * 52)).Chunk(52).Select(replies => replies[^1].Items[^1].Number);
+        Assert.Equal(Enumerable.Range(1, 20).Select(count => 50L * count), totals);
+        Assert.NotEqual(0, TotalOf("batcher").Throttled);
     }
 
     [Fact]
@@ -292,7 +352,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
             var policy = TestUsers.Policy(AccessMode.Enforced);
             var password = policy.Users[0].Password;
             policy = policy.WithUser("viewer", password).WithGrant("viewer", [.. "view/"u8], AccessRight.Admin);
-            foreach (var user in "counted closed killed limited lister popper reader flood slow".Split(' '))
+            foreach (var user in "batcher counted closed killed limited lister loader popper reader flood slow".Split(' '))
                 policy = policy.WithUser(user, password).WithGrant(user, [.. "app/"u8], AccessRight.Write).WithGrant(user, [.. "redis/"u8], AccessRight.Write);
             await Cluster[0].UseAsync(policy);
             await AllUseAsync(current => current.Mode == AccessMode.Enforced);

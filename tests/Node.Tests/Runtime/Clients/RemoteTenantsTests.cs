@@ -13,16 +13,25 @@ public sealed class RemoteTenantsTests
         await cluster.StartAllAsync();
         var router = await cluster[1].Running.ActorSystem.ActorSelection("/user/kv").ResolveOne(Eventually.Limit);
         var flooded = cluster[1].Running.Parts.Traffic.Monitor.Clients;
+        using var stop = new CancellationTokenSource(Eventually.Limit);
 
-        await Eventually.HoldsAsync(FloodAsync, "fair admission delays the flood");
+        var flood = Task.WhenAll(Enumerable.Range(0, 1_000).Select(ReadUntilStoppedAsync));
+        await Eventually.HoldsAsync(IsDelayedAsync, "fair admission delays the flood");
+        await stop.CancelAsync();
+        await flood;
 
         Assert.Equal([new TenantId(null, ClientRegistry.LocalAddress)], flooded.FindTenants(_ => true, limit: 2));
 
-        async Task<bool> FloodAsync()
+        // The flood has no pauses, because fair admission does not delay short bursts.
+        async Task ReadUntilStoppedAsync(int number)
+        {
+            while (!stop.IsCancellationRequested)
+                await router.Ask<ClientReply>(new Get($"flood/{number}"), Eventually.Limit).ConfigureAwait(false);
+        }
+
+        async Task<bool> IsDelayedAsync()
         {
             await cluster[0].Http.GetAsync("/kv/quiet");
-            await Parallel.ForAsync(0, 10_000, new ParallelOptions { MaxDegreeOfParallelism = 1_000 }, async (number, token) =>
-                await router.Ask<ClientReply>(new Get($"flood/{number}"), Eventually.Limit, token));
             return flooded.TotalsByUser().Single().Total.Throttled > 0;
         }
     }
