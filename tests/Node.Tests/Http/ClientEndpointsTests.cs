@@ -181,6 +181,19 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
     }
 
     [Fact]
+    public async Task Incomplete_request_from_an_actor_should_be_rejected()
+    {
+        var router = Cluster[0].Running.ActorSystem.ActorSelection("/user/kv");
+        IClientRequest[] requests =
+        [
+            new MultiGet(Gets: default), new MultiGet([null!]), new MultiPut(Writes: default),
+            new Transact(default, [new Get("app/a")]), new Transact([], [null!]),
+        ];
+
+        foreach (var request in requests) Assert.IsType<BadRequest>(await router.Ask<ClientReply>(request, Eventually.Limit));
+    }
+
+    [Fact]
     public async Task Multi_key_requests_that_exceed_the_window_should_write_every_key()
     {
         using var overload = await NodeOverload.BeginAsync(Cluster);

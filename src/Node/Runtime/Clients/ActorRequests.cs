@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaKv.Protocol;
 
@@ -25,6 +26,12 @@ internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<Ro
     /// <remarks>Actors have no login, so no rate limit applies.</remarks>
     public void Send(IClientRequest request, IActorRef sender)
     {
+        if (!IsComplete(request))
+        {
+            sender.Tell(new BadRequest("The request has a default array or a null entry. Use [] for no entries."), router);
+            return;
+        }
+
         var (connection, backlog) = HostOf(sender.Path.Address.Host ?? ClientRegistry.LocalAddress);
         var ticket = traffic.Messages.Arrive(connection.SourceOf(Caller.Anonymous, null), request);
         if (backlog.MustWait(ticket)) backlog.Hold(new HeldRequest<IActorRef>(sender, request, request.Timeout ?? defaultTimeout, ticket));
@@ -42,6 +49,17 @@ internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<Ro
         Route(traffic.Messages.Start(request.Ticket, request.Message, hasWaited: true), request.Client, remaining);
 
     void IBacklogPort<IActorRef>.Reject(IActorRef client, RequestFailure failure) => client.Tell(failure, router);
+
+    /// <summary>Other listeners decode their requests, but a local actor can send anything, and must not restart the router.</summary>
+    private static bool IsComplete(IClientRequest request) => request switch
+    {
+        MultiGet reads => IsComplete(reads.Gets),
+        MultiPut writes => IsComplete(writes.Writes),
+        Transact transaction => IsComplete(transaction.Conditions) && IsComplete(transaction.Operations),
+        _ => true,
+    };
+
+    private static bool IsComplete<T>(ImmutableArray<T> entries) => !entries.IsDefault && entries.All(entry => entry is not null);
 
     private void Route(in StartedMessage started, IActorRef sender, TimeSpan? remaining)
     {

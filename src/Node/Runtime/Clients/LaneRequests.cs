@@ -69,7 +69,6 @@ internal sealed class LaneRequests : IBacklogPort<ulong>
     public void TrimIfIdle()
     {
         if (_started.Count == 0) _started.TrimExcess();
-        _backlog.TrimIfIdle();
     }
 
     void IBacklogPort<ulong>.Resume(in HeldRequest<ulong> request, TimeSpan remaining) =>

@@ -29,6 +29,9 @@ internal sealed class RequestBacklog<TClient>(Traffic traffic, IActorRef owner, 
     private const int LimitBytes = 4 * 1024 * 1024;
     private const int RequestOverheadBytes = 128;
 
+    /// <summary>An empty queue keeps room for this many requests, and releases the memory of a larger burst.</summary>
+    private const int IdleCapacity = 64;
+
     private readonly FairAdmission _fairness = traffic.Monitor.Fairness;
     private readonly Queue<HeldRequest<TClient>> _held = new();
 
@@ -48,12 +51,6 @@ internal sealed class RequestBacklog<TClient>(Traffic traffic, IActorRef owner, 
         _held.Enqueue(request);
         Bytes += BytesOf(request.Ticket);
         if (_held.Count == 1) WaitForTurn();
-    }
-
-    /// <summary>Releases the memory of a past burst.</summary>
-    public void TrimIfIdle()
-    {
-        if (_held.Count == 0) _held.TrimExcess();
     }
 
     /// <summary>Large requests are bounded by admission control on a lane, and by the frame size of Akka.Remote.</summary>
@@ -85,6 +82,7 @@ internal sealed class RequestBacklog<TClient>(Traffic traffic, IActorRef owner, 
         }
 
         if (_held.Count > 0) WaitForTurn();
+        else if (_held.Capacity > IdleCapacity) _held.TrimExcess(IdleCapacity);
         _fairness.Return(share, permit);
     }
 
