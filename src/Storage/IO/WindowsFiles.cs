@@ -15,8 +15,8 @@ internal static partial class WindowsFiles
     /// <summary>Required to open a directory.</summary>
     private const uint BackupSemantics = 0x02000000;
 
-    /// <summary>Invalid function, access denied, invalid handle, sharing violation, not supported, and invalid parameter.</summary>
-    private static readonly int[] CannotFlush = [1, 5, 6, 32, 50, 87];
+    /// <summary>Invalid function, access denied, invalid handle, not supported, and invalid parameter.</summary>
+    private static readonly int[] CannotFlush = [1, 5, 6, 50, 87];
 
     /// <summary>Replaces the target, and returns once the new name is on the disk.</summary>
     public static void Rename(string source, string target)
@@ -26,7 +26,9 @@ internal static partial class WindowsFiles
     }
 
     /// <summary>Does nothing where a directory cannot be flushed, as on network shares and without the right to change it.</summary>
-    public static void FlushDirectory(string path)
+    public static void FlushDirectory(string path) => SharingRetry.Default.Open($"flush {path}", () => OpenAndFlush(path));
+
+    private static void OpenAndFlush(string path)
     {
         using var directory = Open(
             Extended(path), GenericWrite, FileShare.ReadWrite | FileShare.Delete, security: 0, FileMode.Open, BackupSemantics, template: 0);
