@@ -12,8 +12,7 @@ namespace AkkaKv.Cli;
 /// </remarks>
 internal sealed class CertificateDirectory : IDisposable
 {
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode Public = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    private const UnixFileMode Public = PrivateFile.OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
     private readonly string _path;
     private readonly IFileSync _sync;
@@ -75,10 +74,10 @@ internal sealed class CertificateDirectory : IDisposable
     public Task WriteCertificatesAsync(string file, X509Certificate2Collection certificates) =>
         WriteAsync(file, certificates.ExportCertificatePems(), Public);
 
-    public Task WriteKeyAsync(string file, ECDsa key) => WriteAsync(file, key.ExportPkcs8PrivateKeyPem(), OwnerOnly);
+    public Task WriteKeyAsync(string file, ECDsa key) => WriteAsync(file, key.ExportPkcs8PrivateKeyPem(), PrivateFile.OwnerOnly);
 
     public Task WriteCertificateWithKeyAsync(string file, X509Certificate2 certificate, ECDsa key) =>
-        WriteAsync(file, $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}", OwnerOnly);
+        WriteAsync(file, $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}", PrivateFile.OwnerOnly);
 
     /// <summary>Makes an existing file durable, because the command that wrote it may have been interrupted before it did.</summary>
     public void Sync() => AtomicFile.SyncDirectory(Path.GetFullPath(_path), _sync);

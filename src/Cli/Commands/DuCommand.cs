@@ -55,7 +55,7 @@ internal static class DuCommand
         if (otherBytes > shown.Count) Row(otherBytes, "", Math.Max(0, sizes.Keys - shown.Sum(child => child.Keys)), "(smaller children)");
         Row(sizes.Bytes, "", sizes.Keys, "(total)");
         if (sizes.InternalBytes > 0) terminal.WriteLine($"Internal keys take another {Units.Bytes(sizes.InternalBytes)}.");
-        var method = sizes.SampledShare < 1 ? FormattableString.Invariant($", from a sample of {sizes.SampledShare:0.####%}") : "";
+        var method = sizes.SampledShare < 1 ? FormattableString.Invariant($", from a sample of {100 * sizes.SampledShare:G3}%") : "";
         terminal.WriteLine($"Sizes are for one replica, before compression{method}.");
         if (sizes.MissingPartitions == 0) return;
         terminal.Error.WriteLine(
