@@ -1,5 +1,3 @@
-using AkkaKv.Testing;
-
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Fills each node's admission limit on behalf of other tenants, so that requests wait however fast the machine is.</summary>
