@@ -14,7 +14,8 @@ public sealed class LargeKeyspaceTests(ITestOutputHelper output)
     public async Task Large_database_should_be_listed_estimated_and_flushed()
     {
         var count = int.Parse(Environment.GetEnvironmentVariable("AKKAKV_REDIS_KEYS") ?? "150000", CultureInfo.InvariantCulture);
-        await using var cluster = await TestCluster.StartAsync(3, RedisCluster.Hocon + "akkakv.storage.memtable-bytes = 33554432");
+        await using var cluster = await TestCluster.StartAsync(
+            3, RedisCluster.Hocon + RedisCluster.LongTimeouts + "akkakv.storage.memtable-bytes = 33554432");
         using var client = await cluster[0].OpenAsync(0);
         await client.SetAllAsync(Names("few:", 10));
         await TimeAsync($"SET of {count} keys", async () =>
