@@ -65,6 +65,15 @@ public sealed class FindingsTests
         Assert.Contains(findings, finding => finding.What == "The disk on n3 is nearly full: 3.1% free.");
     }
 
+    [Fact]
+    public void Missing_write_quorum_should_distinguish_strict_writes_from_sloppy_ones()
+    {
+        var finding = Assert.Single(Findings.Of(_healthy with { PartitionsWithoutWriteQuorum = 4, FailuresSurvivable = 0 }));
+
+        Assert.Contains("Strict writes to them fail", finding.What, StringComparison.Ordinal);
+        Assert.Contains("fallback nodes", finding.What, StringComparison.Ordinal);
+    }
+
     private static SpaceInfo Free(long bytes) => new() { FreeBytes = bytes, CapacityBytes = 1000 };
 
     /// <summary>A node chooses its own name, and an operator pastes the command into a shell.</summary>

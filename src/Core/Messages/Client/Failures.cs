@@ -93,10 +93,9 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
         (Cause.Length > 0 ? Cause
             : Required == 0 ? "The outcome of the request is unknown."
             : Text($"{Acks} of {Required} required replicas{Level.In(DataCenter)} responded in time."))
-        + " A write may have taken effect: "
         + (Cause is ExpiredWriteId or RestoredKeys
-            ? "read the keys instead of retrying."
-            : "resend it with the same write ID, marked as a retry.");
+            ? " A write may have taken effect: read the keys instead of retrying."
+            : " A read is safe to repeat. A write may have taken effect: resend it with the same write ID, marked as a retry.");
 }
 
 /// <summary>The node is at its request limit. Nothing was written.</summary>

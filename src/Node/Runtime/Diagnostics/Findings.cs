@@ -61,8 +61,8 @@ internal static class Findings
         if (view.PartitionsWithoutWriteQuorum == 0) yield break;
         yield return new Finding(
             "no-write-quorum", "",
-            Text($"{view.PartitionsWithoutWriteQuorum} partitions cannot accept writes with the default quorum: ")
-            + $"too few replicas are {state}.",
+            Text($"{view.PartitionsWithoutWriteQuorum} partitions have too few {state} owners for the default write quorum. ")
+            + "Strict writes to them fail, and other writes of ordinary keys need fallback nodes.",
             WithDiskAdvice(view, StartMembers));
     }
 
