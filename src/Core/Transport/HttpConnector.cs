@@ -29,6 +29,8 @@ internal static class HttpConnector
         var first = await Task.WhenAny(ipv4, ipv6).ConfigureAwait(false);
         if (first.IsCompletedSuccessfully) await race.CancelAsync().ConfigureAwait(false);
         await EndOf(Task.WhenAll(ipv4, ipv6)).ConfigureAwait(false);
+        // The handler recognizes its connect timeout only by its own token, and the attempts were canceled with a linked one.
+        if (!ipv4.IsCompletedSuccessfully && !ipv6.IsCompletedSuccessfully) cancellationToken.ThrowIfCancellationRequested();
         if (!ipv6.IsCompletedSuccessfully) return await ipv4.ConfigureAwait(false);
         if (ipv4.IsCompletedSuccessfully) await ipv4.Result.DisposeAsync().ConfigureAwait(false);
         return ipv6.Result;

@@ -24,6 +24,24 @@ public sealed class HttpConnectorTests
     }
 
     [Fact]
+    public async Task Silent_localhost_should_be_reported_as_a_connect_timeout()
+    {
+        using var http = new HttpClient(new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectTimeout = TimeSpan.FromMilliseconds(1),
+            ConnectCallback = async (context, token) => await HttpConnector.ConnectAsync(context.DnsEndPoint, NeverOpenAsync, token),
+        });
+
+        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => http.GetAsync("http://localhost:8081/"));
+
+        Assert.IsType<TimeoutException>(error.InnerException);
+
+        static Task<Stream> NeverOpenAsync(EndPoint address, CancellationToken cancellation) =>
+            new TaskCompletionSource<Stream>().Task.WaitAsync(cancellation);
+    }
+
+    [Fact]
     public async Task Failure_should_be_that_of_the_default_address()
     {
         var error = await Assert.ThrowsAsync<IOException>(() => HttpConnector.ConnectAsync(
