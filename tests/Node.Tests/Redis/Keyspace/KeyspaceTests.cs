@@ -100,12 +100,15 @@ public sealed class KeyspaceTests(RedisCluster redis)
     {
         using var client = await Cluster[0].OpenEmptyAsync(Database);
         await client.SetAllAsync("collision:a", "collision:b");
-        var taken = ScanCursors.HashOf(Encoding.UTF8.GetBytes($"redis/{Database}/collision:b"));
-        Assert.IsType<Written>(await AskAsync(new Put(ScanCursors.KeyOf(taken), "another key"u8.ToArray()) { IsFromNode = true }));
+        // A page ends at the next key if the index returned it, which depends on the tombstones before it. Otherwise it ends after its own.
+        string[] positions = ["collision:b", "collision:a\0"];
+        var hashes = positions.Select(position => ScanCursors.HashOf(Encoding.UTF8.GetBytes($"redis/{Database}/{position}"))).ToList();
+        foreach (var hash in hashes)
+            Assert.IsType<Written>(await AskAsync(new Put(ScanCursors.KeyOf(hash), "another key"u8.ToArray()) { IsFromNode = true }));
 
         var (cursor, _) = await client.ScanAsync("0", "COUNT", 1);
 
-        Assert.Equal($"{taken + 1}", cursor);
+        var taken = Assert.Single(hashes, hash => $"{hash + 1}" == cursor);
         Assert.Equal(["collision:b"], (await client.ScanAsync(cursor)).Keys);
         var record = Assert.IsType<Found>(await AskAsync(new Get(ScanCursors.KeyOf(taken + 1)) { IsFromNode = true }));
         Assert.InRange(record.Versions[0].TimeToLive!.Value, ScanCursors.Lifetime, 2 * ScanCursors.Lifetime);
