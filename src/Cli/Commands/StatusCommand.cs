@@ -214,7 +214,7 @@ internal static class StatusCommand
         null => "[yellow]Fault tolerance is not known yet.[/]",
         _ when status.PartitionsWithoutWriteQuorum is > 0 and var count =>
             $"[red]{count} partitions have too few writable owners[/] for the default write quorum.",
-        0 => "[yellow]Another node failure would make some keys unwritable.[/]",
+        0 => "[yellow]Another node failure would leave some keys without a quorum of owners.[/]",
         1 => "[green]1 more node can fail[/] without making any key unavailable.",
         var count => $"[green]{count} more nodes can fail[/] without making any key unavailable.",
     };

@@ -13,7 +13,7 @@ internal static partial class VerifyCommand
     private const int ShownBelow = 8;
 
     /// <summary>The files that a node adds to each store's directory.</summary>
-    private static readonly string[] OwnFiles = ["identity", "leaves", "lost"];
+    private static readonly string[] OwnFiles = ["identity", "keys.stamp", "leaves", "leaves.doubts", "lost"];
 
     public static Command Create(Terminal terminal)
     {

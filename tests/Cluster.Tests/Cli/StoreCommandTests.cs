@@ -25,6 +25,19 @@ public sealed class StoreCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Verify_should_note_only_files_that_no_node_writes()
+    {
+        await WriteStoreAsync(_folder.Path);
+        foreach (var name in (string[])["keys.stamp", "leaves.doubts", "notes.txt"])
+            _folder.Write(name, [1]);
+
+        var run = await CliRun.Of("verify", _folder.Path);
+
+        var note = Assert.Single(run.Text.Split('\n'), line => line.Contains("not a store file", StringComparison.Ordinal));
+        Assert.Contains("notes.txt", note, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Verify_should_report_the_file_and_offset_of_corruption()
     {
         await WriteStoreAsync(_folder.Path);

@@ -81,7 +81,7 @@ public sealed partial class ScreenTests
             3 replicas of each key; W=2, R=2 by default
             n2 is down (reported by n0 and n1): WHY
               Restart it; other nodes keep hints for it. If it is permanently lost, replace it: akkakv cluster replace n2 NODE --lost.
-            Another node failure would make some keys unwritable. Since TIME UTC.
+            Another node failure would leave some keys without a quorum of owners. Since TIME UTC.
               Restart n2.
             Purges are blocked: n2 is unreachable
             n0 has pending hints: n2 SOME

@@ -46,7 +46,7 @@ public sealed class FindingsTests
                 "n2 is down (reported by n1 and n3): it is silent.",
                 "n1 cannot reach n3, and no other node confirms that it is down.", "n1 is read-only: the disk is full.",
                 "n1 has lost rows in 2 ranges and is restoring them from other replicas.", "The clock on n1 is 2.5 s behind the other nodes.",
-                "Another node failure would make some keys unwritable.", "n1 has undelivered hints for n3: 7 keys.",
+                "Another node failure would leave some keys without a quorum of owners.", "n1 has undelivered hints for n3: 7 keys.",
                 "n4 is waiting to join the ring.",
             ],
             findings.Select(finding => finding.What));
@@ -72,6 +72,15 @@ public sealed class FindingsTests
 
         Assert.Contains("Strict writes to them fail", finding.What, StringComparison.Ordinal);
         Assert.Contains("fallback nodes", finding.What, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Read_only_member_should_also_report_its_full_disk()
+    {
+        var disk = Free(0);
+        disk.ReadOnlyBecause = "it cannot store its vote";
+
+        Assert.Equal(["disk", "disk-space"], Findings.Of(_healthy with { Disks = [("n1", disk)] }).Select(finding => finding.Kind));
     }
 
     private static SpaceInfo Free(long bytes) => new() { FreeBytes = bytes, CapacityBytes = 1000 };

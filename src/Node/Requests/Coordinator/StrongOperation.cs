@@ -96,7 +96,7 @@ internal sealed class StrongOperation : Operation
     {
         Found found when _request is Get { IsStrict: true } => found with { IsAgreed = true },
         NotEnoughReplicas { Cause: not RegisterTally.ReadOnlyCause } few =>
-            few with { Cause = "The key is strong, so it needs a majority of its owners regardless of w and r." },
+            few with { Cause = "The key is strong, so it always needs a majority of its owners." },
         RequestTimeout timeout when _call?.Blocker is { } attempt => timeout with { Cause = DescribeLock(attempt) },
         _ => reply,
     };

@@ -25,7 +25,8 @@ internal static class DiskFindings
             yield return new Finding(
                 "disk", name, $"{name} is read-only: {outage}.", "Reads continue. Writes need a quorum of the other replicas.");
         }
-        else if (disk.CapacityBytes > 0 && (double?)disk.FreeBytes / disk.CapacityBytes is < MinimumFreeShare and var free)
+
+        if (disk.CapacityBytes > 0 && (double?)disk.FreeBytes / disk.CapacityBytes is < MinimumFreeShare and var free)
         {
             yield return new Finding(
                 "disk-space", name, Text($"The disk on {name} is nearly full: {100 * free:0.#}% free."),

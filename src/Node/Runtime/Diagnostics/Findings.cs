@@ -128,7 +128,8 @@ internal static class Findings
                 + "Grow the cluster to three nodes, then raise the replica count (akkakv cluster replicas)."
             : "Add nodes.";
         yield return new Finding(
-            "no-failure-survivable", "", "Another node failure would make some keys unwritable.", WithDiskAdvice(view, nextStep));
+            "no-failure-survivable", "", "Another node failure would leave some keys without a quorum of owners.",
+            WithDiskAdvice(view, nextStep));
     }
 
     private static IEnumerable<Finding> Moves(ClusterView view)
