@@ -27,6 +27,16 @@ public partial class TestCommandTests
         Violations.AssertNone(runs.Where(run => filters.GetValueOrDefault(run.Name)?.Contains(run.Class) != true).Select(run => $"{run}"));
     }
 
+    [Fact]
+    public void Every_quick_test_should_name_a_test_class()
+    {
+        var classes = Repository.Files("tests", ".cs").Select(Path.GetFileNameWithoutExtension).ToHashSet();
+        var entries = LinesOf(".ci/quick-tests").Where(line => line is not ("" or ['#', ..])).ToList();
+
+        Assert.NotEmpty(entries);
+        Violations.AssertNone(entries.Where(entry => !classes.Contains(entry.TrimStart('.').Split('.')[0])));
+    }
+
     [Theory]
     [InlineData("ci.yml", "  pull_request:", "bash .ci/run")]
     [InlineData("soak.yml", "  schedule:", "bash .ci/soak")]
