@@ -23,19 +23,17 @@ public sealed class HttpConnectorTests
         }
     }
 
+    /// <summary>With any other token, the handler reports its connect timeout as a connection error.</summary>
     [Fact]
-    public async Task Silent_localhost_should_be_reported_as_a_connect_timeout()
+    public async Task Cancellation_should_carry_the_callers_token()
     {
-        using var http = new HttpClient(new SocketsHttpHandler
-        {
-            UseProxy = false,
-            ConnectTimeout = TimeSpan.FromMilliseconds(1),
-            ConnectCallback = async (context, token) => await HttpConnector.ConnectAsync(context.DnsEndPoint, NeverOpenAsync, token),
-        });
+        using var timeout = new CancellationTokenSource();
+        var connecting = HttpConnector.ConnectAsync(Localhost, NeverOpenAsync, timeout.Token);
 
-        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => http.GetAsync("http://localhost:8081/"));
+        await timeout.CancelAsync();
 
-        Assert.IsType<TimeoutException>(error.InnerException);
+        var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
+        Assert.Equal(timeout.Token, error.CancellationToken);
 
         static Task<Stream> NeverOpenAsync(EndPoint address, CancellationToken cancellation) =>
             new TaskCompletionSource<Stream>().Task.WaitAsync(cancellation);
