@@ -62,7 +62,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         var metadata = ReadMetadata(await SendAsync(Post("metadata", QueryOf(backup)), cancellation));
         try
         {
-            return metadata with { Restore = await ReadRestoreAsync(cancellation) };
+            return metadata with { Restore = await RestoreApi.ReadLatestAsync(client, timeout, isOptional: true, cancellation) };
         }
         catch (CliException)
         {
@@ -150,7 +150,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
     }
 
     public Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation) =>
-        RestoreApi.ReadLatestAsync(client, timeout, cancellation);
+        RestoreApi.ReadLatestAsync(client, timeout, isOptional: false, cancellation);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => SendAsync(
         Post("record", $"cluster={manifest.ClusterId}") with

@@ -61,7 +61,7 @@ internal static class BackupRestoreCommand
             var backups = parsed.GetValue(id) is null ? await BackupSummary.ListAsync(repository, checksFiles: false, cancellation) : [];
             if (time is not null && backups.Count > 0) backups = BackupChoice.UpTo(backups, parsed.GetValue(at)!);
             var chain = await repository.OpenAsync(parsed.GetValue(id) ?? LatestOf(backups, repository), cancellation);
-            var latest = await RestoreApi.ReadLatestAsync(connection, timeout, cancellation);
+            var latest = await RestoreApi.ReadLatestAsync(connection, timeout, isOptional: false, cancellation);
             if (backups.Count > 0) BackupChoice.RequireUnambiguous(backups, latest);
 
             var api = new RestoreApi(connection, chain.Manifest, options, latest, timeout);

@@ -92,8 +92,8 @@ internal sealed class KvClient : IDisposable
     public async Task<KvResponse> SendAsync(KvRequest request, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var started = _time.GetTimestamp();
-        // The notice would announce a timeout that does not apply to a long-running request.
-        var tried = request.IsLongRunning ? new TriedServers(notify: null, timeout, _time) : Begin(timeout);
+        // The notice would announce a timeout at which the command does not end.
+        var tried = request.IsLongRunning || request.IsOptional ? new TriedServers(notify: null, timeout, _time) : Begin(timeout);
         var extensions = 0;
         KvResponse? lastError = null;
         var isUncertain = false;

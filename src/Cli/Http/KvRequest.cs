@@ -37,6 +37,9 @@ internal sealed record KvRequest
     /// <summary>True if the response normally takes more than a second, so that the wait needs no notice.</summary>
     public bool IsSlow { get; init; }
 
+    /// <summary>True if the command can continue after this request has timed out.</summary>
+    public bool IsOptional { get; init; }
+
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
     /// <summary>

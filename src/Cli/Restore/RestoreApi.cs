@@ -36,8 +36,9 @@ internal sealed class RestoreApi(
 
     public static CliException NotEmpty(string message, string? advice = null) => new(ExitCode.Failed, message, advice, NotEmptyError);
 
-    public static Task<RestoreResponse> ReadLatestAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>
-        SendBrieflyAsync(client, LatestRestore, timeout, cancellation);
+    public static Task<RestoreResponse> ReadLatestAsync(
+        KvClient client, TimeSpan timeout, bool isOptional, CancellationToken cancellation) =>
+        SendBrieflyAsync(client, LatestRestore with { IsOptional = isOptional }, timeout, cancellation);
 
     /// <summary>Ends the cluster's unfinished restore, if any, and returns its latest restore.</summary>
     public static async Task<RestoreResponse> AbortAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>

@@ -262,6 +262,25 @@ public sealed class KvClientTests
     }
 
     [Fact]
+    public async Task Client_should_not_announce_the_timeout_of_an_optional_request()
+    {
+        var time = new FakeTimeProvider();
+        string? notice = null;
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = (_, _) =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return Task.FromResult(false);
+        };
+        using var client = new KvClient(new ServerSet([server.Address], time), NoPauses, time, notice: text => notice = text);
+
+        var response = await client.SendAsync(PutOfK() with { IsOptional = true }, TimeSpan.FromSeconds(10), CancellationToken.None);
+
+        Assert.True(response.IsSuccess);
+        Assert.Null(notice);
+    }
+
+    [Fact]
     public async Task Client_should_not_send_a_timeout_to_routes_without_that_parameter()
     {
         await using var server = await FakeServer.OpenAsync();

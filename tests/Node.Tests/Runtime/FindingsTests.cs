@@ -71,7 +71,7 @@ public sealed class FindingsTests
         var finding = Assert.Single(Findings.Of(_healthy with { PartitionsWithoutWriteQuorum = 4, FailuresSurvivable = 0 }));
 
         Assert.Contains("Strict writes to them fail", finding.What, StringComparison.Ordinal);
-        Assert.Contains("fallback nodes", finding.What, StringComparison.Ordinal);
+        Assert.EndsWith("fallback nodes.", finding.What, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -62,7 +62,8 @@ internal static class Findings
         yield return new Finding(
             "no-write-quorum", "",
             Text($"{view.PartitionsWithoutWriteQuorum} partitions have too few {state} owners for the default write quorum. ")
-            + "Strict writes to them fail, and other writes of ordinary keys need fallback nodes.",
+            + "Strict writes to them fail, and other writes of ordinary keys need fallback nodes."
+            + (view.Absent.IsEmpty ? "" : " Reads can fail too."),
             WithDiskAdvice(view, StartMembers));
     }
 

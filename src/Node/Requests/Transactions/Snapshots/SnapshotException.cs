@@ -16,5 +16,11 @@ internal sealed class SnapshotException(string error, string message) : Exceptio
         new(BackupErrors.SnapshotLost, $"The backup must start over, because its snapshot was lost: {reason}.");
 
     public static SnapshotException Unavailable(RequestFailure failure) =>
-        new(BackupErrors.Incomplete, $"The backup's snapshot is unavailable. {failure.Message}");
+        new(BackupErrors.Incomplete, $"The backup's snapshot is unavailable. {CauseOf(failure)}");
+
+    /// <summary>The message of an outage describes the snapshot's reserved key, which the operator does not know.</summary>
+    private static string CauseOf(RequestFailure failure) =>
+        failure is NotEnoughReplicas few && few.Cause.IndexOf(NotEnoughReplicas.DownNodes, StringComparison.Ordinal) is >= 0 and var start
+            ? $"It needs a majority of the nodes that store it. {few.Cause[start..]}"
+            : failure.Message;
 }
