@@ -12,7 +12,7 @@ namespace AkkaKv.Cli;
 /// </summary>
 internal sealed record Terminal
 {
-    private const int WidthWhenNoTerminal = 200;
+    private const int WidthWhenNoTerminal = 1000;
     private const int WidthWhenUnknown = 80;
     private const string LinuxCommandLine = "/proc/self/cmdline";
 
@@ -100,7 +100,7 @@ internal sealed record Terminal
     }
 
     /// <summary>
-    /// A console for tables and live displays on standard output. Redirected output is unstyled and wide enough for every column.
+    /// A console for tables and live displays on standard output. Redirected output is unstyled and wide enough not to wrap.
     /// </summary>
     public IAnsiConsole OutputConsole() => CreateConsole(Utf8Writer(OutputScreen ?? Output), OutputIsTerminal);
 

@@ -77,6 +77,17 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Redirected_status_should_not_wrap_long_lines()
+    {
+        var reason = string.Join(", ", Enumerable.Repeat("it is silent", 30));
+        await using var server = await ServerAsync(200, Serving.Replace("it is silent", reason, StringComparison.Ordinal));
+
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
+
+        Assert.Contains(reason, run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_should_fit_on_one_screen()
     {
         await using var server = await ServerAsync(200, Serving);
