@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using AkkaKv.Node;
+using AkkaKv.Protocol;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -128,7 +129,8 @@ internal static class CompactCommand
         var (before, after) = (started.Sum(member => member.TableBytesBefore), started.Sum(member => member.TableBytes));
         console.WriteLine(progress.IsRunning
             ? "The compaction is running. Follow it with 'akkakv compact show'."
-            : Text($"Purged {started.Sum(member => member.Removed):N0} keys and freed {Units.Bytes(Math.Max(0, before - after))}."));
+            : $"Purged {Phrases.Count(started.Sum(member => member.Removed), "key")} "
+                + $"and freed {Units.Bytes(Math.Max(0, before - after))}.");
         if (!progress.IsRunning && started.Exists(member => member is { Remaining: > 0, BlockedBy: null }))
         {
             console.WriteLine("Expired keys stay for akkakv.reclaim.expiry-delay (one hour by default).");

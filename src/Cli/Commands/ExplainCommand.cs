@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using AkkaKv.Node;
+using AkkaKv.Protocol;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -54,7 +55,7 @@ internal static class ExplainCommand
             if (replica.Intent is { } intent)
                 console.MarkupLineInterpolated($"{replica.Name} has an intent to {intent.Kind} the key, of transaction {intent.Attempt}.");
             if (replica.HintsFor is not { Count: > 0 } targets) continue;
-            console.MarkupLineInterpolated($"{replica.Name} has a hint for {string.Join(" and ", targets)}, which may lack this key.");
+            console.MarkupLineInterpolated($"{replica.Name} has a hint for {Phrases.List(targets)}, which may lack this key.");
         }
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using AkkaKv.Node;
+using AkkaKv.Protocol;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -201,7 +202,7 @@ internal static class StatusCommand
     private static string Unreachability(MemberInfo member)
     {
         var since = member.Since is { } time ? $" since {Utc(time)}" : "";
-        var witnesses = member.Witnesses is { Count: > 0 } names ? $" (reported by {string.Join(" and ", names)})" : "";
+        var witnesses = member.Witnesses is { Count: > 0 } names ? $" (reported by {Phrases.List(names)})" : "";
         var reason = string.IsNullOrEmpty(member.Reason) ? "" : $": {member.Reason}";
         return $"{member.Name} is {member.State}{since}{witnesses}{reason}";
     }

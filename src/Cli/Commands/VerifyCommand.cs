@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using AkkaKv.Node;
+using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Cli;
@@ -99,8 +100,8 @@ internal static partial class VerifyCommand
         {
             terminal.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{path}: {report.Tables} tables, {report.Logs} logs, {report.Rows} rows, {report.Bytes} bytes, "
-                + $"last sequence {report.LastSequence}"));
+                $"{path}: {Phrases.Count(report.Tables, "table")}, {Phrases.Count(report.Logs, "log")}, "
+                + $"{Phrases.Count(report.Rows, "row")}, {Phrases.Count(report.Bytes, "byte")}, last sequence {report.LastSequence}"));
         }
 
         terminal.WriteLine(verdict.Faults.Count switch

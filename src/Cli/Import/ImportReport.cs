@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
@@ -31,9 +32,13 @@ internal sealed class ImportReport
             PrintLines(terminal, failures);
         PrintLines(terminal, _importer.Remarks);
         if (_importer.Skipped > 0)
-            terminal.Error.WriteLine($"Skipped {Count(_importer.Skipped, "record")}: held locks and repair state are not imported.");
+        {
+            terminal.Error.WriteLine(
+                $"Skipped {Phrases.Count(_importer.Skipped, "record")}: held locks and repair state are not imported.");
+        }
+
         if (_importer.Expired > 0)
-            terminal.Error.WriteLine($"Skipped {Count(_importer.Expired, "expired record")}.");
+            terminal.Error.WriteLine($"Skipped {Phrases.Count(_importer.Expired, "expired record")}.");
         if (_importer.Duplicates is { First: var (line, key) } duplicates)
         {
             terminal.Error.WriteLine($"Warning: duplicate keys: {(duplicates.IsExact ? "" : "at least ")}{duplicates.Count:N0}, "
@@ -46,10 +51,8 @@ internal sealed class ImportReport
         if (isJson)
             PrintJson(terminal);
         else
-            terminal.WriteLine($"{Count(_importer.Acknowledged, "record")} acknowledged, {failures.Count:N0} failed, {Throughput}");
+            terminal.WriteLine($"{Phrases.Count(_importer.Acknowledged, "record")} acknowledged, {failures.Count:N0} failed, {Throughput}");
     }
-
-    private static string Count(long count, string noun) => $"{count:N0} {noun}{(count == 1 ? "" : "s")}";
 
     private void PrintLines(Terminal terminal, LineRemarks remarks)
     {

@@ -21,7 +21,7 @@ public sealed class StoreCommandTests : IDisposable
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
         Assert.EndsWith("\nNo errors found\n", run.Text);
-        Assert.Contains("1 tables, 1 logs, 3 rows", run.Text);
+        Assert.Contains("1 table, 1 log, 3 rows", run.Text);
     }
 
     [Fact]

@@ -65,6 +65,26 @@ public sealed class FindingsTests
         Assert.Contains(findings, finding => finding.What == "The disk on n3 is nearly full: 3.1% free.");
     }
 
+    [Theory]
+    [InlineData("n2 is down (reported by n1).", "n1")]
+    [InlineData("n2 is down (reported by n1, n3 and n4).", "n1,n3,n4")]
+    public void Down_member_should_be_reported_with_its_witnesses(string expected, string witnesses)
+    {
+        var view = _healthy with { Absent = [new AbsentMember("n2", IsDown: true, Noon, [.. witnesses.Split(',')])] };
+
+        Assert.Equal(expected, Findings.Of(view).Single(finding => finding.Kind == "member-down").What);
+    }
+
+    [Fact]
+    public void Missing_write_quorum_should_mention_reads_if_members_are_unreachable()
+    {
+        var view = _healthy with { PartitionsWithoutWriteQuorum = 4, Absent = [new AbsentMember("n2", IsDown: true, Noon, ["n1"])] };
+
+        var finding = Findings.Of(view).Single(found => found.Kind == "no-write-quorum");
+
+        Assert.EndsWith("Reads can fail too.", finding.What, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Missing_write_quorum_should_distinguish_strict_writes_from_sloppy_ones()
     {

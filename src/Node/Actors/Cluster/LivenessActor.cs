@@ -150,7 +150,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     private void ReportVerdict(Ring ring, PeerHealth health)
     {
         var name = ring.MemberOf(health.Replica)?.Name ?? health.Replica.ToString();
-        var witnesses = string.Join(" and ", health.Witnesses.Select(witness => ring.MemberOf(witness)?.Name ?? witness.ToString()));
+        var witnesses = Phrases.List(health.Witnesses.Select(witness => ring.MemberOf(witness)?.Name ?? witness.ToString()));
         _node.Meters.LivenessChanges.Add(1, new KeyValuePair<string, object?>("verdict", health.Kind.ToString().ToLowerInvariant()));
         switch (health.Kind)
         {

@@ -83,5 +83,5 @@ internal sealed class DowningDetector
     }
 
     private static string Names(Ring ring, IEnumerable<ReplicaId> members) =>
-        string.Join(" and ", members.Select(member => ring.MemberOf(member)?.Name ?? member.ToString()).Order(StringComparer.Ordinal));
+        Phrases.List(members.Select(member => ring.MemberOf(member)?.Name ?? member.ToString()).Order(StringComparer.Ordinal));
 }

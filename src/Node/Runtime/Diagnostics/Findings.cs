@@ -197,7 +197,7 @@ internal static class Findings
     }
 
     private static string By(ImmutableArray<string> witnesses) =>
-        witnesses.IsEmpty ? "" : $" (reported by {string.Join(" and ", witnesses)})";
+        witnesses.IsEmpty ? "" : $" (reported by {Phrases.List(witnesses)})";
 
     private static string Because(AbsentMember member) => member.Reason.Length == 0 ? "" : $": {member.Reason}";
 
