@@ -28,7 +28,7 @@ internal sealed class PurgeBlockers(NodeContext node, PeerTable peers)
             {
                 0 => null,
                 1 => $"{names[0]} {singular}",
-                <= NamesLimit => $"{string.Join(", ", names[..^1])} and {names[^1]} {plural}",
+                <= NamesLimit => $"{Phrases.List(names)} {plural}",
                 _ => $"{names[0]} and {names.Count - 1} other members {plural}",
             };
         }

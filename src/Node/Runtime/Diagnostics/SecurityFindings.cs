@@ -87,8 +87,7 @@ internal static class SecurityFindings
     private static string? Names(string[] names) => names.Length switch
     {
         0 => null,
-        1 => names[0],
-        <= MaximumNames => $"{string.Join(", ", names[..^1])} and {names[^1]}",
+        <= MaximumNames => Phrases.List(names),
         _ => FormattableString.Invariant($"{string.Join(", ", names[..MaximumNames])} and {names.Length - MaximumNames} more"),
     };
 }
