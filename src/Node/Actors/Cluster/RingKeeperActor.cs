@@ -67,6 +67,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>The nodes that have responded since the last tick.</summary>
     private readonly HashSet<Address> _responded = [];
     private readonly SilentNodes<Address> _silent = new();
+    private readonly RemovedCallers _removed = new();
     private readonly long _startedAt;
     private bool _isCorrecting;
     private bool _hasCheckedRedisRules;
@@ -211,6 +212,15 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         var hasIt = _node.Ring is { } ring && _peers.States.TryGetValue(new ReplicaId(query.Card.Replica), out var peer)
             && peer is { IsOpen: true, IsOpenFromThere: true } && peer.RingEpoch >= ring.Epoch;
         Sender.Tell(new RingAnswer(_life.Card(), hasIt ? [] : Encoded(), _peers.ConnectedMembers));
+        ReconnectIfUnheard(query.Card);
+    }
+
+    private void ReconnectIfUnheard(MemberCard caller)
+    {
+        var now = Monotonic.Milliseconds(_node.Time);
+        if (_node.Ring is not { } ring || !_removed.OnQuery(ring, new ReplicaId(caller.Replica), now)) return;
+        if (OutgoingConnections.Of(Context.System).CloseUnlessNew(caller.Host, caller.Port))
+            _log.Info("{0} has not learned that it was removed from the ring; reopening the Akka connection to it", caller.Name);
     }
 
     /// <summary>
