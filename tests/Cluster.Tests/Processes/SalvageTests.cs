@@ -26,7 +26,9 @@ public sealed class SalvageTests
         await RunAsync(0, "delete", "deleted");
         var aside = Path.Combine(cluster.PathOf("n3"), "aside-1");
         cluster[3].Continue();
-        await Eventually.HoldsAsync(Limit, () => File.Exists(Path.Combine(aside, "retired")), "n3 has moved its data aside");
+        await Eventually.HoldsAsync(
+            Limit, () => Task.FromResult(File.Exists(Path.Combine(aside, "retired"))), "n3 has moved its data aside",
+            () => Task.FromResult(cluster[3].Log));
 
         var salvaged = await RunAsync(0, "cluster", "salvage", aside);
         Assert.Equal("only-here", salvaged.Json.GetProperty("key").GetString());

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
+using Akka.Remote.Transport;
+using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
@@ -39,6 +41,22 @@ public sealed class OutgoingConnectionsTests
             "another connection carries messages");
     }
 
+    [Theory]
+    [InlineData("tcp://other@127.0.0.1:4053", true)]
+    [InlineData("tcp://other@127.0.0.1:4054", false)]
+    [InlineData("tcp://third@127.0.0.1:4053", false)]
+    public async Task New_connection_should_close_the_previous_one_to_the_same_address(string secondAddress, bool closesFirst)
+    {
+        using var one = System("one");
+        var transport = new OutgoingConnections.Adapter(new FakeTransport(), OutgoingConnections.Of(one));
+
+        var first = (FakeConnection)await transport.Associate(Address.Parse("tcp://other@127.0.0.1:4053"));
+        var second = (FakeConnection)await transport.Associate(Address.Parse(secondAddress));
+
+        Assert.Equal(closesFirst, first.IsClosed);
+        Assert.False(second.IsClosed);
+    }
+
     private static ActorSystem System(string name) => ActorSystem.Create(name, ConfigurationFactory.ParseString("""
         akka {
           actor.provider = remote
@@ -51,6 +69,28 @@ public sealed class OutgoingConnectionsTests
           }
         }
         """));
+
+    private sealed class FakeTransport : Transport
+    {
+        public override Task<AssociationHandle> Associate(Address remoteAddress) =>
+            Task.FromResult<AssociationHandle>(new FakeConnection(remoteAddress));
+
+        public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() => throw new NotSupportedException();
+
+        public override bool IsResponsibleFor(Address remote) => true;
+
+        public override Task<bool> Shutdown() => Task.FromResult(true);
+    }
+
+    private sealed class FakeConnection(Address remote) : AssociationHandle(Address.AllSystems, remote)
+    {
+        public bool IsClosed { get; private set; }
+
+        public override bool Write(ByteString payload) => !IsClosed;
+
+        [Obsolete("Akka requires this override, but callers must pass a reason.")]
+        public override void Disassociate() => IsClosed = true;
+    }
 
     private sealed class Inbox
     {

@@ -23,7 +23,8 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
     /// <summary>How long a new connection is given to complete its handshake and carry heartbeats.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<(string? Host, int? Port), (AssociationHandle Handle, long OpenedAt)> _latest = new();
+    private readonly ConcurrentDictionary<(string? Host, int? Port), Connection> _latest = new();
+    private readonly Lock _adding = new();
 
     /// <summary>The clock that measures the age of connections.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
@@ -65,11 +66,26 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
 
     private bool IsCut(Address remote) => Node?.Peers.CutLinks.IsCut(new NodeAddress(remote.Host ?? "", remote.Port ?? 0)) == true;
 
-    private void Add(Address remote, AssociationHandle connection)
+    /// <summary>Records a new connection, and closes the one that it replaces.</summary>
+    /// <remarks>
+    /// Akka uses one outgoing connection per address. If it learns that the peer has restarted while it is connecting, it abandons that
+    /// connection without closing it. Transport heartbeats keep it open, and the peer may send all of its messages there, unread.
+    /// </remarks>
+    private void Add(Address remote, AssociationHandle handle)
     {
-        if (_latest.Count >= Limit) _latest.Clear();
-        _latest[(remote.Host, remote.Port)] = (connection, Time.GetTimestamp());
+        Connection? previous;
+        lock (_adding)
+        {
+            if (_latest.Count >= Limit) _latest.Clear();
+            _latest.TryGetValue((remote.Host, remote.Port), out previous);
+            _latest[(remote.Host, remote.Port)] = new Connection(remote, handle, Time.GetTimestamp());
+        }
+
+        // An address with another actor system name has its own connection, even on the same port.
+        if (previous is not null && previous.Remote.Equals(remote)) previous.Handle.Disassociate("a new connection replaced it", Log);
     }
+
+    private sealed record Connection(Address Remote, AssociationHandle Handle, long OpenedAt);
 
     private sealed class Provider : ExtensionIdProvider<OutgoingConnections>
     {
