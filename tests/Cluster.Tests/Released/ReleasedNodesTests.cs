@@ -208,9 +208,15 @@ public sealed class ReleasedNodesTests
 
         async Task WriteAsync(int coordinator, string key, string value)
         {
+            var url = cluster.HttpOf(coordinator, $"/kv/{key}?value={Uri.EscapeDataString(value)}");
+            // Without a write ID, a retry after a timeout could become a sibling of the first attempt.
+            var id = new Protocol.WriteIdSource().NextStamp();
             await Eventually.HoldsAsync(Limit, async () =>
             {
-                using var answer = await http.PutAsync(cluster.HttpOf(coordinator, $"/kv/{key}?value={Uri.EscapeDataString(value)}"), null);
+                using var put = new HttpRequestMessage(HttpMethod.Put, url);
+                put.Headers.Add("X-AkkaKv-Write-Id", $"{id}");
+                id = id.AsRetry();
+                using var answer = await http.SendAsync(put);
                 return answer.StatusCode == HttpStatusCode.NoContent;
             }, $"n{coordinator} accepts {key}");
             written[key] = value;
