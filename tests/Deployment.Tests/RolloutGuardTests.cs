@@ -31,6 +31,8 @@ public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IC
     {
         await InstallAsync("base", "akkakv", pods: 3);
         await RollOutAsync("akkakv-2", "akkakv-1", "akkakv-0");
+        // The status lags behind the pods, so it could otherwise still show the two ready pods of the rollout.
+        await UntilReadyAsync("akkakv", 3);
         await ReportAsync("akkakv-0", isReady: false);
         await UntilReadyAsync("akkakv", 2);
 
@@ -126,6 +128,7 @@ public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IC
         foreach (var pod in pods)
         {
             await UntilImageAsync(pod, New);
+            await UntilReadyAsync("akkakv", 2);
             await ReportAsync(pod, isReady: true);
         }
     }
