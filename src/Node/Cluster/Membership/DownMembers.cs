@@ -29,10 +29,14 @@ internal sealed class DownMembers(IEnumerable<ReplicaId> members)
         return false;
     }
 
-    /// <summary>Marks the failure of a listing or of a request for a strong key as an outage, if these members account for it.</summary>
+    /// <summary>
+    /// Marks the failure of a listing or of a request for a strong key as an outage, if these members account for it. A read of an ordinary
+    /// key only gets the names of its owners that are down, so clients keep retrying it until its deadline.
+    /// </summary>
     public NotEnoughReplicas Explain(NotEnoughReplicas failure, Ring ring, IProtocolMessage request) => request switch
     {
         ClientRequest single when ring.Conflicts.IsStrong(single.Key.Span) => Explain(failure, ring, Token.Of(single.Key.Span)),
+        Get get when failure.Cause.Length == 0 => NameDownOwners(failure, ring, Token.Of(get.Key.Span)),
         ListKeys or Scan => Enumerable.Range(0, ring.Document.Partitions.Length)
             .Select(partition => Explain(failure, ring, ring.StartOf(partition))).FirstOrDefault(explained => explained.IsOutage, failure),
         _ => failure,
@@ -44,5 +48,17 @@ internal sealed class DownMembers(IEnumerable<ReplicaId> members)
         var names = ring.WriteOwnerIdsOf(ring.PartitionOf(token)).Where(_members.Contains).Select(ring.NameOf);
         var outage = $"{NotEnoughReplicas.DownNodes}{string.Join(", ", names.Order(StringComparer.Ordinal))}.";
         return failure with { Outage = outage, Cause = $"{failure.Cause} {outage}".TrimStart() };
+    }
+
+    private NotEnoughReplicas NameDownOwners(NotEnoughReplicas failure, Ring ring, Token token)
+    {
+        var owners = failure.DataCenter.Length == 0 ? ring.OwnersOf(token) : ring.In(ring.OwnersOf(token), failure.DataCenter);
+        var names = owners.Where(owner => _members.Contains(owner.ReplicaId)).Select(owner => owner.Name).ToList();
+        if (names.Count == 0) return failure;
+
+        names.Sort(StringComparer.Ordinal);
+        var cause = $"Of the key's owners, {Phrases.List(names)} {(names.Count == 1 ? "is" : "are")} down or unreachable.";
+        if (failure.Reachable > 0) cause += " A lower consistency level (r) can succeed, but may return an older value.";
+        return failure with { Cause = cause };
     }
 }

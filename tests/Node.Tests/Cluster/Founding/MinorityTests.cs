@@ -25,6 +25,9 @@ public sealed class MinorityTests
         Assert.Equal(("NotEnoughReplicas", HttpStatusCode.ServiceUnavailable), (refused.Error, refused.Status));
         Assert.Contains("Not enough replicas: 2 required, 1 reachable", refused.Message, StringComparison.Ordinal);
         Assert.Equal("NotEnoughReplicas", (await cluster.Http.GetAsync("/kv/before")).Error);
+        await Eventually.HoldsAsync(
+            async () => (await cluster.Http.GetAsync("/kv/before")).Message.Contains("n2 and n3 are down", StringComparison.Ordinal),
+            "the error names the owners that are down");
 
         await cluster[1].StartAsync();
         await cluster[2].StartAsync();
