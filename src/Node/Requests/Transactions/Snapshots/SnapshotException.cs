@@ -20,7 +20,7 @@ internal sealed class SnapshotException(string error, string message) : Exceptio
 
     /// <summary>The message of an outage describes the snapshot's reserved key, which the operator does not know.</summary>
     private static string CauseOf(RequestFailure failure) =>
-        failure is NotEnoughReplicas few && few.Cause.IndexOf(NotEnoughReplicas.DownNodes, StringComparison.Ordinal) is >= 0 and var start
-            ? $"It needs a majority of the nodes that store it. {few.Cause[start..]}"
+        failure is NotEnoughReplicas { IsOutage: true } few
+            ? $"It needs a majority of the nodes that store it. {few.Outage}"
             : failure.Message;
 }

@@ -7,7 +7,8 @@ public sealed class SnapshotExceptionTests
     [Fact]
     public void Outage_should_name_the_nodes_instead_of_the_reserved_key()
     {
-        var failure = new NotEnoughReplicas(2, 1) { Cause = $"The key is strong. {NotEnoughReplicas.DownNodes}n2, n4." };
+        const string Outage = $"{NotEnoughReplicas.DownNodes}n2, n4.";
+        var failure = new NotEnoughReplicas(2, 1) { Cause = $"The key is strong. {Outage}", Outage = Outage };
 
         Assert.Equal(
             "The backup's snapshot is unavailable. It needs a majority of the nodes that store it. "
