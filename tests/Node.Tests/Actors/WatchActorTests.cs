@@ -113,6 +113,6 @@ public sealed class WatchActorTests
         }
     }
 
-    private static Task WriteAsync(TestNode node, IEnumerable<string> keys, string value) => Task.WhenAll(keys.Select(key =>
-        Eventually.HoldsAsync(async () => (await node.Http.PutAsync($"/kv/{key}", value)).Status == HttpStatusCode.NoContent, $"{key} is written")));
+    private static Task WriteAsync(TestNode node, IEnumerable<string> keys, string value) =>
+        Task.WhenAll(keys.Select(key => node.Http.PutUntilWrittenAsync($"/kv/{key}", value)));
 }

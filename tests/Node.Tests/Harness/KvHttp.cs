@@ -41,6 +41,20 @@ internal sealed class KvHttp(HttpClient client, Uri address)
     public Task<KvResponse> PutAsync(string target, HttpContent? body = null, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Put, target, body, headers);
 
+    /// <summary>Retries a write. Its write ID keeps a retry from becoming a sibling of an earlier attempt.</summary>
+    public Task PutUntilWrittenAsync(string target, string body)
+    {
+        var id = new Protocol.WriteIdSource().NextStamp();
+        return Eventually.HoldsAsync(TryPutAsync, $"{target} is written");
+
+        async Task<bool> TryPutAsync()
+        {
+            var response = await PutAsync(target, body, ("X-AkkaKv-Write-Id", $"{id}"));
+            id = id.AsRetry();
+            return response.Status == HttpStatusCode.NoContent;
+        }
+    }
+
     public Task<KvResponse> GetAsync(string target, params (string Name, string Value)[] headers) =>
         SendAsync(HttpMethod.Get, target, null, headers);
 

@@ -81,8 +81,7 @@ public sealed class BackupEndpointsTests
             ClusterStatus.Parse((await cluster.Http.GetAsync("/cluster/status", ("Authorization", $"Bearer {Viewer}"))).Body).LastBackup?.Id;
     }
 
-    private static Task PutAsync(TestNode node, string target, string value) => Eventually.HoldsAsync(
-        async () => (await node.Http.PutAsync($"/kv/{target}", value)).Status == HttpStatusCode.NoContent, $"{target} is written");
+    private static Task PutAsync(TestNode node, string target, string value) => node.Http.PutUntilWrittenAsync($"/kv/{target}", value);
 
     private static async Task<Dictionary<string, string>> ExportAsync(TestNode node)
     {
