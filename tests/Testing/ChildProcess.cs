@@ -39,6 +39,9 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>False once the process has exited.</summary>
     public bool IsRunning => !_process.HasExited;
 
+    /// <summary>True if SIGILL, SIGABRT, SIGBUS or SIGSEGV ended the process. The runtime aborts after an unhandled exception.</summary>
+    public bool HasCrashed => _process.HasExited && _process.ExitCode - 128 is 4 or 6 or 7 or 11;
+
     /// <summary>The kernel's state of the process, such as <c>T (stopped)</c>; null if the system does not report it.</summary>
     public string? State => StatusField("State:");
 

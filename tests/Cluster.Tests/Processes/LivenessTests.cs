@@ -83,6 +83,8 @@ public sealed class LivenessTests
             var members = status.RootElement.GetProperty("members").Clone().EnumerateArray()
                 .OrderBy(member => member.GetProperty("name").GetString(), StringComparer.Ordinal).ToList();
             if (members.Select(member => member.GetProperty("state").GetString()!).SequenceEqual(expected)) return members;
+            for (var member = 0; member < expected.Length; member++)
+                Assert.True(cluster[member].IsRunning, $"n{member} has exited. Output:\n{cluster[member].Log}");
             Assert.True(watch.Elapsed < Limit, $"n{node} did not report {string.Join(' ', expected)}: {status.RootElement}\n{cluster[node].Log}");
             await polls.WaitForNextTickAsync();
         }

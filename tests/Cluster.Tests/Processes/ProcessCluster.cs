@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Http.Headers;
 using AkkaKv.Testing;
@@ -17,6 +18,9 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <summary>The program of each node; null for this build.</summary>
     private readonly string?[] _programs;
     private readonly LoopCounts? _loops;
+
+    /// <summary>Every process of this build, including those that a restart has replaced.</summary>
+    private readonly ConcurrentQueue<(int Node, ChildProcess Process)> _started = new();
 
     private ProcessCluster(int nodes, LoopCounts? loops = null)
     {
@@ -131,6 +135,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         var file = PathOf($"n{node}.conf");
         _loops?.PrepareStart(node, file);
         _nodes[node] = AkkaKvProcess.StartBuild(_programs[node], "node", "--config", file);
+        if (_programs[node] is null) _started.Enqueue((node, this[node]));
     }
 
     /// <summary>The process of a node.</summary>
@@ -142,14 +147,20 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <summary>Sends SIGKILL to all the given nodes at once.</summary>
     public Task KillAsync(params int[] nodes) => Task.WhenAll(nodes.Select(node => _nodes[node]!.KillAsync()));
 
+    /// <summary>Fails the test if a node has crashed. The cluster tolerates that, so the test might otherwise pass.</summary>
     public async ValueTask DisposeAsync()
     {
+        var crashes = new List<string>();
+        foreach (var (node, process) in _started.Where(started => started.Process.HasCrashed))
+            crashes.Add($"n{node} crashed with exit code {await process.WaitForExitAsync(StartLimit)}. Output:\n{process.Log}");
+
         foreach (var node in _nodes)
         {
             if (node is not null) await node.DisposeAsync();
         }
 
         Directory.Delete(_folder, recursive: true);
+        if (crashes.Count > 0) throw new InvalidOperationException(string.Join('\n', crashes));
     }
 
     /// <summary>Reserves free ports.</summary>
