@@ -55,6 +55,18 @@ public sealed class DownMembersTests
         Assert.Equal(failure, ExplainRead(failure, NonOwner));
     }
 
+    [Fact]
+    public void Failed_read_should_name_only_the_owners_in_the_data_center_that_has_too_few()
+    {
+        var cards = Enumerable.Range(1, 6).Select(node => Rings.CardOf(node) with { DataCenter = node <= 3 ? "east" : "west" });
+        var ring = new Ring(RingFounding.Found(cards, NodeSettings.FromHocon("akkakv.node.name = n1").Cluster));
+        var down = new DownMembers([new ReplicaId(1), new ReplicaId(5), new ReplicaId(6)]);
+
+        var failure = down.Explain(new NotEnoughReplicas(2, 1) { DataCenter = "west" }, ring, new Get("cart"));
+
+        Assert.StartsWith("Of the key's owners, n5 and n6 are down", failure.Cause, StringComparison.Ordinal);
+    }
+
     private NotEnoughReplicas ExplainRead(NotEnoughReplicas failure, params RingMember[] down) =>
         new DownMembers(down.Select(member => member.ReplicaId)).Explain(failure, _ring, new Get("cart"));
 }
