@@ -141,8 +141,10 @@ internal sealed class CommandSupervisor(Stream input, Stream output, StopSchedul
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            // Without a terminal there is no Ctrl-C to observe. In its own group, this process also survives if the job is killed.
-            _ = Posix.SetProcessGroup(0, 0);
+            // Without a terminal there is no Ctrl-C to observe. In its own session, this process also survives if the job is killed.
+            // A new group in the same session is not enough: the command's exit would then orphan the group of a service or a cron job,
+            // and the kernel sends SIGHUP to a newly orphaned group that has a stopped process.
+            _ = Posix.CreateSession();
         }
     }
 }

@@ -30,8 +30,8 @@ internal static partial class Posix
     [LibraryImport("libc", EntryPoint = "waitpid", SetLastError = true)]
     public static partial int WaitForChild(int processId, out int status, int options);
 
-    [LibraryImport("libc", EntryPoint = "setpgid")]
-    public static partial int SetProcessGroup(int processId, int groupId);
+    [LibraryImport("libc", EntryPoint = "setsid")]
+    public static partial int CreateSession();
 
     [LibraryImport("libc", EntryPoint = "prctl")]
     public static partial int ControlProcess(int option, nuint second, nuint third, nuint fourth, nuint fifth);

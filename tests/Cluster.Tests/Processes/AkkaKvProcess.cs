@@ -30,5 +30,9 @@ internal static class AkkaKvProcess
     public static ChildProcess StartInto(string reader, params IEnumerable<string> arguments) =>
         new(["bash", "-c", $"\"$@\" | {reader}; echo \"ended with ${{PIPESTATUS[0]}}\"", "bash", .. Program, .. arguments]);
 
+    /// <summary>Starts a script as cron or systemd would: in a new session without a terminal. <c>"$@"</c> runs the CLI.</summary>
+    public static ChildProcess StartInService(string script, params IEnumerable<string> arguments) =>
+        new(["setsid", "--wait", "sh", "-c", script, "sh", .. Program, .. arguments]);
+
     private static string Quoted(string word) => $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }

@@ -51,6 +51,25 @@ public sealed class LockSignalTests(LockSignalTests.Nodes nodes) : IClassFixture
         Assert.Equal(9, await run.WaitForExitAsync(Limit));
     }
 
+    [ProgramFact("setsid")]
+    public async Task End_of_the_command_should_not_signal_the_other_processes_of_a_service()
+    {
+        const string Service = """
+            sleep 200 & paused=$!
+            trap 'kill -KILL $paused' EXIT
+            state() { cut -d ' ' -f 3 /proc/$paused/stat; }
+            kill -STOP $paused
+            until [ "$(state)" = T ]; do sleep .05; done
+            "$@" && echo "state $(state)"
+            """;
+        const string UntilSupervisorHasItsOwnGroup = """until [ "$(cut -d ' ' -f 5 /proc/$PPID/stat)" = $PPID ]; do sleep .05; done""";
+
+        await using var service = AkkaKvProcess.StartInService(Service, Arguments(UntilSupervisorHasItsOwnGroup, duration: "5m"));
+
+        Assert.Equal(0, await service.WaitForExitAsync(Limit));
+        Assert.Contains("state T", service.Log, StringComparison.Ordinal);
+    }
+
     private string[] Arguments(string script, string duration) =>
         ["lock", _key, .. nodes.Cluster.ServerOptions, "--timeout", "1m", "--for", duration, "--", "sh", "-c", script];
 
