@@ -1,21 +1,26 @@
+using Akka.Actor;
+using Akka.Hosting;
 using AkkaKv.Node;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 using Xunit;
 
 namespace AkkaKv.Pbm.Tests;
 
-/// <summary>A node that is alone, with Petabridge.Cmd's stand-in in it.</summary>
+/// <summary>A single node that hosts the stub of Petabridge.Cmd.</summary>
 public sealed class PbmNode : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-pbm-").FullName;
-    private AkkaKvNode? _node;
+    private IHost? _host;
 
-    internal AkkaKvNode Node => _node!;
+    internal ActorSystem ActorSystem => _host!.Services.GetRequiredService<ActorSystem>();
 
     public async Task InitializeAsync()
     {
-        _node = await AkkaKvNode.StartAsync(NodeSettings.FromHocon(
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        AkkaKvHosting.AddNode(builder.Services, NodeSettings.FromHocon(
             $$"""
             akkakv {
               node { name = "n1", data-directory = "{{_folder}}" }
@@ -25,25 +30,32 @@ public sealed class PbmNode : IAsyncLifetime
               log-level = error
             }
             """));
-        var cluster = Akka.Cluster.Cluster.Get(_node.ActorSystem);
+        builder.Services.AddAkka(AkkaKvHosting.SystemName, (akka, services) =>
+        {
+            var node = services.GetRequiredService<NodeParts>();
+            AkkaKvHosting.Configure(akka, node, seeds: []);
+            PbmHosting.Add(akka, node);
+        });
+        _host = builder.Build();
+        await _host.StartAsync();
+
+        var cluster = Akka.Cluster.Cluster.Get(ActorSystem);
         await cluster.JoinAsync(cluster.SelfAddress);
-        await _node.WhenServing.WaitAsync(TimeSpan.FromSeconds(60));
+        await _host.Services.GetRequiredService<NodeParts>().Lifecycle.WhenServing.WaitAsync(TimeSpan.FromSeconds(60));
     }
 
     public async Task DisposeAsync()
     {
-        await Node.DisposeAsync();
+        await _host!.StopAsync();
+        _host.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 }
 
-/// <summary>
-/// The palettes that a node with Petabridge.Cmd hosts. That this compiles says that the file of the opt-in build still fits the node; that it fits
-/// the real packages only a machine can say that has them.
-/// </summary>
+/// <summary>Tests the node's palettes against stubs. Compatibility with the real Petabridge.Cmd packages is not tested.</summary>
 public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
 {
-    private PetabridgeCmd Host => PetabridgeCmd.Get(pbm.Node.ActorSystem);
+    private PetabridgeCmd Host => PetabridgeCmd.Get(pbm.ActorSystem);
 
     [Fact]
     public void Host_should_have_the_palettes_and_listen_on_this_machine_only()
@@ -53,7 +65,7 @@ public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
         Assert.Equal(
             ["get", "put", "delete", "explain", "ring", "hints", "repair", "compact", "compaction"],
             Host.Palettes["kv"].Palette.Commands.Select(command => command.Name));
-        Assert.Equal("127.0.0.1", pbm.Node.ActorSystem.Settings.Config.GetString("petabridge.cmd.host"));
+        Assert.Equal("127.0.0.1", pbm.ActorSystem.Settings.Config.GetString("petabridge.cmd.host"));
     }
 
     [Fact]

@@ -110,7 +110,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
             Directory.EnumerateFiles(packages, "*.nupkg").Select(path => Path.GetFileName(path).Split(".0.", 2)[0]).Order(StringComparer.Ordinal));
 
         await Command.RunAsync(folder.Path, "dotnet", "tool", "install", "AkkaKv.Cli", "--tool-path", "tool", "--source", packages);
-        Assert.StartsWith("0.", await Command.RunAsync(folder.Path, folder["tool/akkakv"], "--version"), StringComparison.Ordinal);
+        Assert.Matches(@"^0\.\d+\.\d+\+[0-9a-f]{40}\s*$", await Command.RunAsync(folder.Path, folder["tool/akkakv"], "--version"));
 
         // Servers: the engine alone, a node in a host, the clients with and without Akka.
         Assert.StartsWith("red blue", await RunAsync(folder, "server", "net10.0", ["AkkaKv.Node", "AkkaKv.Hosting", "AkkaKv.Storage"], """"
