@@ -46,6 +46,7 @@ public sealed partial class PublicSurfaceTests
     [InlineData(ReleasedBuild.Second)]
     [InlineData(ReleasedBuild.Third)]
     [InlineData(ReleasedBuild.Fourth)]
+    [InlineData(ReleasedBuild.Fifth)]
     [Trait("Category", "Slow")]
     [Trait("Category", "Soak")]
     public async Task Public_api_of_each_release_should_still_exist(string release)

@@ -42,13 +42,15 @@ public sealed class ReleasedBackupTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Encrypted_backup_should_restore_collections_and_transactions(bool isIncremental)
+    [InlineData("e99ae6e8", false)]
+    [InlineData("e99ae6e8", true)]
+    [InlineData("5ec2adf9", false)]
+    [InlineData("5ec2adf9", true)]
+    public async Task Encrypted_backup_should_restore_collections_and_transactions(string release, bool isIncremental)
     {
         using var folder = new Cli.Tests.TemporaryFolder();
         var target = folder["backups"];
-        Node.Tests.TempDirectory.Copy(Path.Combine(Backups, "..", "backup-e99ae6e8"), target);
+        Node.Tests.TempDirectory.Copy(Path.Combine(Backups, "..", $"backup-{release}"), target);
         var ids = Directory.GetFiles(Path.Combine(target, "manifests")).Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal).ToList();
         await using var cluster = await InProcessCluster.StartAsync(1, RedisNodes.Hocon);
 

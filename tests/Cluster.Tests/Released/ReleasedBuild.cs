@@ -20,9 +20,12 @@ internal static class ReleasedBuild
     /// <summary>The release that added transactions, Redis collections, client certificates and encrypted backups.</summary>
     public const string Fourth = "e99ae6e8a2e0f23584435ff7164833ec1988d8ae";
 
-    public const string Latest = Fourth;
+    /// <summary>The release that added the finalization of upgrades, cells and rate limits. Its clusters start finalized.</summary>
+    public const string Fifth = "5ec2adf9fd1ea0cfd3f41d6c96466e36921bb943";
 
-    public static readonly string[] All = [First, Second, Third, Fourth];
+    public const string Latest = Fifth;
+
+    public static readonly string[] All = [First, Second, Third, Fourth, Fifth];
 
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Folders = new();
 

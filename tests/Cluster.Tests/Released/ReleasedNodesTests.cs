@@ -23,6 +23,7 @@ public sealed class ReleasedNodesTests
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Second)]
     [InlineData(ReleasedBuild.Third)]
+    [InlineData(ReleasedBuild.Fourth)]
     [Trait("Category", "Soak")]
     public Task Nodes_data_and_clients_of_earlier_releases_should_work_with_new_ones(string release) => UpgradeAsync(release);
 
@@ -30,7 +31,7 @@ public sealed class ReleasedNodesTests
     [Trait("Category", "Soak")]
     public async Task Cluster_founded_with_a_released_node_should_not_start_finalized()
     {
-        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Latest, "akkakv.cluster.partitions = 16", upgraded: 2);
+        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Fourth, "akkakv.cluster.partitions = 16", upgraded: 2);
         await cluster.UntilReadyAsync(0, 1, 2);
 
         var status = await Cli.Tests.CliRun.Of("status", "--json", "--timeout", "90s", "--server", cluster.AddressOf(0).ToString());
@@ -43,6 +44,7 @@ public sealed class ReleasedNodesTests
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
         var isBeforeUsersAndWatches = release is ReleasedBuild.First or ReleasedBuild.Second;
+        var hasCurrentFormats = release is ReleasedBuild.Fifth;
         var written = new Dictionary<string, string>();
         await WriteEverywhereAsync("released");
         await PutAsync("kv/siblings?value=one", await ContextOfAsync("released-0"), HttpStatusCode.BadRequest);
@@ -89,8 +91,11 @@ public sealed class ReleasedNodesTests
         await WeighAsync(planner: 2, "n1", 1);
         await WriteEverywhereAsync("moved-by-released");
         await VerifyKeysAsync();
-        await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
-        await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
+        if (!hasCurrentFormats)
+        {
+            await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
+            await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
+        }
 
         await cluster.UpgradeAsync(2);
         await cluster.UntilReadyAsync(0, 1, 2);
@@ -106,7 +111,8 @@ public sealed class ReleasedNodesTests
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
         await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
-        await FinalizationShouldRuleOutARollbackAsync();
+        if (hasCurrentFormats) await UpgradeShouldBeFinalizedAsync();
+        else await FinalizationShouldRuleOutARollbackAsync();
         await EnforcedAccessShouldFailClearlyAsync();
 
         Task<Cli.Tests.CliRun> RunAsync(int node, params string[] arguments) =>
@@ -119,13 +125,18 @@ public sealed class ReleasedNodesTests
             return run.Error.Contains(reason, StringComparison.Ordinal);
         }, $"n{node} reports that {reason}");
 
+        async Task UpgradeShouldBeFinalizedAsync()
+        {
+            Assert.DoesNotContain("finalized", (await RunAsync(2, "status")).Text, StringComparison.Ordinal);
+            Assert.Contains("is finalized", (await RunAsync(2, "cluster", "finalize")).Text, StringComparison.Ordinal);
+        }
+
         async Task FinalizationShouldRuleOutARollbackAsync()
         {
             Assert.Contains("Waiting: Revocation of client certificates", (await RunAsync(0, "status")).Text, StringComparison.Ordinal);
             await Eventually.HoldsAsync(
                 Limit, async () => (await RunAsync(2, "cluster", "finalize")).ExitCode == Cli.ExitCode.Success, "the upgrade is finalized");
-            Assert.Contains("is finalized", (await RunAsync(2, "cluster", "finalize")).Text, StringComparison.Ordinal);
-            Assert.DoesNotContain("finalized", (await RunAsync(2, "status")).Text, StringComparison.Ordinal);
+            await UpgradeShouldBeFinalizedAsync();
             // The first release has no feature lists. Its peers reject it instead.
             if (release == ReleasedBuild.First) return;
 

@@ -4,13 +4,14 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Traced requests have a field that released nodes do not know.</summary>
+/// <summary>Traced requests have a field that nodes before 0.3.0 do not know.</summary>
 [Trait("Category", "Slow")]
 [Trait("Category", "Soak")]
 public sealed class ReleasedTracesTests
 {
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
+    [InlineData(ReleasedBuild.Fourth)]
     [InlineData(ReleasedBuild.Latest)]
     public async Task Released_nodes_should_serve_traced_requests(string release)
     {

@@ -34,12 +34,17 @@ public sealed class RollbackTests
 
     [ReleaseFact]
     [Trait("Category", "Soak")]
+    public Task Release_without_finalization_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Fourth);
+
+    [ReleaseFact]
+    [Trait("Category", "Soak")]
     public Task Release_without_transactions_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Third);
 
     private async Task RollBackAsync(string release)
     {
         // Collections and password rotation were released together with transactions.
         var hasTransactions = release != ReleasedBuild.Third;
+        var hasRevocations = release is not (ReleasedBuild.Third or ReleasedBuild.Fourth);
         var redisPorts = ProcessCluster.FreePorts(Nodes);
         await using var cluster = await ProcessCluster.StartReleasedAsync(
             release, Settings, hoconOf: node => $"akkakv.redis.port = {redisPorts[node]}");
@@ -70,7 +75,8 @@ public sealed class RollbackTests
         await RunAsync("user", "add", "bob", "--no-password");
         await RunAsync("user", "remove", "bob");
         var revocation = await CliRun.Of(["user", "revoke-certificates", "alice", "--timeout", "90s", .. cluster.ServerOptions]);
-        Assert.Contains("akkakv cluster finalize", revocation.Error, StringComparison.Ordinal);
+        if (hasRevocations) Assert.True(revocation.ExitCode == ExitCode.Success, revocation.Error);
+        else Assert.Contains("akkakv cluster finalize", revocation.Error, StringComparison.Ordinal);
         await ChangeRingAsync("replicas?count=2");
         await ChangeRingAsync("replicas?count=3");
         await RunAsync("compact");

@@ -38,6 +38,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("51d89d26")]
     [InlineData("7b832ec1")]
     [InlineData("9efd96b3")]
+    [InlineData("5ec2adf9")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -93,8 +94,7 @@ public sealed class GoldenDirectoryTests
             case "e99ae6e8":
                 await CheckCollectionsAsync(node, "small", 1);
                 await CheckCollectionsAsync(node, "paged", 800);
-                Assert.IsType<Transacted>(await kv.SendAsync(new Transact([], [new Add("strong/from", -1), new Add("strong/to", 1)])));
-                Assert.Equal((-43, 43), (await kv.GetAsync<int>("strong/from"), await kv.GetAsync<int>("strong/to")));
+                await CheckTransferAsync(kv);
                 Assert.Null(UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document));
                 break;
             case "eefd9e50":
@@ -115,6 +115,15 @@ public sealed class GoldenDirectoryTests
                 break;
             case "9efd96b3":
                 Assert.Equal(new RateLimit(500, 1 << 20), node.Running.Parts.Context.Access.Policy!.Require("app").Limit);
+                break;
+            case "5ec2adf9":
+                Assert.Equal("0.3.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
+                Assert.Equal(new RateLimit(500, 1 << 20), node.Running.Parts.Context.Access.Policy!.Require("app").Limit);
+                await CheckSiblingsAsync(kv);
+                await CheckCollectionsAsync(node, "small", 1);
+                await CheckCollectionsAsync(node, "paged", 800);
+                await CheckBufferedCollectionsAsync(node);
+                await CheckTransferAsync(kv);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
@@ -251,6 +260,12 @@ public sealed class GoldenDirectoryTests
         Assert.Equal("after", await kv.GetAsync<string>("strong/committed"));
         Assert.Equal("before", await kv.GetAsync<string>("strong/undecided"));
         Assert.Equal("after", await kv.GetAsync<string>("strong/image"));
+    }
+
+    private static async Task CheckTransferAsync(IAkkaKvClient kv)
+    {
+        Assert.IsType<Transacted>(await kv.SendAsync(new Transact([], [new Add("strong/from", -1), new Add("strong/to", 1)])));
+        Assert.Equal((-43, 43), (await kv.GetAsync<int>("strong/from"), await kv.GetAsync<int>("strong/to")));
     }
 
     /// <summary>Lookups by member depend on the hash function and the key encodings of the tree.</summary>
