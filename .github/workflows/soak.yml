@@ -16,7 +16,21 @@ permissions:
 concurrency: soak
 
 jobs:
+  parts:
+    runs-on: ubuntu-24.04
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "names=$(grep -oE '^[a-z-]+' .ci/soak-parts | jq -cRn '[inputs]')" >>"$GITHUB_OUTPUT"
+
   soak:
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
     runs-on: ubuntu-24.04
     timeout-minutes: 330
     # .ci/soak installs Debian packages as root. The network tests need privileges to create namespaces.
@@ -45,6 +59,12 @@ jobs:
       - name: Soak
         env:
           SCALE: ${{ inputs.scale || 10 }}
+          PART: ${{ matrix.part }}
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          AKKAKV_REDIS_CTS="$PWD/artifacts/resp-compatibility/cts.json" bash .ci/soak "$SCALE"
+          AKKAKV_REDIS_CTS="$PWD/artifacts/resp-compatibility/cts.json" bash .ci/soak "$SCALE" "$PART"
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: soak-${{ matrix.part }}
+          path: artifacts/soak

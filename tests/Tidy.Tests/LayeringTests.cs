@@ -86,11 +86,12 @@ public class LayeringTests
     private static IEnumerable<string> UpwardReferences(Dictionary<SyntaxTree, string> layerOf, List<string> layers)
     {
         var compilation = CSharpCompilation.Create("layers", layerOf.Keys);
+        // Binding is slow, so bind only names that match a type in a higher layer.
+        var typesAbove = layers.ToDictionary(layer => layer, layer => layerOf.Where(other => IsAbove(other.Value, layer))
+            .SelectMany(other => other.Key.Types()).Select(type => type.Identifier.Text).ToHashSet());
         foreach (var (file, layer) in layerOf)
         {
-            // Binding is slow, so bind only names that match a type in a higher layer.
-            var candidates = layerOf.Where(other => IsAbove(other.Value, layer))
-                .SelectMany(other => other.Key.Types()).Select(type => type.Identifier.Text).ToHashSet();
+            var candidates = typesAbove[layer];
             var model = compilation.GetSemanticModel(file);
             foreach (var name in file.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>())
             {

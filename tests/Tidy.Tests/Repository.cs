@@ -24,6 +24,11 @@ internal static class Repository
         file.GetRoot().DescendantNodes(node => node is CompilationUnitSyntax or BaseNamespaceDeclarationSyntax)
             .OfType<BaseTypeDeclarationSyntax>();
 
+    /// <summary>The words in each row of a table such as <c>.ci/simulations</c>.</summary>
+    public static IEnumerable<string[]> Rows(string file) => File.ReadLines(Path.Combine(Root, file))
+        .Where(line => line is not ("" or ['#', ..]))
+        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+
     public static string Relative(string path) => Path.GetRelativePath(Root, path).Replace('\\', '/');
 
     private static IEnumerable<string> Below(DirectoryInfo folder) =>

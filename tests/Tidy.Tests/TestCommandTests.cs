@@ -18,8 +18,7 @@ public partial class TestCommandTests
     [Fact]
     public void Every_simulation_should_be_listed_under_the_name_that_its_failure_prints()
     {
-        var filters = LinesOf(".ci/simulations").Where(line => !line.StartsWith('#'))
-            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToDictionary(row => row[0], row => row[2].Split('.'));
+        var filters = Repository.Rows(".ci/simulations").ToDictionary(row => row[0], row => row[2].Split('.'));
         var runs = Repository.Files("tests/Simulation.Tests", ".cs").SelectMany(path => SimulationRun().Matches(File.ReadAllText(path))
             .Select(run => (Name: run.Groups[1].Value, Class: Path.GetFileNameWithoutExtension(path)))).ToList();
 
@@ -31,7 +30,7 @@ public partial class TestCommandTests
     public void Every_quick_test_should_name_a_test_class()
     {
         var classes = Repository.Files("tests", ".cs").Select(Path.GetFileNameWithoutExtension).ToHashSet();
-        var entries = LinesOf(".ci/quick-tests").Where(line => line is not ("" or ['#', ..])).ToList();
+        var entries = Repository.Rows(".ci/quick-tests").Select(row => row[0]).ToList();
 
         Assert.NotEmpty(entries);
         Violations.AssertNone(entries.Where(entry => !classes.Contains(entry.TrimStart('.').Split('.')[0])));

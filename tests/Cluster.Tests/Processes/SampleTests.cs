@@ -100,8 +100,12 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
         folder.Delete(recursive: true);
     }
 
-    private static string ProgramOf(string sample) =>
-        Path.Combine(Command.Repository, "samples", sample, "bin", Configuration(), "net10.0", $"{sample}.dll");
+    private static string ProgramOf(string sample)
+    {
+        var program = Path.Combine(Command.Repository, "samples", sample, "bin", Configuration(), "net10.0", $"{sample}.dll");
+        Assert.True(File.Exists(program), $"The sample {sample} is not built. Run 'dotnet build AkkaKv.sln' first.");
+        return program;
+    }
 
     private static string Configuration() => typeof(SampleTests).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
 

@@ -16,7 +16,7 @@ public sealed class BacklogTests(ITestOutputHelper output)
 {
     private const int KilledNode = 2;
 
-    private static readonly int Jobs = TestSize.Number("AKKAKV_BACKLOG_JOBS", 2_000);
+    private static readonly int Jobs = TestSize.Number("AKKAKV_BACKLOG_JOBS", 10_000);
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(30);
 
     private delegate Task Scenario(int port, Func<Task> killNode, Func<Task> restartNode);
