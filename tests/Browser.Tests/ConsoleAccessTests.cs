@@ -9,7 +9,7 @@ namespace AkkaKv.Browser.Tests;
 
 /// <summary>The console of a node with access control.</summary>
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ConsoleAccessTests(ConsoleInBrowser browser)
 {
     private const string Password = "pässword: 密码";

@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 namespace AkkaKv.Browser.Tests;
 
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ConsoleEditorTests(ConsoleInBrowser browser)
 {
     [BrowserFact]

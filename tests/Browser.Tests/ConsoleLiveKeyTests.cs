@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 namespace AkkaKv.Browser.Tests;
 
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ConsoleLiveKeyTests(ConsoleInBrowser browser)
 {
     private const string Changed = "This key has changed since you started editing";

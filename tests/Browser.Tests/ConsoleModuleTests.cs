@@ -2,7 +2,7 @@ namespace AkkaKv.Browser.Tests;
 
 /// <summary>Tests the console's pure modules by calling them directly in a browser.</summary>
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
 {
     /// <summary>JSON that a parser would round, drop or reformat.</summary>

@@ -6,7 +6,7 @@ using Microsoft.Playwright;
 namespace AkkaKv.Browser.Tests;
 
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ConsolePrefixDeletionTests(ConsoleInBrowser browser)
 {
     [BrowserFact]

@@ -5,7 +5,7 @@ using StackExchange.Redis;
 namespace AkkaKv.Browser.Tests;
 
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ConsoleRedisTests(ConsoleInBrowser browser)
 {
     [BrowserFact]

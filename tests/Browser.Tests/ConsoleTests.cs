@@ -6,7 +6,7 @@ namespace AkkaKv.Browser.Tests;
 
 /// <summary>End-to-end tests of the web console (src/Console).</summary>
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ConsoleTests(ConsoleInBrowser browser)
 {
     private const string Phone = "document.documentElement.scrollWidth <= innerWidth";

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 namespace AkkaKv.Browser.Tests;
 
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ConsoleUsageTests(ConsoleInBrowser browser)
 {
     [BrowserFact]

@@ -3,7 +3,7 @@ using AkkaKv.Node.Tests;
 namespace AkkaKv.Browser.Tests;
 
 [Collection(ConsoleInBrowser.Name)]
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class EventSourceTests(ConsoleInBrowser browser)
 {
     [BrowserFact]

@@ -3,6 +3,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>Checks that Kubernetes accepts the manifests, and how an apply affects an existing StatefulSet.</summary>
+[Soak("kubernetes")]
 public sealed class ApiServerTests(ApiServer server) : IClassFixture<ApiServer>, IDisposable
 {
     private readonly ManifestFolder _folder = new();

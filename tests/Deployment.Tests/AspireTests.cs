@@ -14,7 +14,7 @@ public sealed class AspireTests
     private static readonly string Executable = Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "akkakv.exe" : "akkakv");
 
     [ProgramFact("sh")]
-    [Trait("Category", "Slow")]
+    [Soak("kubernetes")]
     public async Task Application_should_start_after_the_cluster_is_ready_and_receive_its_address()
     {
         using var limit = new CancellationTokenSource(Limit);
@@ -46,8 +46,7 @@ public sealed class AspireTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
+    [Soak("kubernetes")]
     public async Task Data_directory_should_keep_the_data_for_a_run_on_other_ports()
     {
         using var folder = new TempDirectory();

@@ -7,7 +7,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>Runs the dashboard and alert queries in <c>docker/monitoring</c> on a real Prometheus that scrapes a real node.</summary>
-[Trait("Category", "Slow")]
+[Soak("kubernetes")]
 public sealed class MonitoringTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);

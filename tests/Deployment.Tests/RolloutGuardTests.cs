@@ -10,6 +10,7 @@ namespace AkkaKv.Deployment.Tests;
 /// Runs rollouts with the real StatefulSet controller and <c>guard.yaml</c>. No pod runs; each test reports their readiness, as a kubelet
 /// would, in a namespace of its own.
 /// </summary>
+[Soak("kubernetes")]
 public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IClassFixture<RolloutGuardTests.ControlPlane>, IDisposable
 {
     private const string Old = "akkakv:latest";

@@ -8,7 +8,7 @@ using k8s.Models;
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>Runs the shipped scrape job on a real Prometheus, which discovers a real node through the API server.</summary>
-[Trait("Category", "Slow")]
+[Soak("kubernetes")]
 public sealed class ScrapeJobTests(ApiServer server) : IClassFixture<ApiServer>
 {
     [ProgramFact("prometheus", "kube-apiserver", "etcd", "kubectl", "kustomize")]

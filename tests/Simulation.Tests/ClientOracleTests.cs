@@ -7,6 +7,7 @@ namespace AkkaKv.Simulation.Tests;
 /// fourth seed also runs the slower <see cref="Checker"/>.
 /// <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class ClientOracleTests(ITestOutputHelper output)
 {
     [Fact]
@@ -19,6 +20,7 @@ public sealed class ClientOracleTests(ITestOutputHelper output)
     [InlineData(nameof(PlantedBug.OverdueAttemptAccepted), 1)]
     [InlineData(nameof(PlantedBug.WriteContextCoversSiblings), 1)]
     [InlineData(nameof(PlantedBug.MissingKeyHasNoContext), 1)]
+    [Soak("ordinary-seeds")]
     public void Oracle_alone_should_find(string bug, int firstSeed) => Seeds.Find(output, bug, (firstSeed, firstSeed + 2_000), seed =>
     {
         var fault = Xunit.Record.Exception(() => Simulation.RunContended(seed, bug: Enum.Parse<PlantedBug>(bug), isModelled: false));

@@ -12,12 +12,14 @@ public sealed class MovingTests(ITestOutputHelper output)
     private const int SeedsWithoutFaults = 20;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_seed_should_satisfy_the_model_while_partitions_move() => Seeds.Run(
         output, "moving", DefaultSeeds, (seed, trace) => Simulation.RunMoving(seed, trace: trace),
         "put", "found", "ring changed", "partition pulled", "partition dropped", "row ingested", "partitions cut", "partitions joined", "number of copies changed", "asked by an older ring",
         "asked by a newer ring", "read begun again", "promised and seen");
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Interrupted_streams_and_handoffs_should_lose_no_write() => Seeds.Run(
         output, "moving", DefaultSeeds, (seed, trace) => Simulation.RunStreaming(seed, trace: trace),
         "pull failed", "pull resumed", "row ingested", "handoff failed", "partition dropped", "promised and seen");
@@ -34,6 +36,7 @@ public sealed class MovingTests(ITestOutputHelper output)
 
     /// <summary>The checker rejects any timeout in a run without faults.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void Ring_changes_alone_should_not_cause_timeouts()
     {
         for (var seed = 1; seed <= SeedsWithoutFaults; seed++)

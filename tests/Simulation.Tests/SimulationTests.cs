@@ -10,6 +10,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     private const int DefaultSeeds = 125;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_seed_should_satisfy_the_model() => Seeds.Run(
         output, "protocol", DefaultSeeds, (seed, trace) => Simulation.Run(seed, trace: trace),
         "put", "delete", "found", "not found", "siblings", "sloppy", "condition failed", "repetition known", "repetition known by reading",

@@ -45,6 +45,7 @@ public sealed class NoteTests
     /// sum of the recovered rows.
     /// </summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Persisted_state_and_replayed_notes_should_match_the_rows_after_a_crash_at_any_call()
     {
         for (var call = 1; ; call++)

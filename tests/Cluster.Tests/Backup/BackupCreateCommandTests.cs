@@ -2,7 +2,7 @@ using AkkaKv.Cluster.Tests;
 
 namespace AkkaKv.Cli.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("backup")]
 public sealed class BackupCreateCommandTests
 {
     [Fact]

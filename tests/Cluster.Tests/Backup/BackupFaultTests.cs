@@ -9,8 +9,6 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Takes backups of node processes one after another, and checks each against the writes acknowledged before it began.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
 public sealed class BackupFaultTests(ITestOutputHelper output)
 {
     private const string Settings = """akkakv.cluster { partitions = 32, consistency.strong = ["strong/"] }""";
@@ -23,6 +21,7 @@ public sealed class BackupFaultTests(ITestOutputHelper output)
     private int _backups;
 
     [Fact]
+    [Soak("procedures")]
     public async Task Backups_should_be_complete_during_a_join_a_kill_and_purges()
     {
         var seconds = int.Parse(Environment.GetEnvironmentVariable("AKKAKV_BACKUP_SECONDS") ?? "1", CultureInfo.InvariantCulture);
@@ -48,6 +47,7 @@ public sealed class BackupFaultTests(ITestOutputHelper output)
     }
 
     [ReleaseFact]
+    [Soak("upgrades")]
     public async Task Upgraded_node_should_back_up_nodes_of_an_earlier_release()
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Second, Settings);

@@ -48,6 +48,7 @@ public sealed class BackupFormatTests
     }
 
     [Fact]
+    [Soak("backup")]
     public async Task Any_flipped_truncated_extended_or_missing_file_should_be_detected()
     {
         using var target = new MemoryTarget(TimeProvider.System);

@@ -13,6 +13,7 @@ public sealed class BackupRunTests : IDisposable
     public void Dispose() => _target.Dispose();
 
     [Fact]
+    [Soak("backup")]
     public Task Every_kept_backup_should_equal_the_cluster_at_its_time() => Seeded.RunAsync(5, async seed =>
     {
         var (random, cluster, history) = (new Random(seed), new TestBackups(), new List<(string Id, Dictionary<string, string> Rows)>());

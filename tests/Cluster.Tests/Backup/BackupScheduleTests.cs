@@ -42,6 +42,7 @@ public sealed class BackupScheduleTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public Task Every_backup_should_equal_the_cluster_at_its_time_when_backups_skip_their_predecessors() => Seeded.RunAsync(2, async seed =>
     {
         var (random, history) = (new Random(seed), new List<(BackupManifest Backup, Dictionary<string, string> Rows)>());

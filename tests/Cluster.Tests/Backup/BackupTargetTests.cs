@@ -36,7 +36,7 @@ public sealed class BackupTargetTests
     }
 
     [ProgramFact(SeaweedServer.Program)]
-    [Trait("Category", "Slow")]
+    [Soak("backup")]
     public async Task Bucket_should_hold_backups_and_explain_failures()
     {
         await using var server = await SeaweedServer.StartAsync();

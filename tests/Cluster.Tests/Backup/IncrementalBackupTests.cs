@@ -6,7 +6,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cli.Tests;
 
 /// <summary>Incremental backups of real nodes, which find the changes with their Merkle trees.</summary>
-[Trait("Category", "Slow")]
+[Soak("backup")]
 public sealed class IncrementalBackupTests : IDisposable
 {
     private const string Settings = """cluster { partitions = 16, consistency.strong = ["s/"] }""";

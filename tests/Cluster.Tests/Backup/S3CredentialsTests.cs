@@ -9,7 +9,7 @@ namespace AkkaKv.Cli.Tests;
 /// The SDK reads the environment of its process, so each test runs the CLI in a new one. It has an empty home directory, and every AWS
 /// endpoint, including that of instance metadata, is a <see cref="FakeAws"/>.
 /// </summary>
-[Trait("Category", "Slow")]
+[Soak("backup")]
 public sealed class S3CredentialsTests : IAsyncLifetime, IDisposable
 {
     private const string Role = "arn:aws:iam::123456789012:role/backup";

@@ -128,6 +128,7 @@ public sealed class S3TargetTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Private_CA_should_be_trusted_through_the_bundle_and_named_without_it()
     {
         using var authority = new TestAuthority();

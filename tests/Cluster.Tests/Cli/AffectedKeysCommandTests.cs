@@ -3,6 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cluster.Tests;
 
+[Soak("tools")]
 public sealed class AffectedKeysCommandTests
 {
     [Fact]

@@ -88,6 +88,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Commands_should_complete_after_a_failure_at_any_sync()
     {
         for (var call = 1; ; call++)
@@ -154,6 +155,7 @@ public sealed class CertCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Revocation_should_keep_the_certificate_in_a_file()
     {
         await CreateAsync();

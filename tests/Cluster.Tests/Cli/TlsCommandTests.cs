@@ -8,7 +8,7 @@ namespace AkkaKv.Cli.Tests;
 public sealed class TlsCommandTests
 {
     [ProgramFact("true")]
-    [Trait("Category", "Slow")]
+    [Soak("tools")]
     public async Task Lock_should_work_with_the_ca_and_suggest_it_when_it_is_missing()
     {
         using var root = new TestAuthority();

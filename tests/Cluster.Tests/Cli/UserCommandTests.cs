@@ -8,6 +8,7 @@ namespace AkkaKv.Cli.Tests;
 public sealed class UserCommandTests
 {
     [Fact]
+    [Soak("tools")]
     public async Task Operator_should_enable_access_control_and_revoke_a_right()
     {
         using var folder = new TemporaryFolder();

@@ -28,6 +28,7 @@ public sealed class WatchCommandTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Changes_should_be_printed_as_text_or_json_and_resume_from_a_token()
     {
         await using var cluster = await InProcessCluster.StartAsync(1);
@@ -77,7 +78,7 @@ public sealed class WatchCommandTests
     }
 
     [ProgramFact("bash", "head")]
-    [Trait("Category", "Slow")]
+    [Soak("tools")]
     public async Task Command_should_exit_when_its_pipe_closes_even_if_nothing_changes()
     {
         await using var cluster = await InProcessCluster.StartAsync(1);
@@ -88,8 +89,7 @@ public sealed class WatchCommandTests
 
     /// <summary>The watch is served by the key's first owner, which the test does not know, so it watches keys of all nodes.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
+    [Soak("tools")]
     public async Task Watches_should_move_to_another_node_when_their_node_hangs()
     {
         await using var cluster = await ProcessCluster.StartAsync("akkakv.watch.progress-interval = 1s");

@@ -5,7 +5,6 @@ using static AkkaKv.Cluster.Tests.CollectionSamples;
 
 namespace AkkaKv.Cluster.Tests;
 
-[Trait("Category", "Slow")]
 public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture<CollectionNodes>, IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -32,6 +31,7 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Soak("backup")]
     public async Task Full_and_incremental_backups_should_restore_whole_and_by_prefix()
     {
         await WriteSmallAndPagedAsync(Source);
@@ -57,7 +57,7 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
+    [Soak("procedures")]
     public async Task Interrupted_and_repeated_restores_should_leave_whole_collections_and_no_orphaned_page()
     {
         await WriteSmallAndPagedAsync(Source, 30);
@@ -87,6 +87,7 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
     }
 
     [Fact]
+    [Soak("backup")]
     public async Task Repeated_chunks_should_not_damage_collections_that_clients_have_changed()
     {
         RedisValue[] jobs = [.. Enumerable.Range(100, 40).Select(n => (RedisValue)$"job-{n}")];
@@ -123,6 +124,7 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
     }
 
     [Fact]
+    [Soak("backup")]
     public async Task Backups_should_be_consistent_while_clients_write()
     {
         RedisValue[] jobs = [.. Enumerable.Range(100, 80).Select(n => (RedisValue)$"job-{n}")];
@@ -155,6 +157,7 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
     }
 
     [Fact]
+    [Soak("backup")]
     public async Task Golden_backup_should_restore_every_type()
     {
         Node.Tests.TempDirectory.Copy(Path.Combine(Command.Repository, "tests", "Cluster.Tests", "testdata", "backup-f95b1b7"), _folder["backups"]);

@@ -7,7 +7,7 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Collections that need several responses, and that change between them.</summary>
 [Collection(CollectionNodes.Name)]
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class CollectionDownloadTests(CollectionNodes nodes) : IAsyncLifetime
 {
     private const int Database = 7;

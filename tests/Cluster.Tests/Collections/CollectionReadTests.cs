@@ -9,7 +9,7 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Collections through HTTP, the .NET client and the CLI.</summary>
 [Collection(CollectionNodes.Name)]
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class CollectionReadTests(CollectionNodes nodes) : IDisposable
 {
     private const string HashType = "application/vnd.akkakv.hash+json";

@@ -8,7 +8,7 @@ using static AkkaKv.Cluster.Tests.CollectionSamples;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Restores collections into the cluster that they came from, after its keys or rules have changed.</summary>
-[Trait("Category", "Slow")]
+[Soak("backup")]
 public sealed class CollectionRestoreTests : IAsyncLifetime, IDisposable
 {
     private static readonly RedisValue[] Jobs = [.. Enumerable.Range(100, 60).Select(n => (RedisValue)$"job-{n}")];

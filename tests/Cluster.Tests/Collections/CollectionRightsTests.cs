@@ -10,7 +10,7 @@ using static AkkaKv.Cluster.Tests.CollectionSamples;
 namespace AkkaKv.Cluster.Tests;
 
 [Collection(CollectionNodes.Name)]
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class CollectionRightsTests(CollectionNodes nodes) : IDisposable
 {
     private const string ListType = "application/vnd.akkakv.collection.list.";

@@ -11,7 +11,7 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Exports and imports of collections.</summary>
 [Collection(CollectionNodes.Name)]
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class CollectionTransferTests(CollectionNodes nodes) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -6,9 +6,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Bootstraps clusters whose processes start in two random groups, under 30% packet loss.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
-[Trait("Category", "Network")]
+[Soak("network")]
 public sealed class FirstStartTests(ITestOutputHelper output)
 {
     private const int LostPercent = 30;

@@ -9,9 +9,7 @@ namespace AkkaKv.Cluster.Tests;
 /// <summary>
 /// Network partitions between real processes: both sides keep serving, no node shuts itself down, and the cluster fully recovers.
 /// </summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
-[Trait("Category", "Network")]
+[Soak("network")]
 public sealed class PartitionTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);

@@ -7,7 +7,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The client and the CLI with a single HTTP address, on nodes that advertise an unreachable lane port.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ProxyTests(ProxyTests.Nodes nodes) : IClassFixture<ProxyTests.Nodes>
 {
     private const string Token = "the-token-of-this-test";

@@ -7,9 +7,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>A large ring change across real processes, with crashes and a network partition while it runs.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
-[Trait("Category", "Network")]
+[Soak("network")]
 public sealed class RingChangeTests(ITestOutputHelper output)
 {
     private const int Racks = 3;

@@ -9,9 +9,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Strong keys on real processes that are killed, paused and cut off from each other: every history must be linearizable.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
-[Trait("Category", "Network")]
+[Soak("network")]
 public sealed class StrongFaultTests(ITestOutputHelper output)
 {
     private const int Nodes = 4;

@@ -11,9 +11,7 @@ namespace AkkaKv.Cluster.Tests;
 /// Writes at a fixed rate while one of three nodes is cut off from its peers and its clients. No write may fail. The longest write is
 /// printed rather than asserted, because it depends on the machine.
 /// </summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
-[Trait("Category", "Network")]
+[Soak("network")]
 public sealed class WriteStallTests(ITestOutputHelper output)
 {
     private const int WarmUpWrites = 5_000;

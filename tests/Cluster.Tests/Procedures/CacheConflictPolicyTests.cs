@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Cluster.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("procedures")]
 public sealed class CacheConflictPolicyTests
 {
     [Fact]

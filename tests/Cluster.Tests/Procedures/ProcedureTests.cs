@@ -14,7 +14,7 @@ public sealed class ProcedureTests(ProcedureResults results) : IClassFixture<Pro
 
     [Theory]
     [MemberData(nameof(AllCells))]
-    [Trait("Category", "Soak")]
+    [Soak("procedures")]
     public Task Application_should_survive(string procedure, string application) => results.AssertAsync(procedure, application);
 
     private static TheoryData<string, string> CellsOf(IEnumerable<string> procedures)

@@ -11,7 +11,7 @@ namespace AkkaKv.Cluster.Tests;
 /// The budget is for requests that are sent once. A resent write keeps its key off the fast path, so the client and the nodes have timeouts
 /// that a busy machine does not reach, and so has the slow log. All other settings are the defaults.
 /// </remarks>
-[Trait("Category", "Slow")]
+[Soak("processes")]
 [Collection(nameof(AllocationTests))]
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 public sealed class AllocationTests(ITestOutputHelper output)

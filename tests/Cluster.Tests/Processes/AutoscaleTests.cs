@@ -28,7 +28,6 @@ public sealed class AutoscaleTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Dev_should_add_nodes_as_the_load_rises_and_remove_them_as_it_falls_and_lose_nothing()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-autoscale-");

@@ -7,7 +7,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Akka clients outside the cluster, against real node processes.</summary>
-[Trait("Category", "Slow")]
+[Soak("processes")]
 public class ClientTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);

@@ -8,7 +8,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The README's first command.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public class DevTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
@@ -17,11 +17,9 @@ public class DevTests
     public Task Dev_should_start_three_processes_and_stop_on_ctrl_c() => StartAndInterruptAsync(inProcesses: true);
 
     [Fact]
-    [Trait("Category", "Soak")]
     public Task Dev_should_start_three_nodes_in_one_process_and_stop_on_ctrl_c() => StartAndInterruptAsync(inProcesses: false);
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Dev_should_resume_a_cluster_that_has_grown_and_shrunk()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-dev-");
@@ -73,7 +71,6 @@ public class DevTests
     }
 
     [ProgramFact("env")]
-    [Trait("Category", "Soak")]
     public async Task Temporary_directory_should_be_deleted_after_a_hangup_or_ctrl_break()
     {
         foreach (var signal in new[] { "-HUP", "-QUIT" })

@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes whose data folder is missing, outdated or another node's detect that and recover automatically.</summary>
-[Trait("Category", "Slow")]
+[Soak("processes")]
 public class DiskTests
 {
     private const int Keys = 300;
@@ -14,7 +14,6 @@ public class DiskTests
 
     /// <summary>The folder is deleted and the node restarted, with no other intervention.</summary>
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Node_whose_data_folder_is_missing_should_recover_automatically()
     {
         await using var cluster = await ProcessCluster.StartAsync(loops: new LoopCounts());
@@ -38,7 +37,6 @@ public class DiskTests
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Restored_backup_should_be_recognized_and_moved_aside()
     {
         await using var cluster = await ProcessCluster.StartAsync(loops: new LoopCounts());
@@ -64,7 +62,6 @@ public class DiskTests
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Folder_of_another_node_should_be_recognized()
     {
         await using var cluster = await ProcessCluster.StartAsync(loops: new LoopCounts());

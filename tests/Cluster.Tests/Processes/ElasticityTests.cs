@@ -24,7 +24,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     private readonly Stopwatch _running = Stopwatch.StartNew();
 
     [Fact]
-    [Trait("Category", "Soak")]
+    [Soak("processes")]
     public async Task Cluster_should_grow_from_three_to_five_and_shrink_to_three_under_load()
     {
         // Throttle streaming so that each transfer takes several seconds.
@@ -68,7 +68,6 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Node_that_is_killed_while_it_joins_should_join_and_the_first_one_leave_under_load()
     {
         await using var cluster = await StartAsync(spares: 1, bytesPerSecond: 262_144);
@@ -93,7 +92,7 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
+    [Soak("processes")]
     public async Task Transfer_at_full_speed_should_give_the_new_node_its_share_of_the_rows()
     {
         const int RowLength = 10_000;

@@ -15,7 +15,6 @@ public sealed class HintTests(ITestOutputHelper output)
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Killed_node_should_receive_what_was_written_while_it_was_down()
     {
         // Only hinted handoff may deliver the writes.
@@ -38,7 +37,7 @@ public sealed class HintTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
+    [Soak("processes")]
     public async Task Killed_node_should_catch_up_under_load_without_failing_a_request()
     {
         await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 30d", loops: new LoopCounts());

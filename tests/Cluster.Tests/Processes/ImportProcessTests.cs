@@ -7,7 +7,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Checks which libraries an import loads, which requires a separate process.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class ImportProcessTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);

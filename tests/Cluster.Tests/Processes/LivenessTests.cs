@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes that are paused, routed around, removed and readmitted.</summary>
-[Trait("Category", "Slow")]
+[Soak("processes")]
 public sealed class LivenessTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
@@ -39,7 +39,6 @@ public sealed class LivenessTests
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Node_should_rejoin_after_a_long_pause()
     {
         // Simulate 20 minutes in 20 seconds: remove unreachable nodes after two seconds instead of ten minutes.

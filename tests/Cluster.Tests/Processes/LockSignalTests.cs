@@ -3,7 +3,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>What happens to the processes under <c>akkakv lock</c> when it gets a signal. Linux only, as is <c>setsid</c>.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class LockSignalTests(LockSignalTests.Nodes nodes) : IClassFixture<LockSignalTests.Nodes>
 {
     /// <summary>Finds the process of <c>akkakv lock</c>, the parent of the supervisor.</summary>

@@ -6,6 +6,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Counters and locks from the terminal, on real nodes.</summary>
+[Soak("tools")]
 public sealed class LockTests
 {
     [LinuxFact("bash and signals")]

@@ -3,8 +3,7 @@ using System.Text.Json.Nodes;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Node processes are killed, and restart first with fewer and then with more event loops (<see cref="LoopCounts"/>).</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("processes")]
 public sealed class LoopChangeTests : IDisposable
 {
     private const int KeysPerRound = 100;

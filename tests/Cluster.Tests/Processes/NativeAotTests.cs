@@ -4,8 +4,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Compiles the client of the test build with NativeAOT, which hides most members of a value from reflection.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("release")]
 public sealed class NativeAotTests
 {
     private const string Program = """

@@ -7,9 +7,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Installs the packages and the archive of a release in empty folders, as a user would.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
-[Trait("Category", "Release")]
+[Soak("release")]
 public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRelease>
 {
     [Fact]

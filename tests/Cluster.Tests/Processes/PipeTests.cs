@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>A command's output is piped to a program that exits first.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class PipeTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

@@ -1,6 +1,6 @@
 namespace AkkaKv.Cluster.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("processes")]
 public sealed class ProcessClusterTests
 {
     [Fact]

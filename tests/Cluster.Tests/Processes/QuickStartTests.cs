@@ -11,7 +11,7 @@ namespace AkkaKv.Cluster.Tests;
 /// A line that starts with <c>$</c> is a command, and the lines after it are its expected output, in which <c>...</c> matches any text.
 /// Each command runs in a new shell and must exit with 0.
 /// </remarks>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed partial class QuickStartTests
 {
     private const string Page = "docs/guide/quickstart.md";

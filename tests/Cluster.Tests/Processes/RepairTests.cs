@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>A real process that missed writes receives them through anti-entropy, without any client reads.</summary>
-[Trait("Category", "Slow")]
+[Soak("processes")]
 public class RepairTests
 {
     private const int Keys = 300;
@@ -13,7 +13,6 @@ public class RepairTests
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Node_that_was_down_should_have_what_it_missed_without_any_read()
     {
         await using var cluster = await ProcessCluster.StartAsync("akkakv.repair.interval = 5s", loops: new LoopCounts());

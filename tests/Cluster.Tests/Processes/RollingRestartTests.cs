@@ -17,7 +17,6 @@ public sealed class RollingRestartTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Rolling_restart_should_fail_no_request_and_stop_each_node_in_time()
     {
         // Long enough for a busy machine to notice, but shorter than Kubernetes needs.

@@ -3,8 +3,7 @@ using AkkaKv.Cli.Tests;
 
 namespace AkkaKv.Cluster.Tests;
 
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("processes")]
 public sealed class SalvageTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);

@@ -6,7 +6,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Runs the programs in <c>samples/</c> as a user would, against a three-node cluster.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleTests.Nodes>
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
@@ -65,7 +65,6 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Tests_with_the_cluster_in_memory_should_pass()
     {
         var said = await Command.RunAsync(Command.Repository, "dotnet", "test", "samples/CartTests", "--no-build", "-c", Configuration());
@@ -73,7 +72,6 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Shop_should_run_by_itself_and_keep_orders_and_bestsellers()
     {
         var folder = Directory.CreateTempSubdirectory("akkakv-shop-");

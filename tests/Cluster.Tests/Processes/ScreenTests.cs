@@ -6,7 +6,7 @@ using AkkaKv.Cli.Tests;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The complete CLI output for a real cluster, healthy and degraded, with run-specific values masked.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed partial class ScreenTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

@@ -10,7 +10,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Runs the commands of the security page unchanged, on the ports that the page names.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed partial class SecureClusterTests : IDisposable
 {
     private const string Python = "python-with-redis";
@@ -30,7 +30,6 @@ public sealed partial class SecureClusterTests : IDisposable
         """;
 
     [ProgramFact("bash", "curl", Python)]
-    [Trait("Category", "Soak")]
     public async Task Five_commands_should_secure_a_cluster_for_curl_python_and_dotnet()
     {
         var setup = Blocks("Set up a secure cluster", "sh");

@@ -4,13 +4,12 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Runs the smoke test in <c>docker/</c> against the build output, with the image's layout and configuration.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class SmokeTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(8);
 
     [ProgramFact("bash", "curl")]
-    [Trait("Category", "Soak")]
     public async Task Smoke_test_should_pass_on_the_build_output()
     {
         var start = Command.StartInfo(

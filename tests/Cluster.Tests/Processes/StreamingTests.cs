@@ -8,7 +8,6 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>A fourth node process joins despite faults in its streams, and every owner ends up with every key.</summary>
-[Trait("Category", "Slow")]
 public sealed partial class StreamingTests(ITestOutputHelper output) : IDisposable
 {
     private const int Keys = 120;
@@ -23,7 +22,7 @@ public sealed partial class StreamingTests(ITestOutputHelper output) : IDisposab
     public void Dispose() => _http.Dispose();
 
     [Fact]
-    [Trait("Category", "Soak")]
+    [Soak("processes")]
     public async Task Join_should_resume_after_a_corrupt_frame_a_killed_source_and_a_killed_receiver()
     {
         List<CorruptingProxy> proxies = [.. ProcessCluster.FreePorts(4).Select(port => new CorruptingProxy(port))];
@@ -61,7 +60,7 @@ public sealed partial class StreamingTests(ITestOutputHelper output) : IDisposab
     }
 
     [MountFact]
-    [Trait("Category", "Soak")]
+    [Soak("processes")]
     public async Task Join_should_wait_while_the_receivers_disk_is_full()
     {
         await using var cluster = await ProcessCluster.StartAsync(Small + "akkakv.transfer.bytes-per-second = 524288", spares: 1);
@@ -90,7 +89,7 @@ public sealed partial class StreamingTests(ITestOutputHelper output) : IDisposab
     [ReleaseTheory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Category", "Soak")]
+    [Soak("upgrades")]
     public async Task Join_should_work_from_and_to_the_previous_release(bool isReceiverReleased)
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Second, Small, spares: 1);

@@ -6,7 +6,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Runs every command on a terminal, where it draws tables, progress bars and live displays.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class TerminalTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);

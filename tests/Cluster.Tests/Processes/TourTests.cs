@@ -3,13 +3,12 @@ using System.Globalization;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Runs stations of <c>akkakv tour</c> non-interactively.</summary>
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class TourTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Stations_should_run_and_clean_up()
     {
         var folders = Folders();

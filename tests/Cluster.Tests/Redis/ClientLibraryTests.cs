@@ -7,7 +7,7 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Unmodified Redis clients run the same eight checks.</summary>
 [Collection(RedisNodes.Name)]
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class ClientLibraryTests(RedisNodes nodes)
 {
     private const string Checks = "strings\nhashes\nexpiry\npipeline\ntransaction\nscript\nscan\npubsub\n";

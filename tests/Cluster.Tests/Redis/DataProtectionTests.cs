@@ -8,7 +8,7 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>ASP.NET Core data protection stores its key ring in a list.</summary>
 [Collection(RedisNodes.Name)]
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class DataProtectionTests(RedisNodes nodes)
 {
     /// <summary>A key has almost 1 KiB, so the list spans several pages.</summary>

@@ -15,7 +15,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Libraries written for Redis keep their guarantees while the node that they use is killed.</summary>
-[Trait("Category", "Slow")]
+[Soak("redis-faults")]
 public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
 {
     /// <summary>The successful operations that each workload needs before the kill, and again after it.</summary>
@@ -29,7 +29,6 @@ public sealed class LibraryFailoverTests(ITestOutputHelper output) : IDisposable
     public void Dispose() => _limit.Dispose();
 
     [ProgramFact(ClientScripts.NodeJs)]
-    [Trait("Category", "Soak")]
     public async Task Sessions_locks_and_a_rate_limiter_should_survive_the_loss_of_their_node()
     {
         var ports = ProcessCluster.FreePorts(3);

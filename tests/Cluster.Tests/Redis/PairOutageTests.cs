@@ -7,8 +7,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Kills each pair of six node processes in turn.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("redis-faults")]
 public sealed class PairOutageTests(ITestOutputHelper output)
 {
     private const int Nodes = 6;

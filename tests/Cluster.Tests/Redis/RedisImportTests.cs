@@ -20,6 +20,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     private InProcessCluster Cluster => target.Cluster;
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_copy_strings_and_hashes_of_all_databases_with_their_expiry()
     {
         await using var valkey = await ValkeyServer.StartAsync();
@@ -53,6 +54,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_report_every_skipped_key_without_fetching_large_values()
     {
         await using var valkey = await ValkeyServer.StartAsync();
@@ -93,6 +95,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_name_the_command_that_makes_the_keys_strong()
     {
         await using var valkey = await ValkeyServer.StartAsync();
@@ -105,6 +108,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_report_the_keys_that_the_cluster_rejects()
     {
         await using var valkey = await ValkeyServer.StartAsync();
@@ -140,6 +144,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_log_in_over_tls_with_read_only_rights()
     {
         using var authority = new TestAuthority();
@@ -168,6 +173,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_read_from_a_replica()
     {
         await using var primary = await ValkeyServer.StartAsync("--repl-diskless-sync-delay", "0");
@@ -183,6 +189,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_say_that_the_server_lists_no_keys()
     {
         await using var valkey = await ValkeyServer.StartAsync();
@@ -211,6 +218,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_refuse_a_source_in_cluster_mode()
     {
         await using var valkey = await ValkeyServer.StartAsync("--cluster-enabled", "yes", "--cluster-port", $"{LoopbackPorts.Reserve()}");
@@ -222,6 +230,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_fail_for_a_database_that_the_source_lacks()
     {
         await using var valkey = await ValkeyServer.StartAsync();
@@ -235,6 +244,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
     }
 
     [ProgramFact(ValkeyProcess.Program)]
+    [Soak("redis")]
     public async Task Import_should_fail_if_the_user_may_not_select_a_database()
     {
         await using var valkey = await ValkeyServer.StartAsync();

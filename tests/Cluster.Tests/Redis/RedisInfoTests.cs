@@ -5,7 +5,7 @@ using System.Text;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The <c>INFO</c> fields that redis_exporter and queue dashboards read. The node has no other clients, so counts are exact.</summary>
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class RedisInfoTests : IAsyncLifetime
 {
     private InProcessCluster _cluster = null!;

@@ -12,8 +12,7 @@ namespace AkkaKv.Cluster.Tests;
 /// Records histories over RESP while node processes are cut off, paused and killed. <c>AKKAKV_REDIS_FAULTS=n</c> sets the number of faults,
 /// and <c>AKKAKV_SEED=n</c> the random choices.
 /// </summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("redis-faults")]
 public sealed class RedisLinearizabilityTests(ITestOutputHelper output)
 {
     private const int Nodes = 3;

@@ -1,6 +1,6 @@
 namespace AkkaKv.Cluster.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class RedisRuleTests
 {
     private const string Warning = "akkakv cluster rule 'redis/' strong && akkakv cluster commit";

@@ -6,6 +6,7 @@ using StackExchange.Redis;
 namespace AkkaKv.Cli.Tests;
 
 /// <summary>Reading from a server whose keys change meanwhile.</summary>
+[Soak("redis")]
 public sealed class RedisSourceTests
 {
     private const int LimitBytes = 20_000;

@@ -9,7 +9,7 @@ namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Every interface reads and changes the keys of Redis clients, and Redis clients see those changes.</summary>
 [Collection(RedisNodes.Name)]
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class SameDataTests(RedisNodes nodes) : IDisposable
 {
     private const string HashType = "application/vnd.akkakv.hash+json";

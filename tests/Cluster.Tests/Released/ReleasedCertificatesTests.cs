@@ -4,8 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cluster.Tests;
 
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("upgrades")]
 public sealed class ReleasedCertificatesTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);

@@ -8,7 +8,7 @@ namespace AkkaKv.Cluster.Tests;
 /// Runs released and current nodes together, as in a rolling upgrade, then runs current nodes alone with the release's data and clients.
 /// Any change to the ring, wire or disk format must pass this test.
 /// </summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class ReleasedNodesTests
 {
     private const int Nodes = 3;
@@ -16,7 +16,6 @@ public sealed class ReleasedNodesTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [ReleaseFact]
-    [Trait("Category", "Soak")]
     public Task Nodes_data_and_clients_of_the_latest_release_should_work_with_new_ones() => UpgradeAsync(ReleasedBuild.Latest);
 
     [ReleaseTheory]
@@ -24,11 +23,9 @@ public sealed class ReleasedNodesTests
     [InlineData(ReleasedBuild.Second)]
     [InlineData(ReleasedBuild.Third)]
     [InlineData(ReleasedBuild.Fourth)]
-    [Trait("Category", "Soak")]
     public Task Nodes_data_and_clients_of_earlier_releases_should_work_with_new_ones(string release) => UpgradeAsync(release);
 
     [ReleaseFact]
-    [Trait("Category", "Soak")]
     public async Task Cluster_founded_with_a_released_node_should_not_start_finalized()
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Fourth, "akkakv.cluster.partitions = 16", upgraded: 2);

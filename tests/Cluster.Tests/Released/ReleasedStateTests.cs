@@ -4,8 +4,7 @@ using System.Text.Json;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The release stored repair job state among user keys. This build leaves it in place but hides it from users.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("upgrades")]
 public sealed class ReleasedStateTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);

@@ -3,8 +3,7 @@ using System.Globalization;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Counters and locks during a rolling upgrade from the first release that has them.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("upgrades")]
 public sealed class ReleasedStrongKeysTests
 {
     private const int Keys = 12;

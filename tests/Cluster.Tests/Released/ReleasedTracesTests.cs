@@ -5,8 +5,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Traced requests have a field that nodes before 0.3.0 do not know.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("upgrades")]
 public sealed class ReleasedTracesTests
 {
     [ReleaseTheory]

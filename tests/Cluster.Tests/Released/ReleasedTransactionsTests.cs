@@ -6,8 +6,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Transactions and backups during an upgrade from the last release without transactions.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("upgrades")]
 public sealed class ReleasedTransactionsTests
 {
     private const string Settings = """akkakv { request.timeout = 30s, cluster { partitions = 16, consistency.strong = ["strong/"] } }""";

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Upgrades a cluster from a release, uses that release's features, and rolls it back node by node without finalizing.</summary>
-[Trait("Category", "Slow")]
+[Soak("upgrades")]
 public sealed class RollbackTests
 {
     private const string Settings = """
@@ -29,15 +29,12 @@ public sealed class RollbackTests
     private long _fencingToken;
 
     [ReleaseFact]
-    [Trait("Category", "Soak")]
     public Task Latest_release_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Latest);
 
     [ReleaseFact]
-    [Trait("Category", "Soak")]
     public Task Release_without_finalization_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Fourth);
 
     [ReleaseFact]
-    [Trait("Category", "Soak")]
     public Task Release_without_transactions_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Third);
 
     private async Task RollBackAsync(string release)

@@ -10,7 +10,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>The commands that repair journals, against a real node. The simulation covers the decisions.</summary>
-[Trait("Category", "Slow")]
+[Soak("backup")]
 public sealed class JournalCommandTests : IDisposable
 {
     private const string Token = "an-admin-token-for-tests";

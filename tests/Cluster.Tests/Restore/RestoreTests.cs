@@ -8,7 +8,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Backs up and restores running clusters with the CLI.</summary>
-[Trait("Category", "Slow")]
+[Soak("backup")]
 public sealed class RestoreTests : IDisposable
 {
     private const string Rules = """

@@ -10,7 +10,7 @@ namespace AkkaKv.Cluster.Tests;
 /// Transactions and backups while node processes are killed, cut off and paused. <c>AKKAKV_TRANSACTION_FAULTS=n</c> sets the number of
 /// faults, and <c>AKKAKV_SEED=n</c> the random choices.
 /// </summary>
-[Trait("Category", "Slow")]
+[Soak("processes")]
 public sealed class TransactionFaultTests(ITestOutputHelper output)
 {
     private const int Nodes = 3;
@@ -22,7 +22,6 @@ public sealed class TransactionFaultTests(ITestOutputHelper output)
     private readonly int _seed = TestSize.Number("AKKAKV_SEED", Random.Shared.Next(1, 1_000_000));
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Transactions_should_be_strictly_serializable_through_faults_and_in_restored_backups()
     {
         output.WriteLine($"Seed {_seed}");

@@ -10,8 +10,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>Takes one installation through its life under client load. No acknowledged write may be lost.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("kubernetes")]
 [Collection(nameof(TestCluster))]
 public sealed class LifeCycleTests(ITestOutputHelper output)
 {

@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>Installs the overlay with TLS, users and backups, and runs its pods.</summary>
-[Trait("Category", "Slow")]
+[Soak("kubernetes")]
 [Collection(nameof(TestCluster))]
 public sealed class SecureInstallTests(ITestOutputHelper output) : IDisposable
 {
@@ -33,7 +33,6 @@ public sealed class SecureInstallTests(ITestOutputHelper output) : IDisposable
     }
 
     [KubernetesFact]
-    [Trait("Category", "Soak")]
     public async Task First_start_should_form_a_cluster_that_requires_a_login()
     {
         await using var cluster = await TestCluster.StartAsync(output);
@@ -54,7 +53,6 @@ public sealed class SecureInstallTests(ITestOutputHelper output) : IDisposable
     }
 
     [KubernetesFact("weed")]
-    [Trait("Category", "Soak")]
     public async Task CronJob_should_back_up_to_S3_and_a_later_apply_should_keep_the_users()
     {
         const int Keys = 200;

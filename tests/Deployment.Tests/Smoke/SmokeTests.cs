@@ -4,9 +4,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Deployment.Tests;
 
 /// <summary>Takes each archive of a release through the life of a cluster.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
-[Trait("Category", "Release")]
+[Soak("release")]
 public sealed class SmokeTests(BuiltRelease release) : IClassFixture<BuiltRelease>, IDisposable
 {
     private readonly Node.Tests.TempDirectory _folder = new();

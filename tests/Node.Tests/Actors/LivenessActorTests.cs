@@ -3,6 +3,7 @@ using Akka.Actor;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Failure detection in running nodes, observed through their HTTP status.</summary>
+[Trait("Category", "Slow")]
 public sealed class LivenessActorTests
 {
     [Fact]
@@ -35,7 +36,7 @@ public sealed class LivenessActorTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public async Task Cluster_without_a_full_mesh_should_idle_its_lanes_and_spread_a_failure_to_all_nodes()
     {
         await using var cluster = await TestCluster.StartAsync(

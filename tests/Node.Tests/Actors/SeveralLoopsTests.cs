@@ -4,6 +4,7 @@ using Akka.Actor;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>A node whose keys are spread over several event loops.</summary>
+[Trait("Category", "Slow")]
 public sealed class SeveralLoopsTests
 {
     [Theory]

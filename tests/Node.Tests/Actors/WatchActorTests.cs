@@ -5,12 +5,13 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Watches on running nodes, through the node's own subscription API.</summary>
+[Trait("Category", "Slow")]
 public sealed class WatchActorTests
 {
     private static readonly WatchKeys Prefix = new("w/") { IsPrefix = true };
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public async Task Watch_should_see_the_keys_of_all_loops_and_resume_after_its_node_died()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: """
@@ -32,8 +33,7 @@ public sealed class WatchActorTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
+    [Soak("nodes")]
     public async Task Watch_of_a_prefix_should_end_if_heartbeats_show_that_a_peer_reaches_the_missing_owners()
     {
         await using var cluster = await TestCluster.StartAsync(

@@ -10,6 +10,7 @@ public sealed class SortedSetTreeTests(ITestOutputHelper output)
 
     /// <summary>The set gets buffers in the middle of some runs, as it does when an upgrade is finalized.</summary>
     [Fact]
+    [Soak("redis")]
     public void Set_should_match_a_dictionary_and_account_for_every_page() => Seeded.Run(6, seed =>
     {
         var random = new Random(seed);

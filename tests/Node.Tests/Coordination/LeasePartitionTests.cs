@@ -9,7 +9,7 @@ using AkkaKv.Hosting;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>An application's own Akka cluster under a network partition, with its leases in a three-node AkkaKv cluster.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class LeasePartitionTests(StrongKeyCluster store) : IClassFixture<StrongKeyCluster>
 {
     private const string Singleton = "singleton";
@@ -41,7 +41,6 @@ public sealed class LeasePartitionTests(StrongKeyCluster store) : IClassFixture<
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Singleton_and_entity_should_run_twice_in_a_split_brain_without_the_lease()
     {
         await using var first = await StartWorkersAsync("first", null, lease: null);
@@ -72,7 +71,6 @@ public sealed class LeasePartitionTests(StrongKeyCluster store) : IClassFixture<
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Node_that_exits_should_hand_over_without_waiting_for_its_leases_to_expire()
     {
         _lease.HeartbeatTimeout = TimeSpan.FromHours(1);
@@ -90,7 +88,6 @@ public sealed class LeasePartitionTests(StrongKeyCluster store) : IClassFixture<
     public Task Lease_majority_should_keep_the_minority_if_only_it_reaches_the_store() => ResolvePartitionAsync(majorityReachesStore: false);
 
     [Fact]
-    [Trait("Category", "Soak")]
     public Task Lease_majority_should_keep_one_side_if_both_reach_the_store() => ResolvePartitionAsync(majorityReachesStore: true);
 
     private async Task ResolvePartitionAsync(bool majorityReachesStore)

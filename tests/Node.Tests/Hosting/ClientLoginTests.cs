@@ -3,6 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>The .NET clients with a user and a password.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClientLoginTests
 {
     /// <summary>Travels in chunks on a lane.</summary>

@@ -3,6 +3,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
+[Soak("nodes")]
 public sealed class ClientTransactionApiTests
 {
     [Theory]

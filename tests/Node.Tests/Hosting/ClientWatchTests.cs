@@ -96,6 +96,7 @@ public sealed class ClientWatchTests(SharedCluster shared)
 
     [Theory]
     [MemberData(nameof(RemoteClients))]
+    [Trait("Category", "Slow")]
     public async Task Watch_should_free_its_place_when_it_is_disposed_and_end_when_its_right_is_revoked(string kind)
     {
         await using var cluster = await OneNode.StartAsync("akkakv.watch.max-watches = 1");
@@ -116,7 +117,7 @@ public sealed class ClientWatchTests(SharedCluster shared)
 
     /// <summary>The test cannot tell which node serves a watch, so it stops each in turn.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public async Task Watch_should_resume_at_another_node_when_its_node_stops()
     {
         await using var cluster = new TestCluster(hocon: "akkakv.http.drain-time = 0s");

@@ -4,6 +4,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>The rules of strong keys in the test double.</summary>
+[Trait("Category", "Slow")]
 public sealed class InMemoryStrongKeyTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);

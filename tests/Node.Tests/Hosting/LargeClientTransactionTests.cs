@@ -5,15 +5,13 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
+[Soak("nodes")]
 public sealed class LargeClientTransactionTests
 {
     [Fact]
-    [Trait("Category", "Slow")]
     public Task Large_transaction_should_commit_once_through_every_transport() => CheckClusterAsync(keys: 1_100, valueBytes: 4_096);
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
     public Task Transaction_at_the_limits_should_commit_once_through_every_transport() =>
         CheckClusterAsync(Transact.MaximumKeys - 1, valueBytes: 2_048);
 

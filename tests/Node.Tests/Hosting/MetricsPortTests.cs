@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>The dedicated Prometheus port (<c>akkakv.metrics.port</c>).</summary>
+[Trait("Category", "Slow")]
 public sealed class MetricsPortTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>A node embedded in an application's host and configured with options.</summary>
+[Trait("Category", "Slow")]
 public sealed class OwnHostTests
 {
     [Fact]

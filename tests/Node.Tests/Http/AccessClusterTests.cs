@@ -5,7 +5,7 @@ using static AkkaKv.Node.Tests.TestPolicy;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>How the access policy spreads through a cluster.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class AccessClusterTests
 {
     private static readonly (string, string) App = Basic("app");

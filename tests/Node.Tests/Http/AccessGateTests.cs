@@ -8,6 +8,7 @@ using static AkkaKv.Node.Tests.TestPolicy;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Access control over HTTP, on one node.</summary>
+[Trait("Category", "Slow")]
 public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
 {
     private static readonly (string, string) AdminToken = ("X-AkkaKv-Token", "the-admin-token-of-a-test");

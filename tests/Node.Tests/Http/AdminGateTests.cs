@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Routing;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class AdminGateTests
 {
     private const string Token = "a-token-of-a-test";

@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("backup")]
 public sealed class BackupEndpointsTests
 {
     private const string Export = "/cluster/backup:export";

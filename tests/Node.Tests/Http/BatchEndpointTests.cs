@@ -14,6 +14,7 @@ public sealed class BatchEndpointTests(SharedCluster shared)
     [Theory]
     [InlineData(2000, 10)]
     [InlineData(12, 1024 * 1024)]
+    [Trait("Category", "Slow")]
     public async Task Client_should_work_over_http_alone(int count, int valueBytes)
     {
         await using var cluster = await TestCluster.StartAsync(

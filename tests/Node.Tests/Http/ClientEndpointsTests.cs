@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Finds and limits the clients of three nodes, through each listener.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) : IClassFixture<ClientEndpointsTests.Fixture>
 {
     private TestCluster Cluster => fixture.Cluster;

@@ -5,6 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Counters that many clients update concurrently, over HTTP and from C#.</summary>
+[Trait("Category", "Slow")]
 public sealed class HttpCounterTests
 {
     private const string Settings = """akkakv.cluster { replicas = 3, expect = 3, consistency.strong = ["counter/"] }""";

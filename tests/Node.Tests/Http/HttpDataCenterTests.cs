@@ -3,6 +3,7 @@ using System.Net;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Consistency levels and data center placement over HTTP.</summary>
+[Trait("Category", "Slow")]
 public sealed class HttpDataCenterTests
 {
     [Fact]

@@ -64,6 +64,7 @@ public sealed class HttpKeyTests(SharedCluster shared)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Every_byte_should_survive_a_round_trip_in_a_key_of_the_query()
     {
         for (var value = 0; value <= 255; value++)
@@ -77,6 +78,7 @@ public sealed class HttpKeyTests(SharedCluster shared)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Every_byte_but_nul_should_survive_a_round_trip_in_a_key_of_the_path()
     {
         for (var value = 1; value <= 255; value++)

@@ -4,6 +4,7 @@ using System.Net;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Locks on a real cluster, over HTTP and from C#.</summary>
+[Trait("Category", "Slow")]
 public sealed class HttpLeaseTests
 {
     private const string Settings = """akkakv.cluster { replicas = 3, expect = 3, consistency.strong = ["lock/"] }""";

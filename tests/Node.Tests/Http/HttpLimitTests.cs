@@ -5,6 +5,7 @@ using System.Text;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>One node with low limits, so that a few clients reach them. Each check releases what it holds.</summary>
+[Trait("Category", "Slow")]
 public sealed class HttpLimitTests : IAsyncLifetime
 {
     private const int Connections = 24;

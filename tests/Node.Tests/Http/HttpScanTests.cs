@@ -5,6 +5,7 @@ using System.Text.Json;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Scans see every key, so these tests use their own cluster.</summary>
+[Trait("Category", "Slow")]
 public sealed class HttpScanTests : IAsyncLifetime
 {
     private const int Keys = 300;

@@ -2,6 +2,7 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class HttpStatusTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Strong (linearizable) keys over HTTP.</summary>
+[Trait("Category", "Slow")]
 public sealed class HttpStrongTests
 {
     private const string Settings = """akkakv.cluster { replicas = 3, expect = 3, consistency.strong = ["lock/"] }""";

@@ -4,6 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class HttpTransactionTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using System.Net;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Writes without a context, with and without the keep-concurrent rule.</summary>
+[Trait("Category", "Slow")]
 public sealed class HttpUnseenTests
 {
     private const string WriteId = "X-AkkaKv-Write-Id";

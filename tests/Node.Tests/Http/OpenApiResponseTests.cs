@@ -1,6 +1,7 @@
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Sends requests to a running cluster and validates each request and response against the document that the node serves.</summary>
+[Trait("Category", "Slow")]
 public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
 {
     private readonly TestCluster _cluster = new(hocon: "akkakv.trials.cut-links = on");

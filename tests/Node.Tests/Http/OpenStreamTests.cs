@@ -1,5 +1,6 @@
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class OpenStreamTests
 {
     /// <summary>If the host's shutdown timeout aborted the stream instead, the client would see an error.</summary>

@@ -10,6 +10,7 @@ using Record = AkkaKv.Protocol.Record;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Drives the steps of a restore one by one. Each test restores its own prefix of one cluster.</summary>
+[Trait("Category", "Slow")]
 public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture) : IClassFixture<RestoreEndpointsTests.Fixture>
 {
     private static readonly HttpClient Client = new();

@@ -118,7 +118,7 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public async Task Idle_watch_should_get_keep_alives_and_a_client_that_does_not_read_should_be_dropped()
     {
         await using var cluster = await OneNode.StartAsync("akkakv.watch.progress-interval = 1s");

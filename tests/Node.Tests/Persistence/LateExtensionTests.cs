@@ -17,6 +17,7 @@ using Microsoft.Extensions.Hosting;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Akka rebuilds its serializers whenever an extension starts. Ours must survive that.</summary>
+[Trait("Category", "Slow")]
 public sealed class LateExtensionTests
 {
     private const string Quiet = "akka { loglevel = OFF, stdout-loglevel = OFF }";

@@ -8,7 +8,7 @@ using Akka.Persistence;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Cluster sharding inside the nodes, with its state persisted in the same cluster.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class ShardedEntityTests
 {
     private const string Fast = """

@@ -5,6 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Connections on different event loops share their node's keys, channels, scripts and limits.</summary>
+[Soak("redis")]
 public sealed class ConnectionGroupTests : IDisposable
 {
     private readonly List<RespClient> _clients = [];

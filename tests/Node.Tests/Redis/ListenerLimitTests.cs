@@ -3,6 +3,7 @@ using System.Net.Sockets;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Slow, malformed and oversized input, and clients that do not read. None of them may affect another connection.</summary>
+[Soak("redis")]
 public sealed class ListenerLimitTests
 {
     private const string SmallInput = "command-bytes = 64KiB, input-bytes = 128KiB";

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>The listener's settings, and its life in standalone and embedded nodes.</summary>
+[Soak("redis")]
 public sealed class RedisHostingTests
 {
     [Fact]

@@ -11,6 +11,7 @@ public sealed class RedisLoginTests
     private const string WrongPass = "Error WRONGPASS invalid username-password pair or user is disabled.";
 
     [Fact]
+    [Soak("redis")]
     public async Task Enforced_mode_should_allow_nothing_before_the_login_and_audit_no_password()
     {
         await using var node = await StartAsync(AccessMode.Enforced);

@@ -5,6 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
+[Soak("redis")]
 public sealed class RedisTlsTests : IDisposable
 {
     private readonly TestAuthority _authority = new();

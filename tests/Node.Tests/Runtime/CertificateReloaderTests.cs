@@ -47,6 +47,7 @@ public sealed class CertificateReloaderTests : IDisposable
     [InlineData("mismatched", "tls.key cannot be loaded")]
     [InlineData("expired", "CN=new expired at")]
     [InlineData("client only", "does not allow")]
+    [Trait("Category", "Slow")]
     public void Defective_replacement_should_be_reported_once_and_keep_the_old_certificate(string defect, string error)
     {
         _volume.Update(

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Tests a lane between nodes whose lane port is unreachable at first.</summary>
+[Trait("Category", "Slow")]
 public sealed class LaneFallbackTests
 {
     /// <summary>With these limits, only a lost frame fails a write, however slowly Akka remoting runs on a busy machine.</summary>

@@ -4,6 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Tests the lanes from the event loops of n1 to n2. Their connections pass through a proxy, and every write needs both nodes.</summary>
+[Trait("Category", "Slow")]
 public sealed class LoopLaneTests : IAsyncLifetime, IDisposable
 {
     private const string TwoNodes = """
@@ -59,8 +60,7 @@ public sealed class LoopLaneTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
+    [Soak("nodes")]
     public async Task Silent_connection_of_one_loop_should_end_the_session_and_fail_its_requests()
     {
         _cluster[0].Hocon += "\nakkakv.lanes.silence-limit = 5s\n";

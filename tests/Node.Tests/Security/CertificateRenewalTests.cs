@@ -9,7 +9,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Replaces the TLS files of running nodes, and checks the result with real handshakes.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class CertificateRenewalTests : IDisposable
 {
     private readonly TestAuthority _old = new();

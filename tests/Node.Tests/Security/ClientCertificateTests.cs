@@ -8,6 +8,7 @@ using static AkkaKv.Node.Tests.TestPolicy;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>One node with TLS on every listener. Its client CA is an intermediate whose root is the one in the file.</summary>
+[Trait("Category", "Slow")]
 public sealed class ClientCertificateTests : IAsyncDisposable, IAsyncLifetime
 {
     private static readonly Put Write = new("app/key", "value");

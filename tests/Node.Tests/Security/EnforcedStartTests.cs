@@ -4,6 +4,7 @@ using static AkkaKv.Node.Tests.TestPolicy;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class EnforcedStartTests
 {
     private const string Token = "0123456789abcdef";

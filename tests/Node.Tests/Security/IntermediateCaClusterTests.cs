@@ -4,6 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Nodes whose CA file holds only an intermediate, as cert-manager provides when its issuer has no root.</summary>
+[Soak("nodes")]
 public sealed class IntermediateCaClusterTests
 {
     [Fact]

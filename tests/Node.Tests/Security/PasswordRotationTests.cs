@@ -4,6 +4,7 @@ using static AkkaKv.Node.Tests.TestPolicy;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class PasswordRotationTests
 {
     private const string Next = "the next password";

@@ -5,6 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Any client of the Akka port can choose the serializer, so serializers that can create arbitrary types must be absent.</summary>
+[Trait("Category", "Slow")]
 public sealed class SerializerTests
 {
     private const string Plain =

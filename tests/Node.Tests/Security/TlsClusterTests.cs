@@ -16,6 +16,7 @@ namespace AkkaKv.Node.Tests;
 /// clients.
 /// </summary>
 #pragma warning disable CA1001 // xunit disposes what it has initialized.
+[Trait("Category", "Slow")]
 public sealed class TlsClusterTests : IAsyncLifetime
 #pragma warning restore CA1001
 {

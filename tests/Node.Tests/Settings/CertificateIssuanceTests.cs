@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class CertificateIssuanceTests
 {
     [Fact]

@@ -102,6 +102,7 @@ public sealed class HoconReaderTests
     [InlineData("a = x:", " ", "1")]
     [InlineData("a = [", "\"\\\",", "]")]
     [InlineData("a = ", "x ", "= 1")]
+    [Trait("Category", "Slow")]
     public void Long_line_should_parse_in_linear_time(string start, string middle, string end) =>
         Assert.StartsWith("a ", Error(start + string.Concat(Enumerable.Repeat(middle, 200_000)) + end), StringComparison.Ordinal);
 

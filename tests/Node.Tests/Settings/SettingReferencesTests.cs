@@ -74,6 +74,7 @@ public sealed class SettingReferencesTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Long_chain_of_references_should_be_rejected()
     {
         var lines = Enumerable.Range(1, 5_000).Select(number => $"a{number} = ${{a{number + 1}}}");

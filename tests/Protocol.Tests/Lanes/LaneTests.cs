@@ -53,6 +53,7 @@ public class LaneTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_queued_message_arrives_intact_at_most_once_and_in_time() =>
         LaneRun.Runs.Sample(run => run.Check(), iter: 200);
 

@@ -60,6 +60,7 @@ public class HandWrittenCodecTests
 
     [Theory]
     [MemberData(nameof(Places))]
+    [Trait("Category", "Slow")]
     public void Intact_truncated_corrupt_and_duplicated_messages_should_decode_like_the_generated_types(int place) =>
         Gen.Select(Messages(place), Messages(place), Gen.Int[0, int.MaxValue], Gen.Byte).Sample(
             (message, other, at, damage) =>
@@ -73,6 +74,7 @@ public class HandWrittenCodecTests
 
     [Theory]
     [MemberData(nameof(Places))]
+    [Trait("Category", "Slow")]
     public void Random_bytes_should_decode_like_the_generated_types(int place) =>
         RandomFields.Sample(bytes => SameMessage(place, bytes), iter: 5_000);
 

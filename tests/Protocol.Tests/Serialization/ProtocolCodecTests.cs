@@ -10,6 +10,7 @@ public class ProtocolCodecTests
 
     [Theory]
     [MemberData(nameof(MessageTypes))]
+    [Trait("Category", "Slow")]
     public void Every_message_type_has_a_kind_and_survives_the_wire(Type type) => Gen.Int.Sample(
         seed =>
         {
@@ -87,6 +88,7 @@ public class ProtocolCodecTests
         .Sample((number, garbage) => OnlyInvalidData(() => ProtocolCodec.Decode((MessageKind)number, garbage)), iter: 20_000);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Truncated_and_corrupt_messages_are_messages_or_invalid_data() =>
         Gen.Select(RandomMessages.Any<IProtocolMessage>(), Gen.Int[0, int.MaxValue], Gen.Byte).Sample(
             (message, at, damage) =>

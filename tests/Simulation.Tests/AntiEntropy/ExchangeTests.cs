@@ -138,6 +138,7 @@ public class ExchangeTests
     [InlineData(10)]
     [InlineData(100)]
     [InlineData(10_000)]
+    [Soak("ordinary-seeds")]
     public void Differences_among_many_keys_should_be_repaired_in_one_round_within_three_times_their_size(int differences)
     {
         var keys = int.Parse(Environment.GetEnvironmentVariable("AKKAKV_EXCHANGE_KEYS") ?? "100000", CultureInfo.InvariantCulture);

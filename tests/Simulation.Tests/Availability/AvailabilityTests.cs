@@ -6,6 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 public sealed class AvailabilityTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_operation_should_need_only_the_replicas_of_its_own_keys() => Seeds.Run(
         output, "availability", 25, AvailabilityRun.Run,
         "upgraded", "renamed", "forwarded", "backup running", "intent recovered", "writer replaced");

@@ -2,6 +2,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class HealingTests(ITestOutputHelper output)
 {
     [Fact]

@@ -13,6 +13,7 @@ public sealed class ListOperationTests
     [InlineData(3, 1)]
     [InlineData(7, 2)]
     [InlineData(20, 3)]
+    [Trait("Category", "Slow")]
     public void Listing_should_return_each_live_key_of_its_range_once_and_in_order(int nodes, int seed)
     {
         var (cluster, random) = (new ListingCluster(nodes, partitions: 64, seed), new Random(seed));

@@ -10,6 +10,7 @@ public sealed class LoadSimulationTests(ITestOutputHelper output)
     public static TheoryData<string> Bugs => [.. Enum.GetNames<LoadBug>().Where(bug => bug != nameof(LoadBug.None))];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Bulk_load_should_lose_and_invent_nothing() => Seeds.Run(
         output, "load", DefaultSeeds, (seed, trace) => LoadRun.Run(seed, trace: trace),
         "chunk committed", "chunk rejected: StalePurge", "range dropped", "crash");
@@ -20,5 +21,6 @@ public sealed class LoadSimulationTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Bugs))]
+    [Soak("ordinary-seeds")]
     public void Checker_should_find(string bug) => Seeds.Find(output, bug, (1, 2_000), seed => LoadRun.Run(seed, Enum.Parse<LoadBug>(bug)));
 }

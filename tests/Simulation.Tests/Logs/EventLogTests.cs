@@ -15,6 +15,7 @@ public sealed class EventLogTests(ITestOutputHelper output)
     private static PersistenceSettings Settings => LogSeeds.Settings;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Log_of_three_writers_should_keep_what_was_acknowledged_or_recovered() => Seeds.Run(
         output, "event-log", DefaultSeeds, (seed, _) => Run(seed, Settings),
         "written", "recovered", "stopped", "second writer", nameof(RequestTimeout), nameof(NotEnoughReplicas));

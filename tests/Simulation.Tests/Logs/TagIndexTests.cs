@@ -7,6 +7,7 @@ namespace AkkaKv.Simulation.Tests;
 /// Several processes write events with one tag and crash mid-write, over the simulated protocol with fault injection. Consumers that stop
 /// and resume receive every event exactly once, in the same order.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class TagIndexTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 5;

@@ -19,6 +19,7 @@ public sealed class LivenessTests
 
     [Theory]
     [MemberData(nameof(Sizes))]
+    [Trait("Category", "Slow")]
     public void Member_should_be_down_only_by_two_witnesses_and_come_back_whatever_happened(int nodes) => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, nodes);
@@ -33,6 +34,7 @@ public sealed class LivenessTests
 
     [Theory]
     [MemberData(nameof(Sizes))]
+    [Trait("Category", "Slow")]
     public void Member_that_stops_should_be_down_for_everybody_whatever_happened(int nodes) => ForSeeds(seed =>
     {
         // Some nodes have seen an incarnation that others have not, and some have never heard from it.
@@ -52,6 +54,7 @@ public sealed class LivenessTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Sides_of_a_partition_should_agree_on_each_other_within_a_bound() => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, 3 + (seed % 5));
@@ -71,6 +74,7 @@ public sealed class LivenessTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Single_failed_link_should_be_routed_around() => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, 3 + (seed % 3));
@@ -103,6 +107,7 @@ public sealed class LivenessTests
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Flapping_link_should_be_left_alone() => ForSeeds(seed =>
     {
         var world = new LivenessWorld(seed, 4);

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>Validates the checker: it must find each planted bug within a bounded number of seeds.</summary>
+[Soak("ordinary-seeds")]
 public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int SeedLimit = 2_000;
@@ -37,8 +38,6 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(BugsSeenFromOutside))]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
     public void Client_responses_and_final_state_should_reveal(string bug) => Find(bug, looksInside: false);
 
     private static bool IsMetByChance(PlantedBug bug) => bug is not (PlantedBug.None or PlantedBug.CaughtUpTooEarly) && bug < PlantedBug.MoveFenceIgnored;

@@ -10,6 +10,7 @@ namespace AkkaKv.Simulation.Tests;
 public sealed class PurgeExplorerTests(ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_history_should_keep_writes_and_purge_deletes()
     {
         Parallel.ForEach(Seeded.Selected(2_000), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));

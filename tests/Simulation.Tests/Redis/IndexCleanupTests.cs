@@ -2,6 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
+[Soak("strong-seeds")]
 public sealed class IndexCleanupTests : RedisScenario
 {
     private const string Commit = "MULTI; ZADD k 1 watched; EXEC";

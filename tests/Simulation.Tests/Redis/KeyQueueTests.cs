@@ -111,6 +111,7 @@ public sealed class KeyQueueTests : RedisScenario
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Writes_should_be_refused_only_until_the_uncertain_keys_have_been_settled_in_the_background()
     {
         FillUncertainKeys();

@@ -55,6 +55,7 @@ public sealed class LargeTransactionTests() : RedisScenario(hasTransactions: tru
     [Theory]
     [InlineData(100)]
     [InlineData(600)]
+    [Trait("Category", "Slow")]
     public void Script_that_discovers_its_keys_one_by_one_should_run_a_bounded_number_of_times(int keys)
     {
         Other.Run(SetKeys(keys));

@@ -5,6 +5,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>
 /// Redis commands under faults. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
+[Soak("strong-seeds")]
 public sealed class RedisSimulationTests(ITestOutputHelper output)
 {
     [Fact]

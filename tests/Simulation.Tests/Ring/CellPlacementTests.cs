@@ -26,8 +26,7 @@ public sealed class CellPlacementTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
+    [Soak("ordinary-seeds")]
     [InlineData(1, 1)]
     [InlineData(2, 1)]
     [InlineData(3, 1)]
@@ -57,8 +56,7 @@ public sealed class CellPlacementTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
+    [Soak("ordinary-seeds")]
     [InlineData(1)]
     [InlineData(3)]
     public void Founded_and_regrouped_rings_should_limit_peers(int racks)

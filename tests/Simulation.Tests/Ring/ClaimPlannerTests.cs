@@ -17,6 +17,7 @@ public sealed class ClaimPlannerTests
     public ClaimPlannerTests(ITestOutputHelper output) => _output = output;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_data_center_should_have_its_n_distinct_owners_in_as_many_racks_as_there_are() => Clusters.Sample(cluster =>
     {
         var claim = cluster.Claim();
@@ -39,6 +40,7 @@ public sealed class ClaimPlannerTests
         Assert.Equal(cluster.Claim().SelectMany(owners => owners), cluster.Claim().SelectMany(owners => owners)), iter: 20, threads: 1);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Load_should_be_within_5_percent_of_the_optimum_for_n_weights_and_racks() => Clusters.Sample(cluster =>
     {
         var loads = cluster.Loads(cluster.Claim());
@@ -51,6 +53,7 @@ public sealed class ClaimPlannerTests
     }, iter: 40, threads: 1);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Equal_nodes_on_equal_racks_should_be_within_5_percent_of_the_mean_load()
     {
         var worst = (Ratio: 0.0, Shape: "");
@@ -94,6 +97,7 @@ public sealed class ClaimPlannerTests
     }, iter: 40, threads: 1);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Join_or_leave_within_a_cell_should_move_at_most_10_percent_more_than_the_nodes_share()
     {
         var forced = 0.0;

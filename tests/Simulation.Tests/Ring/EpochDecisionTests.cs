@@ -13,6 +13,7 @@ public sealed class EpochDecisionTests
     private const int Runs = 600;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_epoch_should_have_one_ring()
     {
         var decided = 0L;
@@ -29,6 +30,7 @@ public sealed class EpochDecisionTests
     [Theory]
     [InlineData(nameof(Bug.VoteNotDurable))]
     [InlineData(nameof(Bug.VotersOfTheOwnRing))]
+    [Soak("ordinary-seeds")]
     public void Planted_bug_should_be_found(string bug) => Assert.Throws<SimulationFault>(() =>
     {
         for (var seed = 1; seed <= 20 * Runs; seed++) new Run(seed, Enum.Parse<Bug>(bug)).Go();

@@ -2,6 +2,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class FirstStartTests(ITestOutputHelper output)
 {
     private const int Runs = 1000;

@@ -10,6 +10,7 @@ public sealed class LargeRingTests
         "akka.remote.dot-netty.tcp.maximum-frame-size")!.Value;
 
     [Fact]
+    [Soak("ordinary-seeds")]
     public void Ring_of_65536_partitions_should_be_changed_and_sent_while_all_of_them_move()
     {
         var ring = RingOf(nodes: 8, dataCenters: 2, PartitionCut.Most);

@@ -10,6 +10,7 @@ public class PlanQualityTests
     private static readonly int[] Nodes = [3, 4, 5, 6, 7, 9, 10, 15, 16];
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Load_should_be_within_5_percent_of_the_optimum_and_moves_within_10_percent()
     {
         bool[] choices = [false, true];

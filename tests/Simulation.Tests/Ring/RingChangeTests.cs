@@ -9,6 +9,7 @@ public sealed class RingChangeTests
     private const int Runs = 200;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Any_sequence_of_edits_should_converge_through_valid_rings()
     {
         for (var seed = 1; seed <= Runs; seed++)

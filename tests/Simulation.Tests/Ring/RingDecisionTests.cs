@@ -32,6 +32,7 @@ public sealed class RingDecisionTests
     [InlineData(nameof(RingBug.FoundRingPutToOthers), true)]
     [InlineData(nameof(RingBug.OneVoteShort), false)]
     [InlineData(nameof(RingBug.OneVoteShort), true)]
+    [Soak("ordinary-seeds")]
     public void Planted_bug_should_be_found(string bug, bool isFounding)
     {
         Assert.Throws<SimulationFault>(() =>

@@ -111,6 +111,7 @@ public sealed class DataCenterScenarios
 
     /// <summary>Two data centers under random faults.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void Every_seed_with_two_data_centers_should_satisfy_the_model()
     {
         var coverage = new Dictionary<string, int>();

@@ -23,6 +23,7 @@ public sealed class GrayDiskScenarios
     [InlineData("A")]
     [InlineData("B")]
     [InlineData("C")]
+    [Trait("Category", "Slow")]
     public void Slow_disk_should_at_most_double_the_read_latency(string gray)
     {
         var before = _cluster.Simulation.Nodes.ToDictionary(node => node.Name, node => P99(node.Name));

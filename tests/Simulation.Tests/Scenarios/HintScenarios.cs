@@ -247,6 +247,7 @@ public sealed class HintScenarios
     [InlineData(5, 600)]
     [InlineData(3, 86_400)]
     [InlineData(5, 86_400)]
+    [Trait("Category", "Slow")]
     public void Owner_that_was_down_should_get_exactly_what_it_missed(int nodes, int seconds)
     {
         const int Writes = 600;

@@ -131,6 +131,7 @@ public sealed class MoveScenarios
             new MoveScenarios(PlantedBug.MovePulledBeforeFence).Pull_should_wait_until_the_source_knows_of_the_move);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Reads_should_see_writes_while_nodes_disagree_on_the_owners()
     {
         // Try every combination of nodes in the pending or moved phase, with every writer and reader.

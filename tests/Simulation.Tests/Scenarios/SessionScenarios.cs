@@ -35,6 +35,7 @@ public sealed class SessionScenarios
 
     /// <summary>The <see cref="Checker"/> compares every read with all writes acknowledged before it began.</summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void Latest_write_should_be_read_in_every_shape_where_w_plus_r_exceeds_n()
     {
         for (var replicas = 1; replicas <= 5; replicas++)

@@ -82,6 +82,7 @@ public sealed class VersionScenarios
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Context_that_covers_a_lost_dot_should_start_a_new_dot_epoch()
     {
         var first = _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));

@@ -6,6 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 /// Keys that become strong, and ordinary again, under faults. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only
 /// seed n and prints its trace.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class RuleTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 25;
@@ -18,12 +19,11 @@ public sealed class RuleTests(ITestOutputHelper output)
         "retried");
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("strong-seeds")]
     public void Planted_bug_should_be_found() => Find(RuleBug.RetryGetsNewId);
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
+    [Soak("strong-seeds")]
     public void Rare_planted_bug_should_be_found() => Find(RuleBug.StrongAtOnce);
 
     private void Find(RuleBug bug) => Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => RuleRun.Run(seed, bug));

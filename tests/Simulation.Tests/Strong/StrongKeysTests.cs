@@ -6,6 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>
 /// Strong keys under faults. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class StrongKeysTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 200;
@@ -54,12 +55,11 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Bugs))]
-    [Trait("Category", "Slow")]
+    [Soak("strong-seeds")]
     public void Planted_bug_should_be_found(string name) => Find(Enum.Parse<StrongBug>(name));
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Soak")]
+    [Soak("strong-seeds")]
     public void Rare_planted_bug_should_be_found() => Find(StrongBug.PulledBeforeFence);
 
     private void Find(StrongBug bug)

@@ -26,6 +26,7 @@ public sealed class StrongRetryTests
     [Theory]
     [InlineData(true, Register.RecentLimit + 10)]
     [InlineData(false, 3 * Register.RememberedLimit)]
+    [Trait("Category", "Slow")]
     public void Retry_on_a_busy_counter_should_return_its_original_sum(bool reusesWriters, int laterWrites)
     {
         var pool = new WriterPool(_cluster.Stamps);

@@ -38,6 +38,7 @@ public sealed class ChainedBatchTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Chain_should_let_other_readers_and_writers_in()
     {
         var chain = IncrementInTurnAsync(batches: 100);

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary><c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.</summary>
+[Trait("Category", "Slow")]
 public sealed class TransactionSimulationTests(ITestOutputHelper output)
 {
     [Fact]
@@ -14,12 +15,14 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         "vectored step: Done", "vectored step: Conflict", "vectored step: NotApplied", "chained: Done", "chained: Conflict");
 
     [Fact]
+    [Soak("strong-seeds")]
     public void Collections_should_be_strictly_serializable_and_leave_no_orphaned_page() => Seeds.Run(
         output, "collection", 30, (seed, trace) => TransactionRun.Run(seed, trace, workload: "collections"),
         "pipelined: answered", "backed up pages", "subtree swept", "anchor deleted", "purged", "partition pulled",
         "forwarded: ForwardedReplies", "forwarded: delayed", "forwarded: duplicated", "forwarded: response lost");
 
     [Fact]
+    [Soak("strong-seeds")]
     public void Large_transactions_should_be_strictly_serializable_when_they_are_staged_in_slices() => Seeds.Run(
         output, "large", 50, (seed, trace) => TransactionRun.Run(seed, trace, workload: "large"),
         "key list", "key list recovered", "key list: List", "key list: Set", "key list: SortedSet", "key list: Hash", "key list: Stream",
@@ -66,6 +69,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
     [InlineData(TransactionBug.ChainReusesDecisionEarly, "chains", 130)]
     [InlineData(TransactionBug.RecoverySkipsKeyList, "large", 8)]
     [InlineData(TransactionBug.OutageKeepsSnapshotFlag, "outages", 32)]
+    [Soak("strong-seeds")]
     public void Planted_bug_should_be_found(TransactionBug bug, string workload, int likelySeed)
     {
         var last = 0;

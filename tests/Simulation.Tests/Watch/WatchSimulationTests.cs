@@ -6,6 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 /// Watchers under faults and moves. <c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its
 /// trace.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class WatchSimulationTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 50;
@@ -22,6 +23,7 @@ public sealed class WatchSimulationTests(ITestOutputHelper output)
     [InlineData(WatchBug.AcceptedValueShown)]
     [InlineData(WatchBug.LostChangesIgnored)]
     [InlineData(WatchBug.ExpiryNotResumed)]
+    [Soak("ordinary-seeds")]
     public void Planted_bug_should_be_found(WatchBug bug) =>
         Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => WatchRun.Run(seed, bug));
 }

@@ -225,6 +225,7 @@ public sealed class LogSpaceTests
     [Theory]
     [InlineData(IoFault.Crash)]
     [InlineData(IoFault.Fail)]
+    [Trait("Category", "Slow")]
     public async Task Crash_at_any_step_of_reuse_should_lose_nothing_and_repeat_no_number(IoFault fault)
     {
         var met = new HashSet<IoOperation>();

@@ -109,6 +109,7 @@ public sealed class SyncIntervalTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Crash_should_lose_only_the_newest_commits_and_none_reported_as_synced()
     {
         await Seeded.RunAsync(300, async seed =>

@@ -18,6 +18,7 @@ public sealed class LargeValueTests
     [InlineData(0, true, true)]
     [InlineData(0, true, false)]
     [InlineData(20, false, false)]
+    [Trait("Category", "Slow")]
     public async Task Deleted_or_overwritten_large_values_should_be_counted_and_freed(int newBytes, bool isReopened, bool isMixed)
     {
         await using var hashed = new HashedStore(Options);

@@ -12,6 +12,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
         HashedStore.Sharded with { Sharding = null, LevelZeroTables = 4, LevelBaseBytes = 128 << 10 };
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Loading_and_overwriting_should_stay_within_the_write_and_space_limits()
     {
         await using var hashed = new HashedStore();
@@ -74,6 +75,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Expired_values_should_be_freed_once_the_classifier_allows_it()
     {
         await using var hashed = new HashedStore();
@@ -92,6 +94,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Leveled_store_should_be_converted_in_small_steps()
     {
         await using var hashed = new HashedStore(Leveled);
@@ -126,7 +129,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
 
     /// <summary>Narrow and wide flushes interleave, so that merges must respect the tables that they leave behind.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("storage")]
     public async Task Store_should_match_its_model_under_skewed_writes_drops_and_changes_of_strategy()
     {
         for (var seed = Settings.Seed; seed < Settings.Seed + Settings.CrashPoints / 200; seed++)

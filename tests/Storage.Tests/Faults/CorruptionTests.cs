@@ -22,7 +22,7 @@ public sealed class CorruptionTests
     [InlineData(".log", BlockCompression.None)]
     [InlineData(".manifest", BlockCompression.None)]
     [InlineData("CURRENT", BlockCompression.None)]
-    [Trait("Category", "Slow")]
+    [Soak("storage")]
     public async Task Flipped_bit_should_never_lead_to_a_wrong_row(string ending, BlockCompression compression)
     {
         var files = await BuildAsync(closeInOrder: true, compression);

@@ -34,14 +34,16 @@ public sealed class CrashTests(ITestOutputHelper output)
     };
 
     [Fact]
+    [Trait("Category", "Slow")]
     public Task Store_should_keep_every_acknowledged_batch_after_a_crash_at_any_io_call() => CrashEverywhereAsync(Deterministic);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public Task Store_should_keep_every_acknowledged_batch_after_a_crash_during_flushes_and_compactions() =>
         CrashEverywhereAsync(Overlapping);
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("storage")]
     public Task Store_should_keep_every_acknowledged_batch_after_a_crash_during_sharded_compactions() =>
         CrashEverywhereAsync(Overlapping with { Sharding = new ShardingOptions { Partitions = 4, MinimumTableBytes = 200 } });
 

@@ -84,6 +84,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Store_should_keep_every_acknowledged_batch_after_a_failure_of_any_io_call()
     {
         var failures = 0;
@@ -100,6 +101,7 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Store_should_keep_every_acknowledged_batch_when_the_disk_fills_up()
     {
         for (var seed = Settings.Seed; seed < Settings.Seed + Math.Max(1, Settings.CrashPoints / 200); seed++)

@@ -1,6 +1,7 @@
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>The same operations must return the model's results under any options.</summary>
+[Trait("Category", "Slow")]
 public sealed class MetamorphicTests
 {
     private const int Seeds = 4;

@@ -5,6 +5,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>A real process on a real disk, killed with -9 while it writes.</summary>
+[Trait("Category", "Slow")]
 public sealed class ProcessKillTests(ITestOutputHelper output) : IDisposable
 {
     private readonly string _directory = Path.Combine(Path.GetTempPath(), $"akkakv-{Guid.NewGuid():N}");

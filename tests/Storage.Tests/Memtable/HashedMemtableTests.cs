@@ -10,6 +10,7 @@ public sealed class HashedMemtableTests
         string.CompareOrdinal(left.Key, right.Key) is not 0 and var order ? order : right.Sequence.CompareTo(left.Sequence));
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Memtable_should_match_a_model() => Seeded.Run(150, seed =>
     {
         var random = new Random(seed);

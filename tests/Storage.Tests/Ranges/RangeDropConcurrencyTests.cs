@@ -2,6 +2,7 @@ using AkkaKv.Testing;
 
 namespace AkkaKv.Storage.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class RangeDropConcurrencyTests
 {
     private const int Keys = 8;

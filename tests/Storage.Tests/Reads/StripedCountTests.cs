@@ -29,6 +29,7 @@ public sealed class StripedCountTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Count_should_end_once_and_admit_no_readers_afterward()
     {
         for (var round = 0; round < 300; round++)

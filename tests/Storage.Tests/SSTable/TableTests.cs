@@ -72,6 +72,7 @@ public sealed class TableTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Merge_should_show_all_rows_of_all_sources_the_newest_of_a_key_first() =>
         AnyRows.Array[1, 5].Sample(sources =>
         {

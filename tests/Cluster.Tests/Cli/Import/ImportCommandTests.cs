@@ -205,6 +205,7 @@ public sealed class ImportCommandTests : IDisposable
     }
 
     [Fact]
+    [Soak("tools")]
     public async Task Import_should_stop_reading_while_its_writer_waits()
     {
         const int InFlightQueuedAndInHand = 1 + 4 + 1;

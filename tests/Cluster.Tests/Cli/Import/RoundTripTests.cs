@@ -5,6 +5,7 @@ using AkkaKv.Node;
 namespace AkkaKv.Cli.Tests;
 
 /// <summary>Import restores what export writes. The records are random combinations of known edge cases.</summary>
+[Soak("tools")]
 public sealed class RoundTripTests : IDisposable
 {
     private static readonly byte[][] Parts =
@@ -70,7 +71,6 @@ public sealed class RoundTripTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Import_should_restore_what_export_wrote_with_siblings_and_expiries()
     {
         const int Seed = 3;

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace AkkaKv.Cli.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("tools")]
 public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
 {
     private const string Detected = "Reading rows from PostgreSQL.\n";

@@ -8,8 +8,7 @@ namespace AkkaKv.Cluster.Tests;
 /// Each program checks its own results, prints <c>step NAME: TIME, OUTCOME</c> after each step, and exits with 1 if a step failed. A node
 /// is killed when the program prints <c>halfway</c>, and restarted after the step <c>expire</c>. The clients use another node.
 /// </remarks>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("backlogs")]
 [Collection(nameof(BacklogTests))]
 [CollectionDefinition(nameof(BacklogTests), DisableParallelization = true)]
 public sealed class BacklogTests(ITestOutputHelper output)

@@ -5,8 +5,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Unmodified job queues use two node processes while the third is killed, paused and cut off.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("redis-faults")]
 public sealed class JobQueueFaultTests(ITestOutputHelper output)
 {
     private const int JobsPerPhase = 40;

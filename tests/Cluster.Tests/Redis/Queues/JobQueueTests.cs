@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Unmodified job queues build a backlog through one node, and workers on the other two nodes process it.</summary>
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class JobQueueTests(RedisNodes nodes, ITestOutputHelper output) : IClassFixture<RedisNodes>
 {
     private const int PageBytes = 4096;

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Node.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class FoundingTests(ITestOutputHelper output)
 {
     private const int Parallelism = 2;

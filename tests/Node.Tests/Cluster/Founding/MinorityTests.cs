@@ -4,6 +4,7 @@ using Akka.Cluster;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>An isolated node keeps running. It serves requests that need one replica and rejects the rest immediately.</summary>
+[Trait("Category", "Slow")]
 public sealed class MinorityTests
 {
     [Fact]

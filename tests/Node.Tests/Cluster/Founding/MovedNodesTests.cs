@@ -1,7 +1,7 @@
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Nodes that restart with the same data directories on different ports.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class MovedNodesTests
 {
     [Fact]

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class RefusedStartTests
 {
     [Fact]

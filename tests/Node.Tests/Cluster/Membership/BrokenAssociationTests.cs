@@ -4,7 +4,7 @@ using Akka.Remote;
 
 namespace AkkaKv.Node.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class BrokenAssociationTests
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class CutLinksTests(SharedCluster shared)
 {
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Both_sides_of_a_cut_should_accept_writes_and_keep_both_versions_after_it_heals()
     {
         await using var cluster = await TestCluster.StartAsync(3, "akkakv.trials.cut-links = on");

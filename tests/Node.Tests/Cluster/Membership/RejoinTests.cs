@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Downed nodes rejoin with their data, and their listeners stay open throughout.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class RejoinTests
 {
     private const string Hocon = "akkakv.rejoin.stagger = 100ms";
@@ -61,7 +61,6 @@ public sealed class RejoinTests
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Cluster_should_recover_after_all_nodes_restart()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -3,7 +3,7 @@ using System.Net;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Real nodes replace members that stay down, without an operator.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class SelfHealingTests
 {
     private const string Settings =

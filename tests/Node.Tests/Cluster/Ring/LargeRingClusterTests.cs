@@ -3,6 +3,7 @@ using System.Net;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Nodes can exchange rings that are far larger than Akka's default message size limit.</summary>
+[Soak("nodes")]
 public sealed class LargeRingClusterTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Members join, leave and are replaced in a running cluster, and their data moves accordingly.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class RingChangeClusterTests
 {
     private const int Keys = 100;

@@ -3,7 +3,7 @@ using System.Net;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Strong keys through restarts, restored disks, removals and recoveries.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class StrongRecoveryTests
 {
     private const int Keys = 20;

@@ -1,5 +1,6 @@
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class AutoscalerStatusTests
 {
     [Fact]

@@ -228,6 +228,7 @@ public sealed class AutoscalerTests
     /// Under any load, decisions respect the size limits and the cooldown, and are not reversed while the load is constant.
     /// </summary>
     [Fact]
+    [Soak("nodes")]
     public void Cluster_size_should_stay_within_limits_and_never_flap()
     {
         for (var seed = 0; seed < 200; seed++)

@@ -23,6 +23,7 @@ public sealed class ScalingSimulationTests(ITestOutputHelper output)
     });
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Cluster_should_grow_before_its_disks_reach_the_threshold() => ForEachSeed(cluster =>
     {
         RunDiskGrowth(cluster, cluster.Between(0.03, 0.06), TimeSpan.FromHours(cluster.Between(1, 6)));

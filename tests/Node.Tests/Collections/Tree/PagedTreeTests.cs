@@ -8,6 +8,7 @@ public sealed class PagedTreeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Soak("redis")]
     public void Tree_should_match_a_list_and_account_for_every_page(bool isSorted) => Seeded.Run(40, seed =>
     {
         var random = new Random(seed);
@@ -30,6 +31,7 @@ public sealed class PagedTreeTests
     [InlineData("SADD k", "m{0}", "SISMEMBER k m54321|SADD k x|SREM k m54321", 8)]
     [InlineData("HSET k", "m{0} v", "HGET k m54321|HSET k x v|HDEL k m54321", 8)]
     [InlineData("ZADD k", "{0} m{0}", "ZRANK k m54321|ZADD k 7 m54321|ZCOUNT k 1000 90000|ZREM k m77777", 12)]
+    [Soak("redis")]
     public void Command_on_a_large_collection_should_use_few_pages(string add, string element, string commands, int limit)
     {
         var keys = new MemoryKeyspace { Pages = new(CollectionLimits.DefaultPageBytes) };

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class LimitReporterTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class OtlpTests
 {
     [Fact]
@@ -28,7 +29,7 @@ public sealed class OtlpTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public async Task Sampled_trace_should_continue_through_the_coordinator_and_the_replicas()
     {
         await using var collector = await OtlpReceiver.StartAsync();

@@ -305,6 +305,7 @@ public sealed class RangeExportTests
         });
 
     [Fact]
+    [Soak("backup")]
     public Task Incremental_exports_should_equal_a_full_export() => Seeded.RunAsync(75, async seed =>
     {
         var (random, backup) = (new Random(seed), new IncrementalExports(Snapshot));

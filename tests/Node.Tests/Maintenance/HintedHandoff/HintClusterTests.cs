@@ -5,7 +5,7 @@ using Record = AkkaKv.Protocol.Record;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Real nodes store hints for a node that is down and replay them when it returns.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class HintClusterTests
 {
     private const string NoRepair = "akkakv.repair.interval = 30d";

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class BulkLoaderTests
 {
     private const int Keys = 1_000;

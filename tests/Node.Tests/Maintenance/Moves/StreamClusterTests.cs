@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>A fourth node joins over each kind of connection.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class StreamClusterTests
 {
     private const int Keys = 100;

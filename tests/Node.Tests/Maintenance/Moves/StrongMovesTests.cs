@@ -4,7 +4,7 @@ using System.Net;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Strong keys lose no acknowledged write while nodes and disks come and go, whichever majority responds.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class StrongMovesTests
 {
     private const int Keys = 30;

@@ -7,6 +7,7 @@ using Record = AkkaKv.Protocol.Record;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Automatic purges and forced compaction in real nodes.</summary>
+[Trait("Category", "Slow")]
 public sealed class ReclaimTests
 {
     private const string Small = "akkakv.cluster.partitions = 8\n";
@@ -92,7 +93,7 @@ public sealed class ReclaimTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public async Task Partition_with_more_tombstones_than_one_purge_takes_should_be_purged_completely()
     {
         await using var cluster = await OneNode.StartAsync(Manual);

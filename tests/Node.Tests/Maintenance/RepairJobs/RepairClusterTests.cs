@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Repair jobs in real clusters, with scripted exchanges.</summary>
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class RepairClusterTests
 {
     private const int Partitions = 8;
@@ -95,7 +95,6 @@ public sealed class RepairClusterTests
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Two_jobs_of_one_partition_should_do_no_harm()
     {
         await using var cluster = await StartAsync(3);
@@ -117,7 +116,6 @@ public sealed class RepairClusterTests
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Jobs_should_resume_when_the_shard_coordinators_node_is_killed()
     {
         await using var cluster = await StartAsync(5);

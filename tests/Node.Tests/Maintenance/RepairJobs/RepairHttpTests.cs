@@ -2,6 +2,7 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class RepairHttpTests
 {
     private const string Small = "akkakv.cluster.partitions = 8\nakka.cluster.sharding.retry-interval = 100ms\n";
@@ -32,7 +33,7 @@ public sealed class RepairHttpTests
     [InlineData("siblings")]
     [InlineData("last-write-wins")]
     [InlineData("keep-concurrent")]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public async Task Every_partition_should_have_a_round_within_the_interval(string policy)
     {
         await using var cluster = await OneNode.StartAsync(

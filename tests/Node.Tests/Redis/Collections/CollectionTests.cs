@@ -38,6 +38,7 @@ public sealed class CollectionTests(RedisCluster cluster)
     }
 
     [Fact]
+    [Soak("redis")]
     public async Task Scan_should_return_every_member_that_stays_while_others_come_and_go()
     {
         using var client = await cluster.ConnectAsync();

@@ -9,6 +9,7 @@ namespace AkkaKv.Node.Tests;
 
 /// <summary>Sends seeded random commands on collections to a cluster with tiny pages and to Valkey, and compares every reply.</summary>
 [Collection(SmallPageCluster.Name)]
+[Soak("redis")]
 public sealed partial class CollectionComparisonTests(SmallPageCluster cluster, ITestOutputHelper output)
 {
     private const int CommandsPerSeed = 200;

@@ -5,8 +5,7 @@ namespace AkkaKv.Node.Tests;
 
 /// <summary>Runs <c>cts.json</c> from tair-opensource/resp-compatibility, which lists commands with the replies of Redis.</summary>
 [Collection(RedisCluster.Name)]
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("redis")]
 public sealed class CompatibilitySuiteTests(RedisCluster cluster, ITestOutputHelper output)
 {
     private static readonly JsonSerializerOptions SnakeCase = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };

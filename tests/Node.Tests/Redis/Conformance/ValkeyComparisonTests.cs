@@ -8,6 +8,7 @@ namespace AkkaKv.Node.Tests;
 
 /// <summary>Sends seeded random commands to AkkaKv and to a real Valkey, and compares the replies one by one.</summary>
 [Collection(RedisCluster.Name)]
+[Soak("redis")]
 public sealed class ValkeyComparisonTests(RedisCluster cluster, ITestOutputHelper output)
 {
     private const int StepsPerSeed = 100;

@@ -2,7 +2,7 @@ namespace AkkaKv.Node.Tests;
 
 /// <summary>Busy keys and deep pipelines over real connections.</summary>
 [Collection(RedisCluster.Name)]
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class BusyKeyTests(RedisCluster redis)
 {
     private const int Clients = 12;

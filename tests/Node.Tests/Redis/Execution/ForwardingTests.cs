@@ -57,6 +57,7 @@ public sealed class ForwardingTests(RedisCluster cluster)
     [InlineData("root")]
     [InlineData("app")]
     [InlineData("unknown")]
+    [Soak("redis")]
     public async Task Delegated_rights_should_equal_those_on_the_node_of_the_client(string user)
     {
         var access = new AccessControl(NodeMeters.Unobserved, TimeProvider.System);

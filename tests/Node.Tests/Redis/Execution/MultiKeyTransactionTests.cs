@@ -6,6 +6,7 @@ public sealed class MultiKeyTransactionTests(RedisCluster redis)
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    [Soak("redis")]
     public async Task Large_transaction_should_reply_to_its_last_command_as_to_its_first(int protocol)
     {
         using var client = await redis.ConnectAsync();

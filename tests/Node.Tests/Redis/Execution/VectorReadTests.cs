@@ -7,6 +7,7 @@ public sealed class VectorReadTests(RedisCluster redis)
     private KvHttp Http => redis.Cluster.Http;
 
     [Fact]
+    [Soak("redis")]
     public async Task Reads_should_never_see_a_later_write_of_a_connection_without_an_earlier_one()
     {
         const int Rounds = 40;

@@ -5,6 +5,7 @@ using static AkkaKv.Node.Tests.KeyspaceClient;
 namespace AkkaKv.Node.Tests;
 
 [Collection(RedisCluster.Name)]
+[Soak("redis")]
 public sealed class KeyspaceComparisonTests(RedisCluster redis)
 {
     private const int Database = 13;

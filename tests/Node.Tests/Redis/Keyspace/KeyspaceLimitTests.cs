@@ -4,6 +4,7 @@ using static AkkaKv.Node.Tests.TestPolicy;
 
 namespace AkkaKv.Node.Tests;
 
+[Soak("redis")]
 public sealed class KeyspaceLimitTests
 {
     /// <summary>The clusters of other tests share the CPU, so requests get more time.</summary>
@@ -54,7 +55,6 @@ public sealed class KeyspaceLimitTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Scan_should_survive_the_loss_of_its_node_and_fail_without_a_majority()
     {
         await using var cluster = await TestCluster.StartAsync(3, Hocon + "akkakv { cluster.read-quorum = 1, disks.confirm-within = 500ms }");

@@ -14,6 +14,7 @@ public sealed class KeyspaceTests(RedisCluster redis)
     private TestCluster Cluster => redis.Cluster;
 
     [Fact]
+    [Soak("redis")]
     public async Task Scan_should_continue_on_any_node_and_return_every_lasting_key_once()
     {
         using var writer = await Cluster[0].OpenEmptyAsync(Database);

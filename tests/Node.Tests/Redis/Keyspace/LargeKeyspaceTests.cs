@@ -6,8 +6,7 @@ using static AkkaKv.Node.Tests.KeyspaceClient;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Runs the keyspace commands on a database past the default limit, and prints their times.</summary>
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("redis")]
 public sealed class LargeKeyspaceTests(ITestOutputHelper output)
 {
     [Fact]

@@ -30,6 +30,7 @@ public sealed class ScriptListingTests(RedisCluster redis)
     [InlineData(DeleteByScan, 1_200)]
     [InlineData(DeleteFromStart, 40)]
     [InlineData("return redis.call('del', unpack(redis.call('keys', 'cache:*')))", 40)]
+    [Soak("redis")]
     public async Task Script_should_clear_a_prefix(string script, int count)
     {
         using var client = await redis.Cluster[0].OpenEmptyAsync(Database);

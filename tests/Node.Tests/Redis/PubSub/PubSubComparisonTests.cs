@@ -5,6 +5,7 @@ namespace AkkaKv.Node.Tests;
 
 /// <summary>Sends the same random commands to one Valkey server and to three nodes, and compares everything that the clients read.</summary>
 [Collection(RedisCluster.Name)]
+[Soak("redis")]
 public sealed class PubSubComparisonTests(RedisCluster redis)
 {
     private static readonly string[] Channels = ["cmp.a", "cmp.b", "cmp.ab", "cmp.*", "cmp.\r\n\0é"];

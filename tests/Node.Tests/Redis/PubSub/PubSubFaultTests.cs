@@ -1,6 +1,6 @@
 namespace AkkaKv.Node.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("redis")]
 public sealed class PubSubFaultTests
 {
     [Fact]

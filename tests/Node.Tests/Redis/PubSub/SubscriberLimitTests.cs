@@ -3,6 +3,7 @@ using static AkkaKv.Node.Tests.TestPolicy;
 
 namespace AkkaKv.Node.Tests;
 
+[Soak("redis")]
 public sealed class SubscriberLimitTests
 {
     [Fact]

@@ -87,6 +87,7 @@ public sealed class LuaSandboxTests
     [InlineData("return cjson.decode('[' .. ('{\"a\":1},'):rep(2e5) .. '1]')")]
     [InlineData("return cmsgpack.unpack('\\221\\255\\255\\255\\255' .. ('\\144'):rep(1e6))")]
     [InlineData("redis.call('set', 'big', ('a'):rep(1e6)) local t = {} while true do t[#t + 1] = redis.call('get', 'big') end")]
+    [Soak("redis")]
     public async Task Script_that_needs_too_much_memory_should_be_stopped_before_it_gets_it(string script)
     {
         var outcome = await Sandbox.RunAsync(script);

@@ -58,6 +58,7 @@ public sealed class ScriptCommandTests(RedisCluster cluster)
     [Theory]
     [InlineData("SCRIPT", "LOAD")]
     [InlineData("EVAL")]
+    [Soak("redis")]
     public async Task Pipelined_EVALSHA_should_find_the_script_that_precedes_it(params string[] sender)
     {
         var script = $"return redis.call('incr', KEYS[1]) -- {_key}";

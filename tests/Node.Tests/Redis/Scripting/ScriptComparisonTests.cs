@@ -8,6 +8,7 @@ namespace AkkaKv.Node.Tests;
 
 /// <summary>Runs scripts in AkkaKv and in a real Valkey, and compares the replies one by one.</summary>
 [Collection(RedisCluster.Name)]
+[Soak("redis")]
 public sealed class ScriptComparisonTests(RedisCluster cluster, ITestOutputHelper output)
 {
     private static readonly int Rounds = Variable("AKKAKV_LUA_ROUNDS") ?? 300;

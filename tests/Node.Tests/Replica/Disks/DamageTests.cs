@@ -5,7 +5,7 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Bit flips on one node's disk: every read returns the right value, and the disk is repaired from the other replicas.</summary>
-[Trait("Category", "Slow")]
+[Soak("storage")]
 public sealed class DamageTests
 {
     private const int Keys = 60;
@@ -65,7 +65,6 @@ public sealed class DamageTests
 
     /// <summary>Corrupts each kind of file of a stopped node in turn.</summary>
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Bit_flip_in_any_file_should_be_repaired_without_a_wrong_read()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Bare);

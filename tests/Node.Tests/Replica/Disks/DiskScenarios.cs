@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Scenarios in which a disk differs from what its peers remember.</summary>
-[Trait("Category", "Slow")]
+[Soak("storage")]
 public sealed class DiskScenarios
 {
     /// <summary>

@@ -7,6 +7,7 @@ namespace AkkaKv.Node.Tests;
 /// <summary>
 /// When a disk stops accepting writes, the store reports it immediately, reads continue, and the other replicas take the writes.
 /// </summary>
+[Trait("Category", "Slow")]
 public sealed class FullDiskTests
 {
     private const string Small = "akkakv.storage.memtable-bytes = 65536";

@@ -16,6 +16,7 @@ namespace AkkaKv.Node.Tests;
 
 /// <summary>Opens data directories of earlier format versions. The archives in <c>testdata</c> never change.</summary>
 /// <remarks>Each one comes from a single node that was restarted once and then killed, so it has rows in a table and in the log.</remarks>
+[Trait("Category", "Slow")]
 public sealed class GoldenDirectoryTests
 {
     private const string Settings = OneNode.Hocon + "akkakv { cluster.partitions = 8, redis.port = 0, request.timeout = 60s }";

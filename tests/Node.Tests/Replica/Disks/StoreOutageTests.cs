@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>A store recovers from a transient write outage without an operator, and reports the cause in the meantime.</summary>
+[Trait("Category", "Slow")]
 public sealed class StoreOutageTests
 {
     private const string Small = "akkakv.storage.memtable-bytes = 65536";

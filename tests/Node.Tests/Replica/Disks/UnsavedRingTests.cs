@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>The disk of n1 refuses the ring and the vote, while its commit log still has space.</summary>
+[Trait("Category", "Slow")]
 public sealed class UnsavedRingTests
 {
     private static readonly AccessPolicy WithoutApp =
@@ -88,7 +89,6 @@ public sealed class UnsavedRingTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task Moves_should_advance_while_the_first_member_cannot_vote()
     {
         await using var cluster = await StartAsync();

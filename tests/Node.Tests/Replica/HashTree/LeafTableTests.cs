@@ -29,6 +29,7 @@ public sealed class LeafTableTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Soak("storage")]
     public async Task Leaves_should_match_the_rows_after_a_crash_at_any_call(bool dropsRanges)
     {
         var crashes = 0;

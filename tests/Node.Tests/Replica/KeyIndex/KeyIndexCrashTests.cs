@@ -9,6 +9,7 @@ namespace AkkaKv.Node.Tests;
 /// <remarks>
 /// The workload starts from the store of an older release, so it includes the build. <c>AKKAKV_CRASH_POINTS</c> sets the number of runs.
 /// </remarks>
+[Trait("Category", "Slow")]
 public sealed class KeyIndexCrashTests
 {
     private static readonly string[] AllKeys = Keys("key", 150);
@@ -17,6 +18,7 @@ public sealed class KeyIndexCrashTests
         int.TryParse(Environment.GetEnvironmentVariable("AKKAKV_CRASH_POINTS"), CultureInfo.InvariantCulture, out var runs) ? runs : 40;
 
     [Fact]
+    [Soak("storage")]
     public async Task Index_should_match_the_rows_after_a_power_loss_at_any_call()
     {
         var (start, calls) = await PrepareAsync();

@@ -140,6 +140,7 @@ public sealed class DataDirectoryTests
     /// Crashes a directory's lifecycle at every I/O call. It must reopen with the state from either before or after that call.
     /// </summary>
     [Fact]
+    [Trait("Category", "Slow")]
     public void Crash_at_any_call_should_leave_the_old_or_new_state_and_never_lower_an_epoch()
     {
         var calls = 0;

@@ -76,6 +76,7 @@ public sealed class LargeReadWindowTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Node_should_answer_a_burst_of_reads_that_exceeds_its_window()
     {
         const int Keys = 2, Reads = 48;

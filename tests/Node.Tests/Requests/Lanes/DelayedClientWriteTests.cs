@@ -2,6 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class DelayedClientWriteTests
 {
     private const long Hour = 3_600_000;

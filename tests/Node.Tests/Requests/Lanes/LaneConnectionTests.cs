@@ -33,6 +33,7 @@ public sealed class LaneConnectionTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Ways))]
+    [Soak("nodes")]
     public async Task Frames_and_acknowledgments_should_arrive_intact_and_in_order(string way)
     {
         using var loop = LoopOf(way);

@@ -5,6 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Access control on the lane port. Each lane stays open throughout its test.</summary>
+[Trait("Category", "Slow")]
 public sealed class LaneLoginTests
 {
     private const string Patient = "akkakv.lanes.silence-limit = 60s\n";
@@ -59,7 +60,7 @@ public sealed class LaneLoginTests
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public async Task Revocation_should_reach_other_nodes_and_logins_should_work_in_a_minority()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Patient);

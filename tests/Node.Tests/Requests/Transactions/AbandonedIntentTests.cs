@@ -4,6 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Real nodes that find the intents of an executor which has failed right after its decision.</summary>
+[Soak("nodes")]
 public sealed class AbandonedIntentTests
 {
     [Fact]

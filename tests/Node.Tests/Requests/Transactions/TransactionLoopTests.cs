@@ -4,6 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>Each event loop runs transactions.</summary>
+[Trait("Category", "Slow")]
 public sealed class TransactionLoopTests
 {
     private const string Hocon = $"{RedisCluster.Hocon}{RedisCluster.LongTimeouts}akkakv.loops = 4";

@@ -23,6 +23,7 @@ public sealed class FairAdmissionTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(60)]
+    [Trait("Category", "Slow")]
     public void Flood_should_barely_delay_another_tenant_and_keep_the_node_busy(int unloadedMilliseconds)
     {
         var flood = new Client(concurrency: 9_000);

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
-[Trait("Category", "Slow")]
+[Soak("nodes")]
 public sealed class RemoteTenantsTests
 {
     [Fact]

@@ -12,19 +12,23 @@ public sealed class JournalRestoreTests(ITestOutputHelper output)
     private const int DefaultSeeds = 20;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Actors_should_recover_every_acknowledged_event_although_they_delete_events_during_the_backup() => Seeds.Run(
         output, Name, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: true).Run(),
         "Shortened", "rolled back", "interrupted", "IntoEmpty", "Overwrite", "MissingOnly", "missing after a deletion");
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Actors_should_recover_every_acknowledged_event_from_a_backup_of_an_earlier_release() => Seeds.Run(
         output, Name, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false) { Deletes = false }.Run(), "Shortened");
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Actors_that_deleted_events_during_a_backup_of_an_earlier_release_should_recover_a_prefix_or_be_reported() => Seeds.Run(
         output, Name, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false).Run(), "FromSnapshot", "Incomplete");
 
     [Fact]
+    [Trait("Category", "Slow")]
     public void Actors_that_deleted_events_during_an_export_should_recover_every_acknowledged_event() => Seeds.Run(
         output, Name, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: false) { IsExport = true }.Run(),
         "FromSnapshot", "late head", "late snapshot");

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
+[Trait("Category", "Slow")]
 public sealed class PrefixSamplerTests
 {
     private const int Partitions = 16;
