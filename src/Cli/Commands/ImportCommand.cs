@@ -5,7 +5,7 @@ namespace AkkaKv.Cli;
 internal static class ImportCommand
 {
     private const string Description =
-        "Import records from a file, a database or Redis. Writes are retried if nodes fail.\n\n"
+        "Import records from files, a database or Redis. Writes are retried if nodes fail.\n\n"
         + "Reads JSON, CSV and TSV in UTF-8 or UTF-16, optionally compressed with gzip or zstd, and the output of "
         + "`etcdctl get -w json`, `consul kv export` and redis-dump.\n\n"
         + "A record has a key, a value, and optionally contentType and expiresAt or ttl. Use --as-object to store other fields or "
@@ -18,11 +18,16 @@ internal static class ImportCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("import", Description);
-        var file = new Argument<string?>("FILE") { Description = "Input file, or - for standard input", Arity = ArgumentArity.ZeroOrOne };
+        var file = new Argument<string[]>("FILE")
+        {
+            Description = "Input files or directories, or - for standard input",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var format = RecordFormatOptions.Format();
         var separator = RecordFormatOptions.Separator();
         var encoding = Text("--encoding", "NAME", "File encoding if not UTF-8 or UTF-16, such as windows-1252");
         var key = Text("--key", "NAME", "Key field or column; without a value field, the other fields are stored as a JSON object");
+        var template = Text("--key-template", "TEXT", "Build each key from fields, as in 'orders/{customer}/{id}'");
         var asObject = new Option<bool>("--as-object")
         {
             Description = "Store all fields except the key as one JSON object, including fields named value, ttl or expiresAt",
@@ -39,7 +44,10 @@ internal static class ImportCommand
         var resume = new Option<bool>("--resume") { Description = "Resume an interrupted import" };
         var state = Text("--state", "FILE", $"Progress file [default: FILE{ImportState.Extension}; none for a database]");
         Option[] all =
-            [format, separator, encoding, dialect, escapes, truncated, key, asObject, ignore, sql, query, table, parallel, resume, state];
+        [
+            format, separator, encoding, dialect, escapes, truncated, key, template, asObject, ignore,
+            sql, query, table, parallel, resume, state,
+        ];
         foreach (var option in all)
             command.Add(option);
         command.Add(file);
@@ -60,37 +68,40 @@ internal static class ImportCommand
                 Format = RecordFormatOptions.Read(parsed, format, separator),
                 Encoding = parsed.GetValue(encoding) is { } name ? TextEncoding.Named(name) : null,
                 KeyName = parsed.GetValue(key),
+                KeyTemplate = parsed.GetValue(template) is { } text ? KeyTemplate.Parse(text) : null,
                 AsObject = parsed.GetValue(asObject),
                 IgnoredFields = parsed.GetValue(ignore) ?? [],
                 Dialect = parsed.GetValue(dialect) is { } origin ? Enum.Parse<JsonDialect>(origin, ignoreCase: true) : null,
                 HasBackslashEscapes = parsed.GetValue(escapes),
                 AllowsTruncated = parsed.GetValue(truncated),
             };
+            if (options is { KeyName: not null, KeyTemplate: not null })
+                throw CliException.Usage("Specify either --key or --key-template.");
             if (options is { Dialect: not null, Format.Kind: not FormatKind.Json })
                 throw CliException.Usage("--from applies only to JSON.");
             if (options.Dialect == JsonDialect.Map && (options.BuildsObjects || options.IgnoredFields.Count > 0))
-                throw CliException.Usage("--from map cannot be combined with --key, --as-object or --ignore.");
-            var (path, statePath) = (parsed.GetValue(file), parsed.GetValue(state));
+                throw CliException.Usage("--from map cannot be combined with --key, --key-template, --as-object or --ignore.");
+            var paths = parsed.GetValue(file) ?? [];
+            var statePath = parsed.GetValue(state) ?? ImportPaths.StateFileOf(paths);
             var isDatabase = (parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table)) is not (null, null, null);
-            if (isDatabase == path is not null)
+            if (isDatabase == paths.Length > 0)
             {
                 throw CliException.Usage(
                     "Specify either FILE, or --sql with --query or --table, or --redis.", "Run `akkakv import --help` for usage.");
             }
 
-            if (parsed.GetValue(resume) && statePath is null && path is null or "-")
+            if (parsed.GetValue(resume) && statePath is null)
             {
                 throw CliException.Usage(
                     "--resume requires a state file.", "Pass the same --state FILE to both runs.");
             }
 
             using var connection = client.Connect(parsed, terminal);
-            await using IRecordSource source = path is null
+            await using var source = isDatabase
                 ? OpenQuery(parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table), statePath is not null, options, terminal)
-                : OpenFile(path, options, terminal);
-            var saved = statePath ?? (path is null or "-" ? null : path + ImportState.Extension);
-            return await RunAsync(
-                new ImportRun(terminal, source, saved is null ? null : new ImportState(saved), parsed.GetValue(resume)), connection);
+                : OpenFiles(ImportPaths.Expand(paths), options, terminal);
+            var saved = statePath is null ? null : new ImportState(statePath);
+            return await RunAsync(new ImportRun(terminal, source, saved, parsed.GetValue(resume)), connection);
 
             async Task<int> RunAsync(ImportRun run, KvClient target) => (int)await run.ExecuteAsync(
                 target, parsed.GetValue(parallel), client.TimeoutOf(parsed), client.IsJson(parsed), cancellationToken);
@@ -101,19 +112,12 @@ internal static class ImportCommand
     private static Option<string?> Text(string name, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName };
 
-    private static FileSource OpenFile(string path, ImportOptions options, Terminal terminal)
+    private static IRecordSource OpenFiles(List<string> files, ImportOptions options, Terminal terminal) => files switch
     {
-        if (path == "-")
-            return new FileSource(terminal.Input, "standard input", options, terminal.Time, terminal.Error.WriteLine);
-        if (path.Contains("://", StringComparison.Ordinal))
-            throw CliException.Usage("FILE must be a path, not a URL.", $"For a database, use {SqlAddress.Option} CONNECTION --table NAME");
-        if (Directory.Exists(path))
-            throw new CliException(ExitCode.Usage, $"{path} is a directory.", "Import each file separately.", "NoFile");
-        if (!File.Exists(path))
-            throw new CliException(ExitCode.Usage, $"File not found: {path}", error: "NoFile");
-        var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite, bufferSize: 0, FileOptions.SequentialScan);
-        return new FileSource(stream, path, options, terminal.Time, terminal.Error.WriteLine);
-    }
+        [ImportPaths.StandardInput] => new FileSource(terminal.Input, "standard input", options, terminal.Time, terminal.Error.WriteLine),
+        [var file] => new FileSource(ImportPaths.Open(file), file, options, terminal.Time, terminal.Error.WriteLine),
+        _ => new FileSequenceSource(files, options, terminal.Time, terminal.Error.WriteLine),
+    };
 
     private static SqlSource OpenQuery(
         string? sql, string? query, string? table, bool isResumable, ImportOptions options, Terminal terminal)

@@ -14,6 +14,9 @@ internal interface IRecordSource : IAsyncDisposable
     /// <summary>Formats a record's location for messages, such as <c>people.csv:3</c>.</summary>
     string PlaceOf(long line);
 
+    /// <summary>Converts a line that has been read to a file and a line in it. The file is null unless there are several.</summary>
+    (string? File, long Line) Locate(long line) => (null, line);
+
     /// <exception cref="CliException">The source, or the rest of it, cannot be read.</exception>
     IAsyncEnumerable<SourceItem> ReadAsync(CancellationToken cancellationToken);
 }
@@ -40,7 +43,7 @@ internal sealed record ImportRecord(KvRow Row, string? Remark = null);
 /// <summary>A position in a source. Everything before it has been imported.</summary>
 /// <param name="Lines">The number of lines in a file, or rows of a query.</param>
 /// <param name="Bytes">The offset in the file's uncompressed UTF-8 text; 0 for a query.</param>
-/// <param name="Keys">A hash of all keys so far, which detects whether a query returns rows in a different order; null for a file.</param>
+/// <param name="Keys">A hash that detects a different order of a query's keys, or of several files; null for one file.</param>
 internal readonly record struct ImportPosition(
     long Lines,
     long Bytes,

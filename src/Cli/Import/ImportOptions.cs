@@ -32,11 +32,14 @@ internal sealed record ImportOptions
     /// <summary>The name of the key field; null for <c>key</c> or <c>key64</c>.</summary>
     public string? KeyName { get; init; }
 
+    /// <summary>Builds the key from several fields, instead of <see cref="KeyName"/>.</summary>
+    public KeyTemplate? KeyTemplate { get; init; }
+
     /// <summary>True if every field except the key is data, even if it has a reserved name such as <c>ttl</c>.</summary>
     public bool AsObject { get; init; }
 
     public IReadOnlyList<string> IgnoredFields { get; init; } = [];
 
     /// <summary>True if the fields of a file are application data to combine into a JSON object.</summary>
-    public bool BuildsObjects => KeyName is not null || AsObject;
+    public bool BuildsObjects => KeyName is not null || KeyTemplate is not null || AsObject;
 }

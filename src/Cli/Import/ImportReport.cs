@@ -46,7 +46,11 @@ internal sealed class ImportReport
         }
 
         if (state is not null && _importer.Position.Lines > 0)
-            terminal.Error.WriteLine($"The import is complete through line {_importer.Position.Lines:N0}; use --resume to continue.");
+        {
+            var done = _source.Locate(_importer.Position.Lines);
+            var file = done.File is null ? "" : $" of {done.File}";
+            terminal.Error.WriteLine($"The import is complete through line {done.Line:N0}{file}; use --resume to continue.");
+        }
 
         if (isJson)
             PrintJson(terminal);
@@ -83,8 +87,11 @@ internal sealed class ImportReport
         writer.WriteStartArray("failures");
         foreach (var (line, reason) in _importer.Failures.First)
         {
+            var place = _source.Locate(line);
             writer.WriteStartObject();
-            writer.WriteNumber("line", line);
+            if (place.File is not null)
+                writer.WriteString("file", place.File);
+            writer.WriteNumber("line", place.Line);
             writer.WriteString("reason", reason);
             writer.WriteEndObject();
         }

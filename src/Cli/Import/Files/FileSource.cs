@@ -34,8 +34,14 @@ internal sealed class FileSource : IRecordSource
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await _bytes.FillAsync(_time, cancellationToken);
         await CheckAsync(cancellationToken);
+        await foreach (var item in ReadCheckedAsync(cancellationToken))
+            yield return item;
+    }
+
+    /// <summary>Reads a file that has passed <see cref="CheckAsync"/>.</summary>
+    public async IAsyncEnumerable<SourceItem> ReadCheckedAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         _bytes.Rewind();
         await using var text = await OpenAsync(cancellationToken);
         await foreach (var item in new FileRecords(text, _name, _options, _time, _notices).ReadAsync(cancellationToken))
@@ -48,8 +54,10 @@ internal sealed class FileSource : IRecordSource
         await _file.DisposeAsync();
     }
 
-    private async Task CheckAsync(CancellationToken cancellationToken)
+    /// <exception cref="CliException">The file must not be imported.</exception>
+    public async Task CheckAsync(CancellationToken cancellationToken)
     {
+        await _bytes.FillAsync(_time, cancellationToken);
         try
         {
             await using var text = await OpenAsync(cancellationToken);

@@ -5,7 +5,8 @@ using System.Text.Json;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Streams records from concatenated JSON objects, arrays, or an envelope: an etcd response, a DynamoDB response or a map.
+/// Streams records from concatenated JSON objects, arrays, or an envelope: an etcd response, a DynamoDB response or batch write, or
+/// a map.
 /// </summary>
 internal sealed class JsonTextReader
 {
@@ -27,6 +28,9 @@ internal sealed class JsonTextReader
     private JsonReaderState _state = new(Options);
 
     private bool _isInEnvelope;
+
+    /// <summary>True if the envelope is the input of DynamoDB's BatchWriteItem, whose members are tables.</summary>
+    private bool _isInBatchWrite;
 
     private long _line = 1;
     private long _offset;
@@ -130,26 +134,41 @@ internal sealed class JsonTextReader
                 _isInEnvelope &= depth > 0;
                 return Place.Container;
             case JsonTokenType.PropertyName:
-                return PlaceOfMember(ref json);
+                return _isInBatchWrite ? Place.Container : PlaceOfMember(ref json);
             case JsonTokenType.StartArray when _options.Dialect == JsonDialect.Map:
                 return Place.Record;
             case JsonTokenType.StartArray when depth == 0 || (depth == 1 && _isInEnvelope):
                 return Place.Container;
             case JsonTokenType.StartObject when depth == 0:
-                var inside = json;
-                if (!inside.Read())
-                    return Place.Undecided;
-                _isInEnvelope = _options.Dialect switch
-                {
-                    JsonDialect.Map => true,
-                    JsonDialect.DynamoDb => IsNamed(ref inside, "Item", "Items", "Count", "ScannedCount", "ConsumedCapacity"),
-                    _ => !_options.BuildsObjects && IsEnvelopeName(ref inside),
-                };
-                return _isInEnvelope ? Place.Container : Place.Record;
+                return PlaceOfTopLevelObject(json);
             default:
                 // Other values are also returned as records, so that they are reported as invalid.
                 return _isInEnvelope && json.TokenType == JsonTokenType.Null ? Place.Metadata : Place.Record;
         }
+    }
+
+    /// <param name="inside">A copy of the reader, with which to look ahead.</param>
+    private Place PlaceOfTopLevelObject(Utf8JsonReader inside)
+    {
+        if (!inside.Read())
+            return Place.Undecided;
+        _isInBatchWrite = false;
+        _isInEnvelope = _options.Dialect switch
+        {
+            JsonDialect.Map => true,
+            JsonDialect.DynamoDb => IsNamed(ref inside, "Item", "Items", "Count", "ScannedCount", "ConsumedCapacity"),
+            _ => !_options.BuildsObjects && IsEnvelopeName(ref inside),
+        };
+        if (_options.Dialect == JsonDialect.DynamoDb && !_isInEnvelope && inside.TokenType == JsonTokenType.PropertyName)
+        {
+            if (!inside.Read())
+                return Place.Undecided;
+            // The attributes of an item are never arrays.
+            _isInBatchWrite = inside.TokenType == JsonTokenType.StartArray;
+            _isInEnvelope = _isInBatchWrite;
+        }
+
+        return _isInEnvelope ? Place.Container : Place.Record;
     }
 
     private Place PlaceOfMember(ref Utf8JsonReader json) =>

@@ -155,7 +155,8 @@ internal sealed class TableRecords
         throw new CliException(
             ExitCode.Failed,
             $"{_name}:{table.LineNumber} has no column named \"{_rules.KeyName ?? "key"}\".",
-            "The first line must be a header, such as key,value. Remove any title rows, or select the key column with --key NAME.",
+            "The first line must be a header, such as key,value. Remove any title rows, or select the key column with --key NAME. "
+            + "For several key columns, use --key-template.",
             "BadInput");
     }
 

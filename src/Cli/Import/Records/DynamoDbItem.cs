@@ -9,6 +9,14 @@ internal static class DynamoDbItem
     /// <exception cref="FormatException">An attribute is invalid.</exception>
     public static List<Field> Read(JsonElement item) => [.. item.EnumerateObject().Select(each => ReadAttribute(each.Name, each.Value))];
 
+    /// <summary>Returns the item of a batch write's <c>PutRequest</c>. Any other object is an item itself.</summary>
+    public static JsonElement Unwrap(JsonElement json)
+    {
+        if (json.GetPropertyCount() != 1 || !json.TryGetProperty("PutRequest", out var put) || put.ValueKind != JsonValueKind.Object)
+            return json;
+        return put.TryGetProperty("Item", out var item) && item.ValueKind == JsonValueKind.Object ? item : json;
+    }
+
     private static Field ReadAttribute(string name, JsonElement attribute) =>
         attribute.ValueKind == JsonValueKind.Object && attribute.EnumerateObject().ToList() is [var typed]
             ? ReadValue(name, typed.Name, typed.Value)

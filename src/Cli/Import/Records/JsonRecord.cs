@@ -71,7 +71,7 @@ internal static class JsonRecord
 
     private static ImportRecord Read(JsonElement json, RecordFields rules) => rules.Options.Dialect switch
     {
-        JsonDialect.DynamoDb => rules.ToRecord(DynamoDbItem.Read(json)),
+        JsonDialect.DynamoDb => rules.ToRecord(DynamoDbItem.Read(DynamoDbItem.Unwrap(json))),
         JsonDialect.Map => ReadMapEntry(json.EnumerateObject().Single(), rules),
         _ when rules.TakesObjects && !IsSiblingExport(json, rules) => rules.ToRecord(ReadFields(json, rules)),
         _ => ReadExported(json, rules),
@@ -79,7 +79,7 @@ internal static class JsonRecord
 
     /// <summary>A redundant <c>--key key</c> must not turn exported siblings into application data.</summary>
     private static bool IsSiblingExport(JsonElement json, RecordFields rules) =>
-        rules.Options is { KeyName: "key", AsObject: false } && json.GetPropertyCount() == 2 && json.TryGetProperty("siblings", out _);
+        rules is { KeyName: "key", Options.AsObject: false } && json.GetPropertyCount() == 2 && json.TryGetProperty("siblings", out _);
 
     private static ImportRecord ReadMapEntry(JsonProperty entry, RecordFields rules) =>
         rules.ToRecord([Field.OfText("key", entry.Name), Field.OfJson("value", entry.Value)]);

@@ -17,6 +17,7 @@ internal sealed class RecordFields
     private static readonly string[] Metadata = ["deleted", "version", "etag", "context", "sloppy", "status"];
 
     private const string Ignored = "ignored";
+    private const string KeyPart = "key part";
     private const int RolesLimit = 1000;
 
     private readonly TimeProvider _time;
@@ -30,7 +31,8 @@ internal sealed class RecordFields
 
     public ImportNotices? Notices { get; init; }
 
-    public string? KeyName => Options.KeyName;
+    /// <summary>The field that the user has chosen for the key, or the first field of the key template.</summary>
+    public string? KeyName => Options.KeyName ?? Options.KeyTemplate?.FieldNames[0];
 
     /// <summary>True if a record without a value field stores its other fields as a JSON object.</summary>
     public bool TakesObjects { get; init; }
@@ -41,8 +43,8 @@ internal sealed class RecordFields
     /// </summary>
     public bool MatchesNamesLoosely { get; init; }
 
-    /// <summary>True if the names include the key field.</summary>
-    public bool HasKey(IEnumerable<string> names) => names.Select(RoleOf).Any(role => role is "key" or "key64");
+    /// <summary>True if the names include the key field, or a field of the key template.</summary>
+    public bool HasKey(IEnumerable<string> names) => names.Select(RoleOf).Any(role => role is "key" or "key64" or KeyPart);
 
     public bool HasValue(IEnumerable<string> names) => names.Select(RoleOf).Any(role => role is "value" or "value64");
 
@@ -53,9 +55,11 @@ internal sealed class RecordFields
     public void Check(IReadOnlyList<string> names)
     {
         var roles = names.Select(RoleOf).ToList();
-        var used = names.Where(name => !IsIgnored(name)).CountBy(name => RoleOf(name) ?? name);
+        var used = names.Where(name => !IsIgnored(name)).CountBy(IdentityOf);
         if (used.FirstOrDefault(column => column.Value > 1) is { Key: { } duplicate })
             throw new FormatException($"\"{duplicate}\" appears more than once");
+        if (TemplateFields.FirstOrDefault(part => !names.Any(name => IsSame(name, part))) is { } missing)
+            throw MissingKeyPart(missing);
         if (!HasKey(names))
             throw new FormatException(MissingKey);
         if (HasValue(names) || !TakesObjects)
@@ -80,10 +84,10 @@ internal sealed class RecordFields
     /// <exception cref="FormatException">The key is missing or invalid.</exception>
     public byte[] ReadKey(IReadOnlyList<Field> fields)
     {
+        if (Options.KeyTemplate is { } template)
+            return CheckKey(template.Format(name => ReadKeyPart(fields, name)));
         var key = ReadBytes(fields, "key") ?? throw new FormatException($"{MissingKey}; {MissingKeyAdvice(fields)}");
-        if (key.Type is FieldType.Json or FieldType.Null)
-            throw new FormatException($"\"{key.Name}\" is not text or a number");
-        return CheckKey(key.Bytes);
+        return CheckKey(ScalarOf(key));
     }
 
     /// <exception cref="FormatException">The key is empty or too long.</exception>
@@ -104,8 +108,8 @@ internal sealed class RecordFields
         };
         if (value is not null || isDeleted || !TakesObjects)
             RejectUnknown(others);
-        else if (others.Count > 0 || Options.AsObject)
-            value = Field.OfObject("value", others);
+        else if (others.Count > 0 || Options.AsObject || Options.KeyTemplate is not null)
+            value = Field.OfObject("value", fields.Where(IsStoredInObject));
         ReportOmitted(fields, isApplicationData: others.Count > 0 || KeyName is not null);
         if (isDeleted)
             return new KvVersion(null, null, null);
@@ -120,6 +124,34 @@ internal sealed class RecordFields
         contentType ??= isStructure ? JsonType : null;
         return new KvVersion(given.Bytes, null, contentType, expiresAt) { IsExpiryRelative = isRelative };
     }
+
+    /// <summary>A template's fields are stored too, because a composite key cannot always be split again.</summary>
+    private bool IsStoredInObject(Field field) => RoleOf(field.Name) switch
+    {
+        null => true,
+        KeyPart => !Options.IgnoredFields.Any(ignored => IsSame(field.Name, ignored)),
+        _ => false,
+    };
+
+    private byte[] ReadKeyPart(IReadOnlyList<Field> fields, string name)
+    {
+        foreach (var field in fields)
+        {
+            if (RoleOf(field.Name) == KeyPart && IsSame(field.Name, name))
+                return ScalarOf(field);
+        }
+
+        throw MissingKeyPart(name);
+    }
+
+    private static byte[] ScalarOf(Field field) => field.Type is FieldType.Json or FieldType.Null
+        ? throw new FormatException($"\"{field.Name}\" is not text or a number")
+        : field.Bytes;
+
+    private static FormatException MissingKeyPart(string name) => new($"\"{name}\" of --key-template is missing");
+
+    /// <summary>Two columns with the same identity would be ambiguous.</summary>
+    private string IdentityOf(string name) => TemplateFields.FirstOrDefault(part => IsSame(name, part)) ?? RoleOf(name) ?? name;
 
     /// <summary>Returns the expiration time. <c>expiresAt</c> takes precedence over <c>ttl</c>, which is relative to now.</summary>
     private (DateTimeOffset? Time, bool IsRelative) ReadExpiry(IReadOnlyList<Field> fields, ref string? remark) =>
@@ -171,6 +203,8 @@ internal sealed class RecordFields
 
     private string? ResolveRole(string name)
     {
+        if (TemplateFields.Any(part => IsSame(name, part)))
+            return KeyPart;
         if (IsSame(name, KeyName))
             return "key";
         if (Options.IgnoredFields.Any(ignored => IsSame(name, ignored)))
@@ -219,13 +253,15 @@ internal sealed class RecordFields
         }
     }
 
+    private IReadOnlyList<string> TemplateFields => Options.KeyTemplate?.FieldNames ?? [];
+
     private string MissingKey => KeyName is null ? "\"key\" or \"key64\" is missing" : $"\"{KeyName}\" is missing";
 
     private string MissingKeyAdvice(IReadOnlyList<Field> fields) =>
         fields.Any(field => field is { Name: "Item" or "Items", Type: FieldType.Json })
             ? "for DynamoDB items, use --from dynamodb" + (KeyName is null ? " --key NAME" : "")
         : Options is { Dialect: null, KeyName: null } ? "select the key field with --key NAME, or use --from map if each name is a key"
-        : "select the key field with --key NAME";
+        : "select the key field with --key NAME, or several with --key-template";
 
     private static string TextOf(Field field) =>
         field.Type == FieldType.Text ? field.Text : throw new FormatException($"\"{field.Name}\" is not text");

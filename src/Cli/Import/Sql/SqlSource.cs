@@ -36,11 +36,12 @@ internal sealed class SqlSource : IRecordSource
         {
             var columns = ColumnsOf(rows);
             _rules.Notices?.Add($"Reading rows from {_database.Provider.Name}.");
-            var key = columns.FindIndex(column => _rules.HasKey([column]));
+            var keyColumns = KeyColumnsOf(columns);
             var keys = 0UL;
             for (var number = 1L; await _database.NextRowAsync(rows, cancellationToken); number++)
             {
-                keys = XxHash3.HashToUInt64(KeyOf(rows, columns, key), (long)keys);
+                foreach (var key in keyColumns)
+                    keys = XxHash3.HashToUInt64(KeyOf(rows, columns, key), (long)keys);
                 yield return new SourceItem(number, new ImportPosition(number, 0, keys), () => Parse(rows, columns));
             }
 
@@ -65,8 +66,15 @@ internal sealed class SqlSource : IRecordSource
         if (!_query.IsResumable)
             return query;
         await using var empty = await database.QueryAsync(query + " where 1 = 0", cancellationToken);
-        var key = ColumnsOf(empty).Find(column => _rules.HasKey([column]))!;
-        return $"{query} order by {SqlDatabase.Quote(key)}";
+        var columns = ColumnsOf(empty);
+        return $"{query} order by {string.Join(", ", KeyColumnsOf(columns).Select(key => SqlDatabase.Quote(columns[key])))}";
+    }
+
+    /// <summary>The positions of the template's columns, or of the first key column.</summary>
+    private List<int> KeyColumnsOf(List<string> columns)
+    {
+        var keys = Enumerable.Range(0, columns.Count).Where(column => _rules.HasKey([columns[column]])).ToList();
+        return _rules.Options.KeyTemplate is null ? keys[..1] : keys;
     }
 
     private List<string> ColumnsOf(DbDataReader rows)

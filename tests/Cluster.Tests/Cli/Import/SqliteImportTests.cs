@@ -30,6 +30,22 @@ public sealed class SqliteImportTests : IDisposable
     }
 
     [Fact]
+    public async Task Resumable_import_should_sort_by_all_columns_of_a_composite_key()
+    {
+        Execute("create table t (a text, b integer, value text); insert into t values ('x', 3, null), ('x', 2, 'two'), ('x', 1, 'one')");
+        await using var server = await FakeServer.OpenAsync();
+        string[] options = ["--table", "t", "--key-template", "{a}/{b}", "--state", _folder["state"]];
+        Assert.Equal(ExitCode.Failed, (await RunAsync(server, options)).ExitCode);
+        Execute("update t set value = 'three' where b = 3");
+
+        var resumed = await RunAsync(server, [.. options, "--resume"]);
+
+        Assert.StartsWith("1 record acknowledged, 0 failed", resumed.Text, StringComparison.Ordinal);
+        Assert.Equal(3, server.Store.Count);
+        Assert.Equal("three"u8.ToArray(), server.Store["x/3"]);
+    }
+
+    [Fact]
     public async Task Import_should_reject_invalid_text_and_suggest_a_cast_that_preserves_it()
     {
         Execute("""
