@@ -70,6 +70,7 @@ internal sealed class KvClient : IDisposable
     {
         var tried = request.IsSlow ? new TriedServers(notify: null, limit * _servers.Count, _time) : Begin(limit * _servers.Count);
         KvResponse? firstError = null;
+        var mayHaveChanged = false;
         var turns = TurnsOf(limit);
         while (turns.TryDequeue(out var turn))
         {
@@ -78,12 +79,13 @@ internal sealed class KvClient : IDisposable
             if (attempt.Response is { IsSuccess: true } response)
                 return response;
             firstError ??= attempt.Response;
+            mayHaveChanged |= request.IsAdminChange && attempt.Outcome == AttemptOutcome.Unknown;
             tried.Failed(turn.Server, attempt.Reason);
             if (attempt.IsSlowToConnect && limit > ConnectLimit)
                 turns.Enqueue((turn.Server, limit - ConnectLimit));
         }
 
-        return firstError ?? throw Unavailable(tried, lastError: null);
+        return firstError ?? throw Unavailable(tried, lastError: null, mayHaveChanged: mayHaveChanged);
     }
 
     /// <exception cref="CliException">
@@ -97,6 +99,7 @@ internal sealed class KvClient : IDisposable
         var extensions = 0;
         KvResponse? lastError = null;
         var isUncertain = false;
+        var mayHaveChanged = false;
         for (var attempts = 1; ; attempts++)
         {
             var server = _servers.Choose();
@@ -125,6 +128,7 @@ internal sealed class KvClient : IDisposable
                 timeout = _time.GetElapsedTime(started) + left;
             }
 
+            mayHaveChanged |= request.IsAdminChange && attempt.Outcome == AttemptOutcome.Unknown;
             isUncertain |= request.WriteId is not null && attempt.Outcome == AttemptOutcome.Unknown;
             _servers.Failed(server);
             tried.Failed(server, attempt.Reason);
@@ -134,7 +138,7 @@ internal sealed class KvClient : IDisposable
             var isRejectedWrite = request.WriteId is not null && lastError is not null && !isUncertain;
             var reserve = TimeSpan.FromTicks(isRejectedWrite ? Math.Min(ShortestWriteRetry.Ticks, timeout.Ticks / 2) : 0);
             if (_time.GetElapsedTime(started) + pause + reserve >= timeout)
-                throw Unavailable(tried, lastError, isUncertain);
+                throw Unavailable(tried, lastError, isUncertain, mayHaveChanged);
             if (pause > TimeSpan.Zero)
                 await tried.AwaitAsync(Task.Delay(pause, _time, cancellationToken));
         }
@@ -291,18 +295,20 @@ internal sealed class KvClient : IDisposable
         int.TryParse(header, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : 0;
 
     /// <summary>Reports the last error response, which is the most informative. If no server responded, lists the attempts.</summary>
-    private static CliException Unavailable(TriedServers tried, KvResponse? lastError, bool isUncertain = false)
+    private static CliException Unavailable(
+        TriedServers tried, KvResponse? lastError, bool isUncertain = false, bool mayHaveChanged = false)
     {
+        var warning = mayHaveChanged ? "The change may have been applied; check before you repeat it. " : "";
         if (isUncertain && lastError is { Outcome: AttemptOutcome.NotApplied })
             return CliException.UncertainWrite(lastError.Error.Error);
         if (lastError is not null)
         {
             var (error, message) = lastError.Error;
             const string NextStep = "Retries failed until the timeout. Run `akkakv status` to see which nodes are down or read-only.";
-            return new CliException(ExitCode.Unavailable, message, NextStep, error) { IsOutcomeUnknown = isUncertain };
+            return new CliException(ExitCode.Unavailable, message, warning + NextStep, error) { IsOutcomeUnknown = isUncertain };
         }
 
-        var advice = (isUncertain ? "The write may have been applied. " : "") + NextStepAfter(tried.ToString());
+        var advice = (isUncertain ? "The write may have been applied. " : warning) + NextStepAfter(tried.ToString());
         return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", advice, "NoServer")
         {
             IsOutcomeUnknown = isUncertain,

@@ -15,6 +15,9 @@ internal sealed record KvRequest
 
     public required HttpMethod Method { get; init; }
 
+    /// <summary>True for an administrative request that can change the cluster.</summary>
+    public bool IsAdminChange => Method == HttpMethod.Post && Target.StartsWith("/cluster/", StringComparison.Ordinal);
+
     /// <summary>Path and query, already percent-encoded.</summary>
     public required string Target { get; init; }
 

@@ -221,6 +221,25 @@ public sealed class KvClientTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lost_response_should_say_whether_an_admin_change_may_have_been_applied(bool isChange)
+    {
+        var time = new FakeTimeProvider();
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
+        {
+            time.Advance(TimeSpan.FromMinutes(1));
+            await FakeServer.Drop(context);
+            return true;
+        };
+
+        var fault = await Assert.ThrowsAsync<CliException>(() => SendAsync(KvRequest.Compaction(starts: isChange), time, server.Address));
+
+        Assert.Equal(isChange, fault.NextStep!.Contains("The change may have been applied", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData(false, "")]
     [InlineData(true, "The write may have been applied. ")]
     public async Task Timeout_should_say_whether_a_write_may_have_been_applied(bool isWrite, string outcome)
