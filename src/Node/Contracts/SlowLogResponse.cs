@@ -75,10 +75,11 @@ internal sealed record SlowDiskInfo
 {
     public string Node { get; set; } = "";
 
-    [Description("At most 512.")]
     public int Operations { get; set; }
 
+    [Description("Of the latest 512 operations.")]
     public double MedianMilliseconds { get; set; }
 
+    [Description("Of the latest 512 operations.")]
     public double LongestMilliseconds { get; set; }
 }

@@ -36,9 +36,13 @@ internal sealed class DelayLog(long shortestMilliseconds, TimeProvider time)
 {
     private const int KeyCapacity = 16_384;
     private const int DiskCapacity = 512;
+    private const int CountedSeconds = 60;
 
     private readonly Lock _gate = new();
     private readonly Queue<Delay> _ofDisk = new();
+
+    /// <summary>The number of waits for the disk that ended in each recent second, including those that the queue has dropped.</summary>
+    private readonly (long Second, int Count)[] _diskCounts = new (long, int)[CountedSeconds + 1];
 
     /// <summary>A ring buffer that grows to its capacity.</summary>
     private readonly List<KeyDelay> _ofKeys = [];
@@ -84,7 +88,18 @@ internal sealed class DelayLog(long shortestMilliseconds, TimeProvider time)
         {
             if (_ofDisk.Count == DiskCapacity) _ofDisk.Dequeue();
             _ofDisk.Enqueue(new Delay(DelayKind.Disk, Now - milliseconds, Now));
+
+            var second = Now / 1000;
+            ref var slot = ref _diskCounts[(ulong)second % (ulong)_diskCounts.Length];
+            slot = (second, slot.Second == second ? slot.Count + 1 : 1);
         }
+    }
+
+    /// <summary>The number of waits for the disk that ended in the last minute.</summary>
+    public int CountRecentOfDisk()
+    {
+        var oldest = (Now / 1000) - CountedSeconds;
+        lock (_gate) return _diskCounts.Where(slot => slot.Second >= oldest).Sum(slot => slot.Count);
     }
 
     /// <summary>The waits for the disk that overlap a period.</summary>

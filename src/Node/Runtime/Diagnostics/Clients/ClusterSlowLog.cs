@@ -57,7 +57,7 @@ internal sealed class ClusterSlowLog
         return new SlowDiskInfo
         {
             Node = _node.Settings.Name,
-            Operations = durations.Count,
+            Operations = _node.Meters.Delays.CountRecentOfDisk(),
             MedianMilliseconds = durations[durations.Count / 2],
             LongestMilliseconds = durations[^1],
         };
