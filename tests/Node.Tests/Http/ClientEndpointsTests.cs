@@ -80,6 +80,9 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
         Assert.StartsWith("Error NOPERM", await victim.TextAsync("CLIENT", "KILL", "USER", "root"), StringComparison.Ordinal);
         Assert.Equal("Error ERR No such client", await admin.TextAsync("CLIENT", "KILL", "127.0.0.1:1"));
         Assert.Equal("Error ERR syntax error", await admin.TextAsync("CLIENT", "KILL", "USR", "killed"));
+        Assert.Equal("Error ERR client-id should be greater than 0", await admin.TextAsync("CLIENT", "KILL", "ID", "0"));
+        Assert.Equal("Error ERR maxage should be greater than 0", await admin.TextAsync("CLIENT", "KILL", "MAXAGE", "0"));
+        Assert.Equal("Error ERR Unknown client type 'x'", await admin.TextAsync("CLIENT", "KILL", "TYPE", "x"));
         Assert.Equal(0, (await admin.CallAsync("CLIENT", "KILL", "USER", "killed", "TYPE", "pubsub")).Number);
         Assert.Equal(1, (await admin.CallAsync("CLIENT", "KILL", "USER", "killed", "TYPE", "normal")).Number);
         Assert.Equal("", await victim.ReadToEndAsync());

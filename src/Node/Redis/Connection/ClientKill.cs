@@ -22,7 +22,7 @@ internal static class ClientKill
             if (name == "skipme" && arguments.Is(index + 1, "yes"u8)) skipsSelf = true;
             else if (name == "skipme" && arguments.Is(index + 1, "no"u8)) skipsSelf = false;
             else if (FilterOf(name, arguments, index + 1) is { } filter) filters.Add(filter);
-            else return RedisErrors.Syntax;
+            else return ErrorOf(name, arguments, index + 1);
         }
 
         if (skipsSelf) filters.Add(other => other != session);
@@ -45,6 +45,15 @@ internal static class ClientKill
             _ => null,
         };
     }
+
+    private static RespValue ErrorOf(string name, CommandArguments arguments, int valueAt) => name switch
+    {
+        "id" => RespValue.Error("ERR client-id should be greater than 0"),
+        "maxage" when arguments.TryGetInteger(valueAt, out _) => RespValue.Error("ERR maxage should be greater than 0"),
+        "maxage" => RespValue.Error("ERR maxage is not an integer or out of range"),
+        "type" => RespValue.Error($"ERR Unknown client type '{arguments.Excerpt(valueAt)}'"),
+        _ => RedisErrors.Syntax,
+    };
 
     private static async ValueTask<int> CloseAsync(RedisSession session, List<Predicate<RedisSession>> filters)
     {
