@@ -13,6 +13,7 @@ internal sealed record TraceParent(ActivityTraceId TraceId, ActivitySpanId SpanI
     private const int HeaderBytes = 3;
     private const int TraceIdBytes = 16;
     private const int SpanIdBytes = 8;
+    private const int TextLength = 55;
 
     /// <summary>The field could take a larger message past a size limit.</summary>
     private const int MessageLimitBytes = 2 * 1024 * 1024;
@@ -25,10 +26,14 @@ internal sealed record TraceParent(ActivityTraceId TraceId, ActivitySpanId SpanI
         span is { Recorded: true, IdFormat: ActivityIdFormat.W3C } ? new TraceParent(span.TraceId, span.SpanId) : null;
 
     /// <summary>Parses a <c>traceparent</c> header. Returns null if it is missing, malformed or not sampled.</summary>
-    public static TraceParent? Parse(string? header) =>
-        ActivityContext.TryParse(header, null, out var context) && context.TraceFlags.HasFlag(ActivityTraceFlags.Recorded)
+    public static TraceParent? Parse(string? header)
+    {
+        // Versions after 00 may append fields, which the runtime's parser rejects.
+        if (header is { Length: > TextLength } and not ['0', '0', ..] && header[TextLength] == '-') header = header[..TextLength];
+        return ActivityContext.TryParse(header, null, out var context) && context.TraceFlags.HasFlag(ActivityTraceFlags.Recorded)
             ? new TraceParent(context.TraceId, context.SpanId)
             : null;
+    }
 
     /// <summary>Reads the field from an encoded message. Returns null if the message does not begin with it.</summary>
     public static TraceParent? Read(ReadOnlySpan<byte> message)

@@ -8,6 +8,15 @@ public sealed class TraceParentTests
     public void Field_should_keep_its_format() =>
         Assert.Equal("fa7f18000102030405060708090a0b0c0d0e0f1011121314151617ff", Convert.ToHexStringLower(Parent.Prepend([0xff])));
 
+    [Theory]
+    [InlineData("01", "", true)]
+    [InlineData("01", "-later-fields", true)]
+    [InlineData("01", "0", false)]
+    [InlineData("00", "-later-fields", false)]
+    [InlineData("ff", "-later-fields", false)]
+    public void Only_a_later_version_may_append_fields(string version, string suffix, bool isValid) =>
+        Assert.Equal(isValid ? Parent : null, TraceParent.Parse($"{version}-{Parent.TraceId}-{Parent.SpanId}-01{suffix}"));
+
     /// <summary>Only the first field is recognized, so the decoders meet a second one as an earlier release meets the first.</summary>
     [Fact]
     public void Every_request_should_carry_its_parent_and_stay_readable_for_earlier_releases()
