@@ -70,7 +70,7 @@ internal static partial class DiskSync
             Check(Marshal.GetLastPInvokeError(), "open", path);
 
         using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
-        Check(ErrorOf(FileSync, directory), "fsync", path);
+        File(directory, path);
     }
 
     /// <summary>True if the <see cref="Exception.HResult"/> of a failure means that the file system does not offer the operation.</summary>

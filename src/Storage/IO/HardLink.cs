@@ -8,7 +8,7 @@ internal static partial class HardLink
     public static void Create(string source, string target)
     {
         var isMade = OperatingSystem.IsWindows()
-            ? CreateHardLink(Path.GetFullPath(target), Path.GetFullPath(source), 0)
+            ? CreateHardLink(WindowsFiles.Extended(target), WindowsFiles.Extended(source), 0)
             : Link(source, target) == 0;
         if (isMade)
             return;

@@ -37,7 +37,7 @@ internal static partial class WindowsFiles
     }
 
     /// <summary>The form of a path that may exceed 260 characters.</summary>
-    private static string Extended(string path) => Path.GetFullPath(path) switch
+    public static string Extended(string path) => Path.GetFullPath(path) switch
     {
         ['\\', '\\', '?' or '.', '\\', ..] device => device,
         ['\\', '\\', .. var share] => @"\\?\UNC\" + share,
