@@ -13,5 +13,6 @@ public sealed class HealingTests(ITestOutputHelper output)
     [Fact]
     public void Ordinary_keys_should_keep_acknowledged_writes_when_members_are_replaced() => Seeds.Run(
         output, "replacement", 20, Simulation.RunReplacing,
-        "replaced by a spare", "replaced by the other members", "replaced after its return", "replaced again");
+        "replaced by a spare", "replaced by the other members", "replaced after its return", "replaced again",
+        "spare replaced during its rebuild");
 }

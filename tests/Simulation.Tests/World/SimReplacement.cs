@@ -13,6 +13,7 @@ internal sealed class SimReplacement(Simulation simulation)
     private readonly List<SimNode> _replaced = [];
     private readonly HashSet<SimNode> _proposing = [];
     private readonly int _delayMilliseconds = simulation.Faults.ReplaceAfterMilliseconds;
+    private SimNode? _spare;
     private bool _isOver;
 
     private Chance Chance => simulation.Chance;
@@ -23,11 +24,18 @@ internal sealed class SimReplacement(Simulation simulation)
     public void IsolateOneNode()
     {
         if (_isOver || _replaced.Count >= 2) return;
-        var node = Chance.OneOf(simulation.Members.Where(member => member.Disk.Rows.Count > 0).DefaultIfEmpty(simulation.Members[0]).ToList());
+        var candidates = simulation.Members.Where(member => member.Disk.Rows.Count > 0).DefaultIfEmpty(simulation.Members[0]);
+        Isolate(Chance.OneOf(candidates.ToList()), minimumDelays: 0);
+    }
+
+    /// <summary>Cuts a node off for a number of replacement delays, and up to six more.</summary>
+    private void Isolate(SimNode node, int minimumDelays)
+    {
+        if (_isOver) return;
         var links = simulation.Nodes.Where(other => other != node).SelectMany(other => new[] { (node, other), (other, node) }).ToList();
         foreach (var (from, to) in links) simulation.Network.Cut(from, to);
         simulation.Trace.Add($"cut off {node}");
-        simulation.Events.After(Chance.Between(0, 6_000 * _delayMilliseconds), () =>
+        simulation.Events.After((1_000 * minimumDelays * _delayMilliseconds) + Chance.Between(0, 6_000 * _delayMilliseconds), () =>
         {
             foreach (var (from, to) in links) simulation.Network.Heal(from, to);
         });
@@ -82,12 +90,20 @@ internal sealed class SimReplacement(Simulation simulation)
     private void Commit(RingPlan plan, SimNode lost)
     {
         var members = simulation.Members.Count;
+        if (simulation.Ring.IsMoving && lost == _spare) simulation.Checker.Cover("spare replaced during its rebuild");
         _replaced.Add(lost);
         simulation.Moves.Uninformed = _replaced;
         simulation.Moves.Decide(plan.After);
         simulation.Checker.Cover(simulation.Members.Count == members ? "replaced by a spare" : "replaced by the other members");
         if (simulation.Members.Any(member => CanAsk(member, lost))) simulation.Checker.Cover("replaced after its return");
         if (_replaced.Count > 1) simulation.Checker.Cover("replaced again");
+        else if (simulation.Members.Count == members) FailSpare(simulation.NodeOf(plan.After.Members[^1].ReplicaId));
+    }
+
+    private void FailSpare(SimNode spare)
+    {
+        _spare = spare;
+        if (Chance.Of(0.7)) simulation.Events.After(Chance.Between(0, 60_000), () => Isolate(spare, minimumDelays: 6));
     }
 
     private ReplacementEvidence Gather(SimNode node)

@@ -187,7 +187,8 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private void Decide(RingDocument ring, string? change, int count)
     {
         var isMoving = change is null && ring.Partitions.Any(partition => partition.Phase != MovePhase.None);
-        var load = LoadOf(ring, isMoving ? "partitions are moving" : change);
+        var newestNode = count > 0 ? _provider?.NameOf(count - 1) : null;
+        var load = LoadOf(ring, isMoving ? "partitions are moving" : change) with { NewestNode = newestNode };
         var decision = _autoscaler.Decide(load, Now);
         Publish(decision, load);
         if (_provider is not { } provider)

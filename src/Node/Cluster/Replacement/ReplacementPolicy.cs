@@ -51,8 +51,7 @@ internal sealed class ReplacementPolicy(ReplacementEvidence evidence, TimeSpan r
     {
         if (Ring.Document.SuspendsReplacement) return "an operator has suspended automatic replacement";
         if (absent.Find(member => member != down) is { } other) return $"{other.Name} is not responding either";
-        if (Ring.Document.Members.FirstOrDefault(member => member.State == RingMemberState.Lost) is { } earlier)
-            return $"the replicas of {earlier.Name} are still being rebuilt";
+        if (FindLostCoOwner(down) is { } earlier) return $"the replicas of {earlier.Name} are still being rebuilt from it";
         foreach (var (witness, report) in evidence.Reports)
         {
             if (report.Downtimes is null) return $"{Ring.NameOf(witness)} runs an earlier release";
@@ -61,10 +60,20 @@ internal sealed class ReplacementPolicy(ReplacementEvidence evidence, TimeSpan r
 
         if (Ring.Members.Count(member => Ring.DataCenterOf(member) == Ring.DataCenterOf(down)) == 1)
             return "it is the only member in its data center";
-        var without = new DownMembers([down.ReplicaId]);
+        var lost = Ring.Document.Members.Where(member => member.State == RingMemberState.Lost);
+        var without = new DownMembers(lost.Append(down).Select(member => member.ReplicaId));
         var starts = Enumerable.Range(0, Ring.Document.Partitions.Length).Select(Ring.StartOf);
         return starts.Any(token => without.CostMajority(Ring, token)) ? "some partitions have no majority without it" : null;
     }
+
+    /// <summary>
+    /// A lost member that still owns a partition together with this one, which may then hold the last copy of a write. A member that only
+    /// receives the lost member's partitions, as a spare does, has no such co-owner.
+    /// </summary>
+    private RingMember? FindLostCoOwner(RingMember down) => Ring.OwnerLists
+        .Where(list => list.Owners.Contains(down))
+        .SelectMany(list => list.Owners)
+        .FirstOrDefault(owner => owner.State == RingMemberState.Lost);
 
     /// <summary>A spare on the same rack comes first, because it moves the least data.</summary>
     private IEnumerable<RingEdit[]> Alternatives(RingMember down)

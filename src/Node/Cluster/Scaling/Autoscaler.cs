@@ -44,6 +44,9 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         {
             // The load is not recorded either, because a move inflates both utilization and disk usage.
             RestartCooldown(now);
+
+            // Moves to a new node that has died never finish. Once its spare is started, it is no longer the newest node.
+            if (load.Missing is [var down] && down == load.NewestNode && RequestSpare(load) is { } replacement) return replacement;
             return load.Missing.IsEmpty
                 ? Stay(load, ScaleVerdict.Changing, change)
                 : Stay(load, ScaleVerdict.MissingReports, $"{change}, but there is {MissingReports(load)}");
@@ -55,9 +58,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
                 ScaleVerdict.Grow, settings.Least, Text($"the node count ({load.Nodes}) is below the minimum of {settings.Least}"));
         }
 
-        // The member that is down does not count toward the maximum.
-        if (load is { Missing: [var down] } && load.Nodes <= settings.Most && load.Reports.Any(report => report.NeedsSpareFor == down))
-            return new ScaleDecision(ScaleVerdict.Grow, load.Nodes + 1, $"{down} has stayed down, and must be replaced by a new node");
+        if (RequestSpare(load) is { } growth) return growth;
 
         if (!load.Missing.IsEmpty)
         {
@@ -77,6 +78,12 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
             : ExplainNoChange(load, signals, hotShare);
         return decision with { Signals = signals };
     }
+
+    /// <summary>Adds a node if a replacement lacks one. The member that is down does not count toward the maximum.</summary>
+    private ScaleDecision? RequestSpare(ClusterLoad load) =>
+        load is { Missing: [var down] } && load.Nodes <= settings.Most && load.Reports.Any(report => report.NeedsSpareFor == down)
+            ? new ScaleDecision(ScaleVerdict.Grow, load.Nodes + 1, $"{down} has stayed down, and must be replaced by a new node")
+            : null;
 
     /// <summary>The time from crossing a threshold until a new node has its data.</summary>
     private TimeSpan LeadTime(ClusterLoad load) => settings.GrowAfter + StartTime + (MoveTimeMargin * load.MoveTime);

@@ -16,6 +16,9 @@ internal sealed record ClusterLoad(
     /// <summary>The estimated time to stream its data to a new node under load.</summary>
     public TimeSpan MoveTime { get; init; }
 
+    /// <summary>The name of the provider's node with the highest number, which may still be starting; null if there is none.</summary>
+    public string? NewestNode { get; init; }
+
     public double RequestsPerNode => Reports.Sum(node => node.RequestsPerSecond) / Nodes;
 
     /// <summary>True if the nodes have no spare time, so that clients may want more than the reports show.</summary>

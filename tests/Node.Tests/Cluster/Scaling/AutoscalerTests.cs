@@ -143,6 +143,19 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
+    public void Spare_that_dies_during_its_rebuild_should_add_exactly_one_node()
+    {
+        var load = Load(2, requests: 0) with { Nodes = 3, Missing = ["n4"], Change = "n3 is lost", NewestNode = "n4" };
+        Assert.Equal(ScaleVerdict.MissingReports, Decide(load).Verdict);
+        load = load with { Reports = load.Reports.SetItem(0, load.Reports[0] with { NeedsSpareFor = "n4" }) };
+
+        var decision = Decide(load);
+
+        Assert.Equal((ScaleVerdict.Grow, 4), (decision.Verdict, decision.Nodes));
+        Assert.Equal(ScaleVerdict.MissingReports, Decide(load with { NewestNode = "n5" }).Verdict);
+    }
+
+    [Fact]
     public void Missing_load_report_should_prevent_scaling()
     {
         PassCoolDown();
