@@ -9,12 +9,14 @@ internal static class SalvageCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("salvage", "Print the writes that only a replaced node holds. Import reads the output.");
+        var command = new Command("salvage", "Print the writes that only a replaced node holds. Import merges the output.");
         var directory = new Argument<string>("DIR") { Description = "The node's old data directory, such as data/aside-1" };
         var absent = new Option<bool>("--absent") { Description = "Include keys that the cluster lacks, and may have deleted since" };
+        var deletions = new Option<bool>("--deletions") { Description = "Include deletions, as records without a value" };
         var all = new Option<bool>("--all") { Description = "Do not compare the writes with the cluster" };
         command.Add(directory);
         command.Add(absent);
+        command.Add(deletions);
         command.Add(all);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(30), "How long to wait for each key");
         command.SetAction(async (parsed, cancellationToken) =>
@@ -24,7 +26,11 @@ internal static class SalvageCommand
                 throw CliException.Usage($"{Paths.Short(path)} is not a data directory.", "A replaced node moves its data to aside-1.");
 
             using var connection = parsed.GetValue(all) ? null : client.Connect(parsed, terminal);
-            var export = new SalvageExport(terminal, connection, client.TimeoutOf(parsed)) { IncludesAbsent = parsed.GetValue(absent) };
+            var export = new SalvageExport(terminal, connection, client.TimeoutOf(parsed))
+            {
+                IncludesAbsent = parsed.GetValue(absent),
+                IncludesDeletions = parsed.GetValue(deletions),
+            };
             await RunAsync(export, path, cancellationToken);
             return (int)ExitCode.Success;
         });

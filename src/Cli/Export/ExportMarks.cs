@@ -40,7 +40,8 @@ internal static class ExportMarks
         line = line.TrimEnd(" \t\r"u8);
         if (line is not [.., (byte)' ', (byte)'}']) return ExportMark.None;
         // A handwritten file may align its braces, but then it has other spaces too.
-        var isCompact = line.IndexOf("\",\"value"u8) > 0 || line.IndexOf("\",\"siblings\":"u8) > 0;
+        var isCompact = line.IndexOf("\",\"value"u8) > 0 || line.IndexOf("\",\"siblings\":"u8) > 0
+            || line.IndexOf("\",\"deleted\":"u8) > 0;
         if (!isCompact || !(line.StartsWith("{\"key\":\""u8) || line.StartsWith("{\"key64\":\""u8))) return ExportMark.None;
         return OfSpaces(line.Length - 1 - line[..^1].TrimEnd((byte)' ').Length);
     }

@@ -1,87 +1,93 @@
 using System.Globalization;
 using AkkaKv.Node;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Compares salvaged writes with the cluster, and prints those that it has missed.</summary>
-/// <param name="terminal">Receives the values as JSON lines, and the deletions as messages, because an import cannot apply them.</param>
-/// <param name="connection">The cluster; null to print every write.</param>
+/// <summary>Compares salvaged records with the cluster, and prints those with writes that it has missed.</summary>
+/// <remarks>A key's siblings stay in one row, because the version vector of one can cover the others.</remarks>
+/// <param name="terminal">Receives the records as JSON lines.</param>
+/// <param name="connection">The cluster; null to print every record.</param>
 /// <param name="timeout">The limit for each key.</param>
 internal sealed class SalvageExport(Terminal terminal, KvClient? connection, TimeSpan timeout)
 {
     private const int ConcurrentRequests = 32;
 
     private readonly RowWriter _writer = RowWriter.Create(terminal.Output, RecordFormat.Json, takeFirst: false);
-    private long _omitted;
-
-    private enum ClusterState
-    {
-        /// <summary>A replica has this write or a later one.</summary>
-        Current,
-
-        Older,
-
-        /// <summary>The key never arrived, or it was deleted later and its tombstone was purged.</summary>
-        Absent,
-    }
+    private long _omittedValues;
+    private long _omittedDeletions;
 
     public bool IncludesAbsent { get; init; }
 
+    public bool IncludesDeletions { get; init; }
+
     public async Task RunAsync(IAsyncEnumerable<SalvagedWrite> salvaged, CancellationToken cancellationToken)
     {
-        await foreach (var writes in salvaged.Chunk(ConcurrentRequests))
+        await foreach (var rows in RowsOf(salvaged).Chunk(ConcurrentRequests))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var states = await Task.WhenAll(writes.Select(write => CompareAsync(write, cancellationToken)));
-            foreach (var (write, state) in writes.Zip(states)) Print(write, state);
+            var states = await Task.WhenAll(rows.Select(row => CompareAsync(row, cancellationToken)));
+            foreach (var (row, state) in rows.Zip(states)) Print(row, state);
         }
 
         _writer.Complete();
         terminal.Error.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Values printed: {_writer.Rows:N0}."));
-        if (_omitted == 0) return;
-        terminal.Warn(
-            string.Create(CultureInfo.InvariantCulture, $"Values omitted because the cluster lacks their keys: {_omitted:N0}."),
+        WarnOfOmitted(_omittedDeletions, "Deletions omitted", "Add --deletions to print them. An import then keeps concurrent writes.");
+        WarnOfOmitted(
+            _omittedValues, "Values omitted because the cluster lacks their keys or their history",
             "Each is a new key, or one that was deleted since. Add --absent to print them, and review them before an import.");
     }
 
-    private static KvRow RowOf(SalvagedWrite write) => new(
-        write.Key.ToArray(),
-        [new KvVersion(write.Value?.ToArray(), Version: null, write.ContentType.Length > 0 ? write.ContentType : null, write.ExpiresAt)]);
-
-    private void Print(SalvagedWrite write, ClusterState state)
+    /// <summary>One row for each key. The writes of a key are consecutive.</summary>
+    private static async IAsyncEnumerable<KvRow> RowsOf(IAsyncEnumerable<SalvagedWrite> salvaged)
     {
+        byte[] key = [];
+        await foreach (var write in salvaged)
+        {
+            if (write.Key.Span.SequenceEqual(key) || ReservedKeys.IsInternal(write.Key.Span)) continue;
+            key = write.Key.ToArray();
+            var versions = RecordCodec.Decode(write.Record).Versions.Select(VersionOf).ToList();
+            yield return new KvRow(key, versions) { Salvaged = new SalvagedRecord(write.Record.ToArray(), IsForced: false) };
+        }
+    }
+
+    private static KvVersion VersionOf(Sibling version) => new(
+        version.IsTombstone || version.DroppedValueHash is not null ? null : version.Value.ToArray(),
+        Version: null,
+        version.ContentType.Length > 0 ? version.ContentType : null,
+        version.ExpiresAtUnixMilliseconds is { } end ? ApiJson.TimeOf(end) : null);
+
+    private void Print(KvRow row, string state)
+    {
+        var isDeletion = row.Versions.All(version => version.Value is null);
         switch (state)
         {
-            case ClusterState.Current:
-            case ClusterState.Absent when write.Value is null:
+            case SalvageResponse.Current:
+            case SalvageResponse.Uncertain when isDeletion:
                 break;
-            case ClusterState.Absent when !IncludesAbsent:
-                _omitted++;
+            case SalvageResponse.Uncertain when !IncludesAbsent:
+                _omittedValues++;
                 break;
-            case ClusterState.Older when write.Value is null:
-                terminal.Error.WriteLine($"Deletion to repeat: {KvJson.Display(write.Key.Span)}");
+            case SalvageResponse.Missed when isDeletion && !IncludesDeletions:
+                _omittedDeletions++;
+                terminal.Error.WriteLine($"Deletion omitted: {KvJson.Display(row.Key)}");
                 break;
             default:
-                _writer.Write(RowOf(write));
+                var isForced = connection is null || state == SalvageResponse.Uncertain;
+                _writer.Write(row with { Salvaged = row.Salvaged! with { IsForced = isForced } });
                 break;
         }
     }
 
-    private async Task<ClusterState> CompareAsync(SalvagedWrite write, CancellationToken cancellationToken)
+    private void WarnOfOmitted(long count, string description, string nextStep)
     {
-        if (connection is null) return ClusterState.Older;
-        var response = await connection.TryEachServerAsync(KvRequest.Explain(write.Key.Span), timeout, cancellationToken);
-        if (!response.IsSuccess) throw AdminQuery.Refusal(response);
-        var replicas = AdminQuery.Read<ExplainResponse>(response).Replicas;
-        var versions = replicas.SelectMany(replica => replica.Siblings ?? []).ToList();
-        if (versions.Exists(version => version.WrittenAt >= write.WrittenAt)) return ClusterState.Current;
-        if (replicas.FirstOrDefault(replica => replica is { Role: "owner", State: not ("held" or "nothing") }) is { } silent)
-        {
-            throw new CliException(
-                ExitCode.Unavailable, $"Cannot compare {KvJson.Display(write.Key.Span)}, because {silent.Name} did not respond.",
-                "Repeat the command when `akkakv status` shows no problems.");
-        }
+        if (count > 0) terminal.Warn(string.Create(CultureInfo.InvariantCulture, $"{description}: {count:N0}."), nextStep);
+    }
 
-        return versions.Count > 0 ? ClusterState.Older : ClusterState.Absent;
+    private async Task<string> CompareAsync(KvRow row, CancellationToken cancellationToken)
+    {
+        if (connection is null) return SalvageResponse.Missed;
+        var response = await connection.SendAsync(row.Salvaged!.CompareRequest(row.Key), timeout, cancellationToken);
+        return response.IsSuccess ? AdminQuery.Read<SalvageResponse>(response).State : throw AdminQuery.Refusal(response);
     }
 }

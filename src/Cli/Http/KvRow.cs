@@ -27,6 +27,9 @@ internal sealed record KvRow(byte[] Key, IReadOnlyList<KvVersion> Versions)
     /// <summary>The ETag, without quotes. Only listings in key order have one.</summary>
     public string? ETag { get; init; }
 
+    /// <summary>Null unless the row comes from a replaced node.</summary>
+    public SalvagedRecord? Salvaged { get; init; }
+
     /// <exception cref="FormatException">The text is not a row in the format of the HTTP API.</exception>
     /// <param name="json">One row.</param>
     /// <param name="omitsValues">True if only keys were requested, so values may be missing.</param>
@@ -65,6 +68,13 @@ internal sealed record KvRow(byte[] Key, IReadOnlyList<KvVersion> Versions)
     public void WriteFields(Utf8JsonWriter writer)
     {
         writer.WriteBytes("key", Key);
+        WriteVersions(writer);
+        if (Salvaged is not null)
+            writer.WriteBase64String(SalvagedRecord.FieldName, Salvaged.Encode(this));
+    }
+
+    private void WriteVersions(Utf8JsonWriter writer)
+    {
         if (!HasSiblings)
         {
             WriteVersion(writer, Versions[0]);

@@ -20,6 +20,9 @@ internal sealed class RecordWriter
     /// <returns>The first failure or the last response; null if all values have expired.</returns>
     public async Task<KvResponse?> WriteAsync(KvRow row, Action<string> onLoss, CancellationToken cancellationToken)
     {
+        if (row.Salvaged is { } salvaged)
+            return await _client.SendAsync(salvaged.MergeRequest(row.Key), _timeout, cancellationToken);
+
         // Treat a value that has expired since the export as a delete, as the cluster does. Writing it would resurrect it.
         var now = _time.GetUtcNow();
         var versions = row.Versions.Select(version => version.ExpiresAt <= now ? version with { Value = null } : version)

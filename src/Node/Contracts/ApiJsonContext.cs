@@ -53,6 +53,8 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(PlanResponse))]
 [JsonSerializable(typeof(RingResponse))]
 [JsonSerializable(typeof(RulesResponse))]
+[JsonSerializable(typeof(SalvageBody))]
+[JsonSerializable(typeof(SalvageResponse))]
 [JsonSerializable(typeof(ShortRingResponse))]
 [JsonSerializable(typeof(SlowLogResponse))]
 [JsonSerializable(typeof(UpgradeStatus))]

@@ -40,6 +40,23 @@ public sealed class SalvageTests
         Assert.Equal("new", (await RunAsync(0, "get", "overwritten")).Text.Trim());
         Assert.Equal(Cli.ExitCode.NotFound, (await CliRun.Of("get", "deleted", "--server", cluster.AddressOf(0).ToString())).ExitCode);
 
+        var all = await RunAsync(0, "cluster", "salvage", aside, "--all", "--deletions");
+        await File.WriteAllBytesAsync(cluster.PathOf("all.jsonl"), all.Output);
+        await RunAsync(0, "put", "only-here", "later");
+        await RunAsync(0, "put", "deleted-here", "concurrent");
+        await RunAsync(0, "import", cluster.PathOf("all.jsonl"));
+        Assert.Equal("later", (await RunAsync(0, "get", "only-here")).Text.Trim());
+        Assert.Equal(["new", "old"], await SiblingsAsync("overwritten"));
+        Assert.Equal(["(deleted)", "concurrent"], await SiblingsAsync("deleted-here"));
+
+        async Task<IEnumerable<string>> SiblingsAsync(string key)
+        {
+            var run = await CliRun.Of("get", key, "--json", "--server", cluster.AddressOf(0).ToString());
+            return run.Json.GetProperty("siblings").EnumerateArray()
+                .Select(sibling => sibling.TryGetProperty("value", out var value) ? value.ToString() : "(deleted)")
+                .Order(StringComparer.Ordinal);
+        }
+
         async Task<CliRun> RunAsync(int node, params string[] args)
         {
             var run = await CliRun.Of([.. args, "--server", cluster.AddressOf(node).ToString(), "--timeout", "1m"]);

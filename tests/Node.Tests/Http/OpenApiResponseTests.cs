@@ -53,6 +53,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(204, "DELETE /kv/cart?w=all", null, ("X-AkkaKv-Context", first.Context));
         await CheckAsync(300, "GET /kv/cart");
         await CheckAsync(200, "GET /cluster/explain?key=cart");
+        foreach (var verb in new[] { "compare", "merge" })
+            await CheckAsync(200, $"POST /cluster/salvage:{verb}", SalvageEndpointsTests.BodyOf("salvaged", force: true));
         await CheckAsync(204, "PUT /kv?key=%FF&value=%FE&ttl=600");
         await CheckAsync(200, "GET /kv?key=%FF");
         await CheckAsync(200, "GET /cluster/explain?key=%FF");

@@ -64,8 +64,9 @@ public sealed class RouteTableTests
         });
 
     [Fact]
-    public void Only_routes_that_a_backup_or_restore_repeats_should_be_audited_as_transfers() => Assert.Equal(
+    public void Only_routes_that_a_salvage_backup_or_restore_repeats_should_be_audited_as_transfers() => Assert.Equal(
         [
+            "/cluster/salvage:compare", "/cluster/salvage:merge",
             "/cluster/backup:export", "/cluster/backup:changes", "/cluster/restore:compare", "/cluster/restore:digest",
             "/cluster/restore:chunk", "/cluster/restore:checkpoint",
         ],

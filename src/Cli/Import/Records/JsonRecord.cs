@@ -73,9 +73,22 @@ internal static class JsonRecord
     {
         JsonDialect.DynamoDb => rules.ToRecord(DynamoDbItem.Read(DynamoDbItem.Unwrap(json))),
         JsonDialect.Map => ReadMapEntry(json.EnumerateObject().Single(), rules),
+        _ when IsSalvaged(json, rules) => ReadSalvaged(json),
         _ when rules.TakesObjects && !IsSiblingExport(json, rules) => rules.ToRecord(ReadFields(json, rules)),
         _ => ReadExported(json, rules),
     };
+
+    private static bool IsSalvaged(JsonElement json, RecordFields rules) =>
+        rules.Options is { KeyName: null or "key", AsObject: false }
+        && json.TryGetProperty(SalvagedRecord.FieldName, out var field) && field.ValueKind == JsonValueKind.String
+        && !rules.IsIgnored(SalvagedRecord.FieldName);
+
+    private static ImportRecord ReadSalvaged(JsonElement json)
+    {
+        var row = KvRow.Read(json);
+        var salvaged = SalvagedRecord.Decode(json.GetProperty(SalvagedRecord.FieldName).GetBytesFromBase64(), row);
+        return new ImportRecord(row with { Salvaged = salvaged });
+    }
 
     /// <summary>A redundant <c>--key key</c> must not turn exported siblings into application data.</summary>
     private static bool IsSiblingExport(JsonElement json, RecordFields rules) =>

@@ -25,7 +25,7 @@ internal sealed record HttpRoute(string MethodAndPattern, RouteRule Rule, Reques
     /// <summary>True if a host application's route for the same path takes precedence.</summary>
     public bool IsOverridable { get; init; }
 
-    /// <summary>True if one backup or restore calls the route thousands of times, which would crowd out other audit events.</summary>
+    /// <summary>True if one command calls the route thousands of times, which would crowd out other audit events.</summary>
     public bool IsTransfer { get; init; }
 
     /// <summary>The settings under which the route is mapped; null if it always is. It is documented in either case.</summary>

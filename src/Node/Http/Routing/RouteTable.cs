@@ -18,7 +18,7 @@ internal static class RouteTable
             FinalizeEndpoint.Route, .. ClientEndpoints.Routes,
             ConfigEndpoint.Route, .. FaultInjectionEndpoints.Routes,
         ]),
-        ("Repair", [ExchangesEndpoint.Route, .. RepairEndpoints.Routes, .. CompactionEndpoints.Routes]),
+        ("Repair", [ExchangesEndpoint.Route, .. RepairEndpoints.Routes, .. CompactionEndpoints.Routes, .. SalvageEndpoints.Routes]),
         ("Backup", BackupEndpoints.CreateRoutes()),
         ("Ring changes", [.. ChangeEndpoints.Routes, AffectedKeysEndpoint.Route]),
         ("Access control", [IdentityEndpoint.Route, .. UserEndpoints.Routes]),

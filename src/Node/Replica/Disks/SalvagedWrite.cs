@@ -7,4 +7,8 @@ namespace AkkaKv.Node;
 /// <param name="WrittenAt">The time of the write.</param>
 /// <param name="ExpiresAt">When the value expires; null if never.</param>
 public sealed record SalvagedWrite(
-    ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value, string ContentType, DateTimeOffset WrittenAt, DateTimeOffset? ExpiresAt);
+    ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value, string ContentType, DateTimeOffset WrittenAt, DateTimeOffset? ExpiresAt)
+{
+    /// <summary>The node's encoded record of the key, which includes the version vector and the write's siblings.</summary>
+    public ReadOnlyMemory<byte> Record { get; init; }
+}

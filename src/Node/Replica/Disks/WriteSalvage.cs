@@ -54,16 +54,17 @@ public static class WriteSalvage
         return WritesOf(stores, node)
             .Where(write =>
                 write.Version.Timestamp.UnixMilliseconds >= lastWriteAt - UnhintedMilliseconds || hints.IsHinted(Token.Of(write.Key.Span)))
-            .Select(write => Describe(write.Key, write.Version));
+            .Select(write => Describe(write.Key, write.Version) with { Record = write.Record });
     }
 
-    private static IEnumerable<(ReadOnlyMemory<byte> Key, Sibling Version)> WritesOf(List<LsmStore> stores, ReplicaId node) =>
+    private static IEnumerable<(ReadOnlyMemory<byte> Key, Sibling Version, ReadOnlyMemory<byte> Record)> WritesOf(
+        List<LsmStore> stores, ReplicaId node) =>
         from store in stores
         from row in store.Scan(default, RowKey.End)
         where RowKey.IsRecord(row.Key.Span) && !RegisterCodec.IsRegister(row.Value)
         from version in RecordCodec.Decode(row.Value).Versions
         where version.Dot.Actor.Replica == node && version.DroppedValueHash is null
-        select (RowKey.KeyOf(row.Key), version);
+        select (RowKey.KeyOf(row.Key), version, row.Value);
 
     private static SalvagedWrite Describe(ReadOnlyMemory<byte> key, Sibling version) => new(
         key,

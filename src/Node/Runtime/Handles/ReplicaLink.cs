@@ -11,6 +11,10 @@ internal sealed class ReplicaLink
     public void Attach(ReplicaClient client) => _client = client;
 
     public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, CancellationToken cancellation) =>
-        _client?.AskAsync(replica, request, cancellation)
+        AskAsync(replica, request, long.MaxValue, cancellation);
+
+    /// <summary>Sends a request that the replica rejects if the key's owners have changed since the ring with this epoch.</summary>
+    public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
+        _client?.AskAsync(replica, request, ringEpoch, cancellation)
         ?? Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreachable, "the node is starting"));
 }

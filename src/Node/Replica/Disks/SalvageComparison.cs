@@ -1,0 +1,32 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Decides whether a replaced node's record of a key can be merged into the cluster. Pure.</summary>
+/// <remarks>
+/// Version vectors decide, as they do when a network partition heals. But purges do not wait for a replaced node, so the cluster may have
+/// forgotten that it superseded a version. A merge would resurrect that version, so such a record needs an operator's review.
+/// </remarks>
+internal static class SalvageComparison
+{
+    /// <summary>Returns one of the states of <see cref="SalvageResponse"/>.</summary>
+    /// <param name="salvaged">The replaced node's record.</param>
+    /// <param name="stored">The merged record of the cluster's replicas; null if none has the key.</param>
+    /// <param name="policy">The key's conflict policy.</param>
+    public static string Compare(Record salvaged, Record? stored, ConflictPolicy policy)
+    {
+        if (stored is null) return SalvageResponse.Uncertain;
+        var missed = Record.Merge(stored, salvaged).Resolve(policy).Versions.Where(version => !stored.Vector.Covers(version.Dot)).ToList();
+        if (missed.Count == 0) return SalvageResponse.Current;
+
+        // A purge closes the dot epochs of the records that it removes, so a key that is created again has only new actors.
+        var mayBeRecreated = salvaged.Vector.Entries.All(entry => stored.Vector.CounterOf(entry.Actor) == 0);
+        var mayBeSuperseded = missed.Where(version => version.Timestamp <= stored.LatestTimestamp)
+            .Any(version => mayBeRecreated || MayBePruned(version.Dot.Actor, stored.Vector));
+        return mayBeSuperseded ? SalvageResponse.Uncertain : SalvageResponse.Missed;
+    }
+
+    /// <summary>A purge prunes an entry only if the vector has a later dot epoch of the same replica.</summary>
+    private static bool MayBePruned(VersionActor actor, VersionVector vector) =>
+        vector.CounterOf(actor) == 0 && vector.Entries.Any(entry => entry.Actor.Replica == actor.Replica && entry.Actor > actor);
+}

@@ -1,0 +1,65 @@
+using AkkaKv.Protocol;
+using Record = AkkaKv.Protocol.Record;
+
+namespace AkkaKv.Node.Tests;
+
+public sealed class SalvageComparisonTests
+{
+    private static readonly VersionActor Member = new(new ReplicaId(1), 1);
+    private static readonly VersionActor Replaced = new(new ReplicaId(2), 1);
+    private static readonly Record Common = Write(null, Member, time: 10);
+    private static readonly Record Salvaged = Write(Common, Replaced, time: 20);
+
+    [Fact]
+    public void Write_that_supersedes_the_stored_version_should_be_missed() => Assert.Equal(SalvageResponse.Missed, Compare(Common));
+
+    [Theory]
+    [InlineData(15)]
+    [InlineData(20)]
+    [InlineData(25)]
+    public void Concurrent_write_should_be_missed_regardless_of_timestamps(long time) =>
+        Assert.Equal(SalvageResponse.Missed, Compare(Write(Common, Member, time)));
+
+    [Fact]
+    public void Replicated_or_superseded_write_should_be_current()
+    {
+        Assert.Equal(SalvageResponse.Current, Compare(Salvaged));
+        Assert.Equal(SalvageResponse.Current, Compare(Write(Salvaged, Member, time: 5)));
+    }
+
+    [Theory]
+    [InlineData(15, SalvageResponse.Missed)]
+    [InlineData(25, SalvageResponse.Current)]
+    public void Timestamps_should_decide_under_last_write_wins(long time, string expected) =>
+        Assert.Equal(expected, Compare(Write(Common, Member, time), ConflictPolicy.LastWriteWins));
+
+    [Fact]
+    public void Key_that_may_have_been_purged_should_be_uncertain()
+    {
+        Assert.Equal(SalvageResponse.Uncertain, Compare(null));
+        Assert.Equal(SalvageResponse.Uncertain, Compare(Write(null, Member with { Epoch = 2 }, time: 30)));
+    }
+
+    [Fact]
+    public void Write_that_is_later_than_an_unrelated_record_should_be_missed() =>
+        Assert.Equal(SalvageResponse.Missed, Compare(Write(null, Member with { Epoch = 2 }, time: 15)));
+
+    [Fact]
+    public void Write_whose_vector_entry_was_pruned_should_be_uncertain() =>
+        Assert.Equal(SalvageResponse.Uncertain, Compare(Write(Salvaged, Replaced with { Epoch = 2 }, time: 30).Without([Replaced])));
+
+    private static string Compare(Record? stored, ConflictPolicy policy = ConflictPolicy.Siblings) =>
+        SalvageComparison.Compare(Salvaged, stored, policy);
+
+    private static Record Write(Record? seen, VersionActor actor, long time)
+    {
+        var past = seen?.Vector ?? VersionVector.Empty;
+        var version = new Sibling
+        {
+            Dot = new Dot(actor, past.CounterOf(actor) + 1),
+            WriteId = new WriteId(Guid.NewGuid(), 1),
+            Timestamp = HybridTimestamp.Of(time),
+        };
+        return Record.Write(seen, past, version);
+    }
+}
