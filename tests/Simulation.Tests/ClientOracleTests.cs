@@ -16,8 +16,8 @@ public sealed class ClientOracleTests(ITestOutputHelper output)
         "value kept", "value replaced", "siblings", "not found", "write hedged", "coordinator lost", "refused: Overdue");
 
     [Theory]
-    [InlineData(nameof(PlantedBug.RetryMarkIgnored), 250)]
-    [InlineData(nameof(PlantedBug.OverdueAttemptAccepted), 1)]
+    [InlineData(nameof(PlantedBug.RetryMarkIgnored), 258)]
+    [InlineData(nameof(PlantedBug.OverdueAttemptAccepted), 68)]
     [InlineData(nameof(PlantedBug.WriteContextCoversSiblings), 1)]
     [InlineData(nameof(PlantedBug.MissingKeyHasNoContext), 1)]
     [Soak("ordinary-seeds")]

@@ -33,6 +33,8 @@ internal sealed class RowPrinter
     /// <exception cref="CliException">The key could not be read.</exception>
     public void Print(byte[] key, KvResponse response)
     {
+        if (response.IsSloppy && !_isJson)
+            _terminal.Warn($"The result for {KvJson.Display(key)} may be stale, because too few of its owners responded.");
         if (!response.IsSuccess && (int)response.Status != 300)
         {
             PrintMissing(key, response.ToException());

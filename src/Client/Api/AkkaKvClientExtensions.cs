@@ -44,7 +44,7 @@ public static class AkkaKvClientExtensions
             return await RequestBuilder.SendAsync(client, get, cancellationToken).ConfigureAwait(false) switch
             {
                 Found found => new AkkaKvEntry<T>(get.Key, found, client.Options.Serializer),
-                var none => new AkkaKvEntry<T>(get.Key, ((NotFound)none).Context),
+                var none => new AkkaKvEntry<T>(get.Key, ((NotFound)none).Context) { IsSloppy = ((NotFound)none).IsSloppy },
             };
         }
 

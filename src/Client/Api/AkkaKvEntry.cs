@@ -17,6 +17,7 @@ public sealed class AkkaKvEntry<T>
     internal AkkaKvEntry(ReadOnlyMemory<byte> key, Found found, AkkaKvSerializer serializer, bool decodesOnUse = false)
     {
         (KeyBytes, Context, ETag, Exists) = (key, found.Context, found.ETag, found.Versions.Any(version => !version.IsDeleted));
+        IsSloppy = found.IsSloppy;
         _values = decodesOnUse ? new(() => Decode(key, found, serializer)) : new(Decode(key, found, serializer));
         if (SiblingOrder.LastToExpire(found)?.ExpiresAtUnixMilliseconds is { } end)
             ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(end);
@@ -56,6 +57,9 @@ public sealed class AkkaKvEntry<T>
 
     /// <summary>When the value expires; null if never.</summary>
     public DateTimeOffset? ExpiresAt { get; }
+
+    /// <summary>True if too few of the key's owners responded (a sloppy quorum), so the value, or its absence, may be stale.</summary>
+    public bool IsSloppy { get; internal init; }
 
     private static Decoded Decode(ReadOnlyMemory<byte> key, Found found, AkkaKvSerializer serializer)
     {

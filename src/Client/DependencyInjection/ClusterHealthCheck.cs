@@ -17,7 +17,7 @@ internal sealed class ClusterHealthCheck(IAkkaKvClient client) : IHealthCheck
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var timeout = client.Options.Timeout < Limit ? client.Options.Timeout : Limit;
-        var get = new Get(Key) { Timeout = timeout };
+        var get = new Get(Key) { Timeout = timeout, IsStrict = true };
         var reply = client is LaneClient network ? network.CheckAsync(get, cancellationToken) : client.SendAsync(get, cancellationToken);
         return await reply.ConfigureAwait(false) is RequestFailure failure
             ? new HealthCheckResult(context.Registration.FailureStatus, failure.Message)

@@ -97,6 +97,9 @@ public enum NodeFeature
     /// <summary>A node coordinates <see cref="MessageKind.StepVector"/>. No ring requires this feature.</summary>
     StepVectors = 32,
 
+    /// <summary>A node keeps <see cref="NotFound.IsSloppy"/> when it forwards a response. No ring requires this feature.</summary>
+    SloppyReads = 33,
+
     /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.

@@ -192,12 +192,13 @@ internal static class ClientCodec
 
     public static Wire.NotFound ToWire(NotFound notFound)
     {
-        var wire = new Wire.NotFound { Context = Wrap(notFound.Context) };
+        var wire = new Wire.NotFound { Context = Wrap(notFound.Context), IsSloppy = notFound.IsSloppy };
         wire.Replicas.AddRange(notFound.Replicas);
         return wire;
     }
 
-    public static NotFound FromWire(Wire.NotFound wire) => new(wire.Context.Memory) { Replicas = [.. wire.Replicas] };
+    public static NotFound FromWire(Wire.NotFound wire) =>
+        new(wire.Context.Memory) { IsSloppy = wire.IsSloppy, Replicas = [.. wire.Replicas] };
 
     public static Wire.ScanPage ToWire(ScanPage page) => new() { Rows = { page.Rows.Select(ToWire) }, Cursor = Wrap(page.Cursor) };
 

@@ -102,12 +102,14 @@ internal static class ResponseWire
     public static void Write(ref WireWriter writer, NotFound notFound)
     {
         writer.Bytes(Wire.NotFound.ContextFieldNumber, notFound.Context.Span);
+        writer.Flag(Wire.NotFound.IsSloppyFieldNumber, notFound.IsSloppy);
         WriteNames(ref writer, Wire.NotFound.ReplicasFieldNumber, notFound.Replicas);
     }
 
     public static NotFound ReadNotFound(WireReader reader)
     {
         ReadOnlyMemory<byte> context = default;
+        var isSloppy = false;
         List<string>? replicas = null;
         while (reader.Next())
         {
@@ -115,6 +117,9 @@ internal static class ResponseWire
             {
                 case (Wire.NotFound.ContextFieldNumber, WireType.Bytes):
                     context = reader.Bytes();
+                    break;
+                case (Wire.NotFound.IsSloppyFieldNumber, WireType.Varint):
+                    isSloppy = reader.Flag();
                     break;
                 case (Wire.NotFound.ReplicasFieldNumber, WireType.Bytes):
                     (replicas ??= []).Add(reader.Text());
@@ -125,7 +130,7 @@ internal static class ResponseWire
             }
         }
 
-        return new NotFound(context) { Replicas = Named(replicas) };
+        return new NotFound(context) { IsSloppy = isSloppy, Replicas = Named(replicas) };
     }
 
     private static void Write(ref WireWriter writer, VersionedValue version)

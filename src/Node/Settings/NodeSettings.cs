@@ -49,6 +49,7 @@ public sealed record NodeSettings
         RequestTimeout = read.Duration("akkakv.request.timeout", TimeSpan.FromMilliseconds(10), MaximumTimeout);
         HedgeAfter = read.Duration("akkakv.request.hedge-after", TimeSpan.FromMilliseconds(1), MaximumTimeout);
         FailoverAfter = read.Duration("akkakv.request.failover-after", TimeSpan.FromMilliseconds(50), MaximumTimeout);
+        HasSloppyReads = read.Switch("akkakv.request.sloppy-reads");
         Lanes = new LaneSettings
         {
             WindowBytes = (int)read.Bytes("akkakv.lanes.window-bytes", 65536, 64 * 1024 * 1024),
@@ -177,6 +178,9 @@ public sealed record NodeSettings
 
     /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests go to the next owner.</summary>
     public TimeSpan FailoverAfter { get; }
+
+    /// <summary>True if a default read may succeed although fewer than R nodes own the key or have a copy of it.</summary>
+    public bool HasSloppyReads { get; }
 
     /// <summary>The number of event loop threads that handle requests. Each serves the keys of a subset of the stores.</summary>
     public int Loops { get; }

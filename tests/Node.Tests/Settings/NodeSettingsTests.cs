@@ -68,6 +68,7 @@ public sealed class NodeSettingsTests
     [InlineData("request.timeout", "infinite", "'infinite'")]
     [InlineData("request.timeout", "999999999999999999d", "a duration")]
     [InlineData("request.failover-after", "49ms", "from 50 to 60000 ms")]
+    [InlineData("request.sloppy-reads", "sometimes", "off")]
     [InlineData("request.hedge-after", "0ms", "from 1 to 60000 ms")]
     [InlineData("lanes.window-bytes", "1024", "from 65536")]
     [InlineData("lanes.queue-bytes", "1048576", "from 4259840")]
@@ -181,6 +182,7 @@ public sealed class NodeSettingsTests
         Assert.Equal((1024 * 1024, 10_000), (settings.ValueBytesLimit, settings.RequestsInFlight));
         Assert.Equal(4096, settings.BlockBytes);
         Assert.Equal(new MemorySettings(MemorySettings.AutomaticBytes(MemorySettings.AvailableBytes)), settings.Memory);
+        Assert.True(settings.HasSloppyReads);
         Assert.Equal((5000.0, 50.0), (settings.RequestTimeout.TotalMilliseconds, settings.HedgeAfter.TotalMilliseconds));
     }
 

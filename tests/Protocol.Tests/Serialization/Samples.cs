@@ -160,6 +160,7 @@ internal static class Samples
         ["written-replicas-v1"] = new Written(Bytes("context"), "0123456789abcdef", "[n1,1]") { Replicas = ["n1", "n3"] },
         ["found-agreed-v1"] = Found() with { IsAgreed = true },
         ["found-replicas-v1"] = Found() with { Replicas = ["n1"] },
+        ["not-found-sloppy-v1"] = new NotFound(Bytes("context")) { IsSloppy = true },
         ["not-found-replicas-v1"] = new NotFound(Bytes("context")) { Replicas = ["n1", "n2"] },
         ["failure-not-enough-replicas-level-v1"] = new NotEnoughReplicas(2, 1) { Level = Consistency.EachQuorum, DataCenter = "dc2" },
         ["failure-request-timeout-level-v1"] = new RequestTimeout(1, 3) { Level = Consistency.Quorum },

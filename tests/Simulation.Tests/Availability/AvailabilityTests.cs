@@ -11,6 +11,11 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
         output, "availability", 25, AvailabilityRun.Run,
         "upgraded", "renamed", "forwarded", "backup running", "intent recovered", "writer replaced");
 
+    [Fact]
+    public void Every_operation_on_an_ordinary_key_should_need_only_a_sloppy_quorum() => Seeds.Run(
+        output, "availability", 25, OrdinaryAvailabilityRun.Run,
+        "owners running: 0", "owners running: 1", "owners running: 2", "sloppy", "sloppy not found");
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

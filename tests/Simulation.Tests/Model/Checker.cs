@@ -330,19 +330,8 @@ internal sealed class Checker
         Cover("found");
         var whose = $"The response to {attempt}";
         var known = attempt.Read;
-        var isOwner = IsOwner(attempt);
-        var strangers = attempt.Answers.Count(answer => answer.Value is not null && !isOwner(answer.Key));
-        var isMetByOwners = IsMetByOwners(attempt);
-        if (_looksInside && !isMetByOwners && strangers == 0)
-            throw new SimulationFault($"{whose}: found by {string.Join(' ', attempt.Answers.Keys)}, fewer than its level requires.");
-        var required = ReadLevelOf(attempt).Groups.Max(group => group.Required);
-        if (_looksInside && attempt.Answers.Keys.Count(isOwner) + strangers < required)
-            throw new SimulationFault($"{whose}: found by {string.Join(' ', attempt.Answers.Keys)}, but {required} are required.");
-        if (_looksInside && found.IsSloppy != strangers > 0)
-            throw new SimulationFault($"{whose} is {(found.IsSloppy ? "" : "not ")}marked sloppy with {strangers} non-owner responses.");
-        if (found.IsSloppy && ((Get)attempt.Request).IsStrict) throw new SimulationFault($"{whose} is sloppy, but the read was strict.");
-        if (strangers > 0) Cover("sloppy");
-        if (isMetByOwners) Seen(attempt, history);
+        if (found.IsSloppy && IsDegraded(attempt)) CheckSloppyQuorum(attempt, "sloppy");
+        else CheckQuorum(attempt, history, found, whose);
 
         var shown = found.Versions.Where(version => !version.IsDeleted)
             .Select(version => Encoding.UTF8.GetString(version.Value.Span)).ToList();
@@ -378,10 +367,50 @@ internal sealed class Checker
         history.NoteVersion(found.Version, known, whose);
     }
 
+    private void CheckQuorum(Attempt attempt, KeyHistory history, Found found, string whose)
+    {
+        var isOwner = IsOwner(attempt);
+        var strangers = attempt.Answers.Count(answer => answer.Value is not null && !isOwner(answer.Key));
+        var isMetByOwners = IsMetByOwners(attempt);
+        if (_looksInside && !isMetByOwners && strangers == 0)
+            throw new SimulationFault($"{whose}: found by {string.Join(' ', attempt.Answers.Keys)}, fewer than its level requires.");
+        var required = ReadLevelOf(attempt).Groups.Max(group => group.Required);
+        if (_looksInside && attempt.Answers.Keys.Count(isOwner) + strangers < required)
+            throw new SimulationFault($"{whose}: found by {string.Join(' ', attempt.Answers.Keys)}, but {required} are required.");
+        if (_looksInside && found.IsSloppy != strangers > 0)
+            throw new SimulationFault($"{whose} is {(found.IsSloppy ? "" : "not ")}marked sloppy with {strangers} non-owner responses.");
+        if (found.IsSloppy && ((Get)attempt.Request).IsStrict) throw new SimulationFault($"{whose} is sloppy, but the read was strict.");
+        if (strangers > 0) Cover("sloppy");
+        if (isMetByOwners) Seen(attempt, history);
+    }
+
+    /// <summary>True for a read that lacks a quorum of owners, and is allowed to.</summary>
+    private bool IsDegraded(Attempt attempt) => _simulation.HasSloppyReads && !IsMetByOwners(attempt)
+        && attempt.Request is Get { IsStrict: false, Context.IsEmpty: true } get && get.R == Consistency.Default;
+
+    /// <summary>A degraded read requires R responses, one of which is from an owner or has a record.</summary>
+    private void CheckSloppyQuorum(Attempt attempt, string coverage)
+    {
+        Cover(coverage);
+        var hasEvidence = attempt.Answers.Any(answer => answer.Value is not null || IsOwner(attempt)(answer.Key));
+        if (_looksInside && (!hasEvidence || attempt.Answers.Count < ReadLevelOf(attempt).Groups.Single().Required))
+            throw new SimulationFault($"{attempt} was answered by {string.Join(' ', attempt.Answers.Keys)}, which is no sloppy quorum.");
+    }
+
     private void ShowsNothing(Attempt attempt, KeyHistory history, NotFound none)
     {
         Cover("not found");
-        NothingThere(attempt, history);
+        if (none.IsSloppy)
+        {
+            if (_looksInside && !IsDegraded(attempt)) throw new SimulationFault($"The response to {attempt} must not be sloppy.");
+            CheckSloppyQuorum(attempt, "sloppy not found");
+            CheckNoValueKnown(attempt, history);
+        }
+        else
+        {
+            NothingThere(attempt, history);
+        }
+
         var whose = $"The response to {attempt}";
         history.NoteContext(attempt.Ring, none.Context, attempt.Read, whose);
     }
@@ -393,6 +422,11 @@ internal sealed class Checker
             throw new SimulationFault(
                 $"{attempt}: nothing found by {string.Join(' ', attempt.Answers.Keys)}, fewer than its level requires.");
         Seen(attempt, history);
+        CheckNoValueKnown(attempt, history);
+    }
+
+    private void CheckNoValueKnown(Attempt attempt, KeyHistory history)
+    {
         var decisive = history.DecisiveOf(attempt.Read).ToList();
         // A delete may be skipped only if no write is known. An expired value needs a tombstone like any other.
         var value = decisive.Find(birth => attempt.Request is Delete || (!birth.IsDropped && birth.ValueAt(Now(attempt)) is not null));

@@ -12,6 +12,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     private static readonly Dictionary<PlantedBug, int> LikelySeeds = new()
     {
         [PlantedBug.AcknowledgedBeforeSync] = 29,
+        [PlantedBug.CompactionTrustsItsClock] = 49,
         [PlantedBug.CoordinatorKeepsNoHint] = 26,
         [PlantedBug.EpochNotRaisedAfterCrash] = 42,
         [PlantedBug.HintRemovedForAnotherVersion] = 110,

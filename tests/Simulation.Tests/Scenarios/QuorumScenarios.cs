@@ -25,8 +25,9 @@ public sealed class QuorumScenarios
     }
 
     [Fact]
-    public void Empty_fallback_should_not_count_toward_a_read_quorum()
+    public void Empty_fallback_should_not_count_toward_a_read_quorum_without_sloppy_reads()
     {
+        DisableSloppyReads();
         _cluster.Network.Drops = (_, to, message) => to.Name == "C" && message is ReplicaStore;
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Settle();
@@ -37,8 +38,9 @@ public sealed class QuorumScenarios
     }
 
     [Fact]
-    public void Tombstone_at_a_fallback_should_neither_mean_not_found_nor_delay_the_read()
+    public void Tombstone_at_a_fallback_should_neither_mean_not_found_nor_delay_the_read_without_sloppy_reads()
     {
+        DisableSloppyReads();
         _cluster.Send<Written>("A", _cluster.Put(_key, "v1"));
         _cluster.Send<Deleted>("A", _cluster.Delete(_key));
         _cluster.Settle();
@@ -114,6 +116,16 @@ public sealed class QuorumScenarios
         _cluster["A"].Replica.Engine.Sync();
         _cluster.Settle();
         Assert.Equal(["v1"], ScriptedCluster.ValuesOf(_cluster.Send<Found>("A", ScriptedCluster.Get(_key))));
+    }
+
+    private void DisableSloppyReads()
+    {
+        _cluster.Simulation.HasSloppyReads = false;
+        foreach (var node in _cluster.Simulation.Nodes)
+        {
+            _cluster.TakeDown(node.Name);
+            _cluster.BringBack(node.Name);
+        }
     }
 
     /// <summary>Copies the record to a non-owner, as a hinted write would.</summary>

@@ -125,6 +125,7 @@ internal sealed class SimNode : ICoordinatorPort
                 Clocks = Simulation.Bug == PlantedBug.ClockIgnored ? new ClockMonitor(Time) : Clocks,
                 FallbackAfterMilliseconds = 50,
                 HintAfterMilliseconds = 300,
+                HasSloppyReads = Simulation.HasSloppyReads,
                 Overdue = Overdue,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 RecoverIntent = (key, attempt) => Later(10, () => Transactions.Engine.Recovery.Begin(key, attempt)),

@@ -32,6 +32,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
                 node.Time, ValueBytesLimit: 1 << 20, Timeout: TimeSpan.FromMilliseconds(250), new Admission(1_000, TimeSpan.FromSeconds(1), node.Time))
             {
                 WriteIds = port._writeIds,
+                HasSloppyReads = node.Simulation.HasSloppyReads,
                 Down = () => node.Down,
                 FailoverAfterMilliseconds = 60,
                 IsWarm = () => node.Simulation.Hedges,

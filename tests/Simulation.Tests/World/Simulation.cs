@@ -23,7 +23,8 @@ namespace AkkaKv.Simulation.Tests;
 /// <item>Every record in memory holds exactly the versions that no known write supersedes, and its version vector covers exactly its causal
 /// history. No dot is assigned twice.</item>
 /// <item>A read returns exactly the maximal versions among the responding replicas, each write once, with a context that covers exactly
-/// their history. "Not found" requires R owners that know no value.</item>
+/// their history. "Not found" requires R owners that know no value. A default read may instead be marked as sloppy, if R nodes have
+/// responded and one of them is an owner or has a record.</item>
 /// <item>A read of R owners sees every write acknowledged before it began, if the quorums must intersect (W + R > N in one data center, or
 /// two cluster-wide quorums). It never returns older data than its context covers.</item>
 /// <item>A write without a context, or a last-write-wins write, replaces every write acknowledged before it was sent, if the two write
@@ -58,7 +59,7 @@ internal sealed class Simulation
     private Simulation(
         int seed, Faults? faults, IReadOnlyList<string> names, int replicas, int writeQuorum, int readQuorum,
         PlantedBug bug, bool isTraced, bool isScripted, bool looksInside = true, int dataCenters = 1, int spares = 0, bool isModelled = true,
-        WatchShape? watches = null, int partitions = 16)
+        WatchShape? watches = null, int partitions = 16, bool hasSloppyReads = true)
     {
         // Continuations between events must also run on this thread, not on a test runner thread.
         SynchronizationContext.SetSynchronizationContext(null);
@@ -68,6 +69,7 @@ internal sealed class Simulation
         Bug = bug;
         IsScripted = isScripted;
         IsModelled = isModelled;
+        HasSloppyReads = hasSloppyReads;
         Watches = watches;
         HandsOver = TellsHints = Hedges = !isScripted;
         Faults = faults ?? Faults.Draw(Chance);
@@ -109,6 +111,9 @@ internal sealed class Simulation
 
     /// <summary>The size of each row cache: none, one that evicts constantly, or one that holds all keys.</summary>
     public int RowCacheBytes { get; }
+
+    /// <summary>The setting <c>akkakv.request.sloppy-reads</c>, which a node reads when it starts.</summary>
+    public bool HasSloppyReads { get; set; }
 
     public Faults Faults { get; set; }
 
@@ -266,7 +271,7 @@ internal sealed class Simulation
 
     /// <summary>
     /// Runs a seed whose keys share one moving partition, so that streams have many frames. Few replicas make a missed row visible, and
-    /// only client responses and the final contents are checked.
+    /// only client responses and the final contents are checked. Reads are never degraded, because that would excuse a missed row.
     /// </summary>
     public static IReadOnlyDictionary<string, int> RunStreaming(int seed, PlantedBug bug = PlantedBug.None, Action<string>? trace = null)
     {
@@ -279,7 +284,7 @@ internal sealed class Simulation
         };
         var simulation = new Simulation(
             seed, faults, Names(replicas + 4), replicas, (replicas / 2) + 1, (replicas + 1) / 2, bug, trace is not null, isScripted: false,
-            looksInside: false, spares: 3, partitions: FewPartitions);
+            looksInside: false, spares: 3, partitions: FewPartitions, hasSloppyReads: false);
         simulation.Moves.MaximumPartitions = 2 * FewPartitions;
         (simulation.Moves.EditsAtOnce, simulation.Moves.ReplaceChance) = (2, 0.5);
         simulation.Moves.HandoffDelayMicroseconds = shape.OneOf([0, 500_000, 500_000]);

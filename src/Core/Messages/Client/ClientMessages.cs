@@ -324,10 +324,13 @@ public sealed record Found(
     public override string ToString() => $"{nameof(Found)} {{ {string.Join(" | ", Versions.Select(version => version.Version))} }}";
 }
 
-/// <summary>R owners have no value for the key.</summary>
+/// <summary>The nodes that were read have no value for the key.</summary>
 /// <param name="Context">A write with this context replaces no value, so it becomes a sibling of a concurrent write.</param>
 public sealed record NotFound(ReadOnlyMemory<byte> Context) : ClientReply
 {
+    /// <summary>True if fewer than R owners responded (a sloppy quorum), so an unavailable owner may have a value.</summary>
+    public bool IsSloppy { get; init; }
+
     /// <summary>The names of the nodes that responded; empty unless requested.</summary>
     public ImmutableArray<string> Replicas { get; init; } = [];
 }

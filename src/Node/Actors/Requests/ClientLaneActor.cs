@@ -433,6 +433,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         // The router assigns a different write ID to writes of strong keys.
         && !(request is WriteRequest write && ring.Conflicts.IsStrong(write.Key.Span))
         && Routing.TokenOf(request) is { } token
+        // The router looks for a coordinator that reaches more owners.
+        && (request is not Get || SloppyReads.HasOwnerQuorum(ring, token, _node.Self, _isReachable))
         && Routing.SelectCoordinator(ring, token, request, _node.Self, _isReachable, _isBehind) == _node.Self
             ? _path.CoordinatorOf(token)
             : null;
@@ -450,6 +452,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         foreach (var response in responses)
         {
             if (isFromCoordinator) OnCoordinated(response.Number);
+            if (isFromCoordinator && SloppyReads.IsSloppy(response.Message)) _node.Meters.SloppyReads.Add(1);
             SendResponse(response.Number, response.Message);
         }
     }

@@ -77,6 +77,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 HintAfterMilliseconds = (long)node.Settings.Hints.After.TotalMilliseconds,
                 FallbackAfterMilliseconds = (long)node.Settings.Hints.StandInAfter.TotalMilliseconds,
                 Overdue = OverdueWrites.For(node.Settings.FailoverAfter, node.Settings.LaneSilence),
+                HasSloppyReads = node.Settings.HasSloppyReads,
                 AllNodesSupport = peers.Features.AllKnow,
                 MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
                 Meters = node.Meters,

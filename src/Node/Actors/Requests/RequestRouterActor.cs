@@ -63,6 +63,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
                 node.Self, peers.IsReachable, peers.IsReadable, disk.Hints.HoldsFor, WhyNotReady, node.Time, node.Settings.ValueBytesLimit,
                 node.Settings.RequestTimeout, traffic.Admission)
             {
+                HasSloppyReads = node.Settings.HasSloppyReads,
                 AllNodesSupport = peers.Features.AllKnow,
                 Down = () => peers.Liveness.Down,
                 FailoverAfterMilliseconds = (long)node.Settings.FailoverAfter.TotalMilliseconds,

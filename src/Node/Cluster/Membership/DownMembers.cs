@@ -15,6 +15,8 @@ internal sealed class DownMembers(IEnumerable<ReplicaId> members)
 
     public bool IsEmpty => _members.Count == 0;
 
+    public bool Contains(ReplicaId member) => _members.Contains(member);
+
     /// <summary>True if the strong keys with this token lack a majority without these members.</summary>
     public bool CostMajority(Ring? ring, Token token)
     {

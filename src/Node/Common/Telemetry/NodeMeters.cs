@@ -104,6 +104,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> WritesReordered => field ??= _meter.CreateCounter<long>(
         "akkakv.writes.reordered", "{write}", "Writes repeated to supersede an older write found on other replicas");
 
+    public Counter<long> SloppyReads => field ??= _meter.CreateCounter<long>(
+        "akkakv.reads.sloppy", "{read}", "Degraded reads, which a sloppy quorum answered and which may be stale");
+
     public Counter<long> WritesOverdue => field ??= _meter.CreateCounter<long>(
         "akkakv.writes.overdue", "{write}", "Delayed writes returned to their sender because they could replace a later write");
 

@@ -7,6 +7,8 @@ namespace AkkaKv.Node;
 /// <summary>Responds to a GET of an existing key with JSON, raw bytes, or 304 if the client's copy is current.</summary>
 internal static class FoundResponse
 {
+    public const string SloppyHeader = "X-AkkaKv-Sloppy";
+
     private const string BytesType = "application/octet-stream";
 
     public static Task SendAsync(HttpContext http, Get get, Found found)
@@ -17,7 +19,7 @@ internal static class FoundResponse
         HttpDoor.Describe(http, found.Context, etag: "", found.Version, found.Replicas);
         http.Response.Headers.ETag = tag;
         PageGate.SandboxValue(http.Response);
-        if (found.IsSloppy) http.Response.Headers["X-AkkaKv-Sloppy"] = "true";
+        if (found.IsSloppy) http.Response.Headers[SloppyHeader] = "true";
         if (only is { ExpiresAtUnixMilliseconds: { } end })
         {
             http.Response.Headers["X-AkkaKv-Expires-At"] = ApiJson.FormatTime(end);

@@ -51,10 +51,13 @@ internal static class KeyDocumentation
         new("X-AkkaKv-Replicas", "The replicas that responded, if the request has replicas=true."),
     ];
 
+    public static readonly ApiParameter Sloppy =
+        new(FoundResponse.SloppyHeader, "True if a fallback node responded in place of an owner, so the response may be stale.");
+
     public static readonly ApiParameter[] ReadHeaders =
     [
         .. VersionHeaders,
-        new("X-AkkaKv-Sloppy", "True if a fallback node responded in place of an owner."),
+        Sloppy,
         new("X-AkkaKv-Expires-At", "When the value expires."),
         new("X-AkkaKv-Ttl", "The remaining TTL in seconds."),
     ];
@@ -91,7 +94,7 @@ internal static class KeyDocumentation
         new(300, "The key has siblings.", ApiContent.Json<KeyResponse>()) { Headers = ReadHeaders },
         new(304, "The ETag matches."),
         Invalid,
-        ApiResult.Error(404, "The key has no value."),
+        ApiResult.Error(404, "The key has no value.") with { Headers = [Sloppy] },
         Unavailable,
     ];
 }

@@ -81,6 +81,7 @@ internal static class KeyEndpoints
                 return FoundResponse.SendAsync(http, (Get)message, found);
             case NotFound notFound:
                 HttpDoor.Describe(http, MissingKeyContext.ForRead(http, message.Key, notFound), "", "", notFound.Replicas);
+                if (notFound.IsSloppy) http.Response.Headers[FoundResponse.SloppyHeader] = "true";
                 var text = $"The key has no value. {request.PlusNote}".TrimEnd();
                 return HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", text));
             case WriteDone done:

@@ -77,6 +77,7 @@ internal static class MultiEndpoints
                 json.WriteNumber("status", StatusCodes.Status404NotFound);
                 ApiJson.WriteBytes(json, "key", key.Span);
                 Describe(json, MissingKeyContext.ForRead(http, key, notFound), "", "");
+                if (notFound.IsSloppy) json.WriteBoolean("sloppy", true);
                 break;
             case WriteDone done:
                 json.WriteNumber("status", StatusCodes.Status204NoContent);

@@ -32,6 +32,9 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>How long a write that is short of W acknowledgments waits for a replica before it uses a fallback node.</summary>
     public long FallbackAfterMilliseconds { get; init; } = 500;
 
+    /// <summary>Whether default reads may be degraded (<see cref="SloppyReads"/>).</summary>
+    public bool HasSloppyReads { get; init; } = true;
+
     public OverdueWrites Overdue { get; init; } = OverdueWrites.Default;
 
     /// <summary>Whether every member of the ring supports a feature.</summary>

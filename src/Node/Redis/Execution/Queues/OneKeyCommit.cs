@@ -109,7 +109,11 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
         if (isStrong && needs.MayUpdate && _reservingBatches > 0 && Cluster.AllNodesSupport(NodeFeature.Reservations))
             return Reservation(_reservationMilliseconds, deadline);
         var omitsMetadata = needs.Level == ReadLevel.Value || !isStrong;
-        return new Get(key) { OmitsMetadata = omitsMetadata, ReturnsHead = true, Timeout = TimeoutUntil(deadline) };
+        var get = new Get(key) { OmitsMetadata = omitsMetadata, ReturnsHead = true, Timeout = TimeoutUntil(deadline) };
+        if (isStrong || !needs.MayUpdate || Cluster.Ring is not { } ring) return get;
+
+        // DEL writes nothing if it finds no value, so its read must not be degraded. Any context ensures that.
+        return get with { Context = ring.ContextCodec.Seal(CausalContext.OfMissingKey(Token.Of(key))) };
     }
 
     private Reserve Reservation(int milliseconds, long deadline) =>

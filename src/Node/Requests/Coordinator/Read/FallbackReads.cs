@@ -14,6 +14,11 @@ internal sealed class FallbackReads(IEnumerable<(ReplicaId Node, string DataCent
 
     public bool HasPending => _pending.Count > 0;
 
+    public int PendingCount => _pending.Count;
+
+    /// <summary>The nodes that have responded, with or without a record.</summary>
+    public List<ReplicaId> Responded { get; } = [];
+
     /// <summary>The nodes whose record is part of the response.</summary>
     public IEnumerable<ReplicaId> Counted => _counted.Select(fallback => fallback.Node);
 

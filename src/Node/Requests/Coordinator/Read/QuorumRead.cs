@@ -42,8 +42,11 @@ internal sealed class QuorumRead
     /// <summary>The lowest purge number under which any of the records was read.</summary>
     public ulong PurgeNumber => _tally.PurgeNumber;
 
-    /// <summary>True if a fallback node's record is part of the response.</summary>
+    /// <inheritdoc cref="ReadTally.IsSloppy"/>
     public bool IsSloppy => _tally.IsSloppy;
+
+    /// <inheritdoc cref="ReadTally.IsDegraded"/>
+    public bool IsDegraded => _tally.IsDegraded;
 
     /// <inheritdoc cref="ReadTally.IsAgreed"/>
     public bool IsAgreed => _tally.IsAgreed;
@@ -60,14 +63,15 @@ internal sealed class QuorumRead
 
     /// <summary>Starts a read. It may be complete on return, if the local replica's cache is enough.</summary>
     /// <remarks><paramref name="defaultQuorum"/> replaces the cluster's read quorum as the meaning of the default level.</remarks>
-    public void Begin(Ring ring, RowId row, Consistency level, VersionVector floor, bool isStrict, int? defaultQuorum = null)
+    public void Begin(
+        Ring ring, RowId row, Consistency level, VersionVector floor, bool isStrict, int? defaultQuorum = null, bool mayDegrade = false)
     {
         var self = _coordinator.Environment.Self;
         var (partition, localDataCenter) = (ring.PartitionOf(row.Token), ring.DataCenterOf(self));
         Span<ReplicaId> owners = stackalloc ReplicaId[ring.OwnersOf(partition).Length];
         OrderOwners(ring, partition, localDataCenter, _coordinator.Environment, _coordinator.Speeds, owners);
         _requirement = ring.RequirementOf(partition, level, defaultQuorum ?? ring.Document.ReadQuorum, localDataCenter);
-        _tally.Reset(owners, _requirement, floor, ring.Conflicts.Of(row.Key.Span), isStrict);
+        _tally.Reset(owners, _requirement, floor, ring.Conflicts.Of(row.Key.Span), isStrict, mayDegrade);
         (_ring, _row, _selfIfFirst) = (ring, row, owners[0] == self ? self : null);
         (_waitingForHash, _localRecord, _localHash) = (null, default, 0);
         _beganAt = _sentAt = _coordinator.Now;
@@ -101,7 +105,7 @@ internal sealed class QuorumRead
     public void OnResponse(ReplicaId from, ReplicaReply reply)
     {
         if (reply is ReplicaRecord response) OnRecord(from, response.Hash, response.Record, response.PurgeNumber);
-        else OnFailure(from);
+        else OnFailure(from, isBusy: reply is ReplicaRefusal { Reason: RefusalReason.Overloaded or RefusalReason.Expired });
     }
 
     /// <summary>Reads one more replica if the responses are overdue.</summary>
@@ -113,6 +117,13 @@ internal sealed class QuorumRead
         if (waited < _coordinator.HedgeAfterMilliseconds) return;
         _tally.Hedge();
         SendNext();
+    }
+
+    /// <summary>Ends the wait for optional responses after as long as a write waits for a slow replica.</summary>
+    public void CheckOverdue()
+    {
+        var limit = Math.Min(_coordinator.Environment.FallbackAfterMilliseconds, (_operation.Deadline - _beganAt) / 2);
+        _tally.IsOverdue = _coordinator.Now - _beganAt >= limit;
     }
 
     /// <summary>Records this read's latency, which feeds the hedging delay.</summary>
@@ -174,7 +185,7 @@ internal sealed class QuorumRead
     {
         if (!TryRead(hash, encoded, out var record))
         {
-            OnFailure(from);
+            OnFailure(from, isBusy: false);
             return;
         }
 
@@ -184,9 +195,9 @@ internal sealed class QuorumRead
         SendNext();
     }
 
-    private void OnFailure(ReplicaId from)
+    private void OnFailure(ReplicaId from, bool isBusy)
     {
-        _tally.Failed(from);
+        _tally.Failed(from, isBusy);
         SendWithHash();
         SendNext();
     }

@@ -45,7 +45,8 @@ internal sealed class ReadOperation : Operation
             (floor, _floorPurgeNumber) = (context.Vector.With(context.OwnDot), context.PurgeNumber);
         }
 
-        _read.Begin(Ring, _row, _request.R, floor, _request.IsStrict);
+        var mayDegrade = Coordinator.Environment.HasSloppyReads && SloppyReads.MayDegrade(_request, Ring);
+        _read.Begin(Ring, _row, _request.R, floor, _request.IsStrict, mayDegrade: mayDegrade);
         TryComplete();
     }
 
@@ -55,7 +56,13 @@ internal sealed class ReadOperation : Operation
         TryComplete();
     }
 
-    public override void OnTick() => _read.HedgeIfSlow();
+    public override void OnTick()
+    {
+        _read.HedgeIfSlow();
+        if (!_read.IsDegraded) return;
+        _read.CheckOverdue();
+        TryComplete();
+    }
 
     public override ClientReply TimedOut() => _read.TimedOut();
 
@@ -97,6 +104,11 @@ internal sealed class ReadOperation : Operation
             ? new NotFound(Presenter.ContextOfMissingKey(ring, _request, _row.Token))
             : Presenter.Read(ring, _row.Token, visible, _read.PurgeNumber, _read.IsSloppy, now));
         if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
+        if (_read.IsDegraded && reply is NotFound missing) reply = MarkSloppy(missing);
         return _request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply;
     }
+
+    /// <summary>A router of an earlier release would drop the mark, and its client would take the absence for certain.</summary>
+    private ClientReply MarkSloppy(NotFound missing) =>
+        Coordinator.Environment.AllNodesSupport(NodeFeature.SloppyReads) ? missing with { IsSloppy = true } : _read.NotEnough();
 }

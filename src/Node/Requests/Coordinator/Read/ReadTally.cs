@@ -8,6 +8,9 @@ namespace AkkaKv.Node;
 /// <para>A read is complete when each group of owners has as many responses as the consistency level requires, subject to three rules. A
 /// fallback node counts, in its own data center, only if it has the record. "Not found" requires a quorum of owners. The merged record must
 /// include every version in the client's context (the floor), which gives read-your-writes and monotonic reads.</para>
+/// <para>A read that may degrade replaces the first two rules when too few owners are available. It consults the owners in all
+/// data centers and the first N fallback nodes that respond. Any R responses then complete it, if one is from an owner or has a record. An
+/// owner that is rebuilding the key rejects the read, so it is no evidence of absence.</para>
 /// <para>The bit masks have one bit per owner, in the order in which the owners are tried.</para>
 /// </remarks>
 /// <param name="fallbacks">Returns the nodes to try when owners fail, with the data center in which each counts. Called only then.</param>
@@ -19,6 +22,7 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
     private VersionVector _floor = VersionVector.Empty;
     private ConflictPolicy _policy;
     private bool _isStrict;
+    private bool _mayDegrade;
 
     private ulong _tried;
     private ulong _pending;
@@ -36,19 +40,28 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
     private FallbackReads? _fallbacks;
     private int _hedges;
 
+    /// <summary>True if an owner has shed the read. Overload must not turn into stale responses.</summary>
+    private bool _hasBusyOwner;
+
+    /// <summary>Set once a read that may degrade no longer waits for responses that it can do without.</summary>
+    public bool IsOverdue { get; set; }
+
     /// <summary>The merge of all records that were read; null if no replica has one.</summary>
     public Record? Merged => _merged.Decode();
 
     /// <summary>The encoded record, if all responses were the same <see cref="PlainRecord"/>; otherwise empty.</summary>
     public ReadOnlyMemory<byte> PlainRecord => _merged.Plain;
 
-    public IEnumerable<ReplicaId> Counted => OwnersIn(_responded).Concat(_fallbacks?.Counted ?? []);
+    public IEnumerable<ReplicaId> Counted => OwnersIn(_responded).Concat((IsDegraded ? _fallbacks?.Responded : _fallbacks?.Counted) ?? []);
 
     /// <summary>The group that is furthest from its quorum.</summary>
     public GroupCount Weakest => _groups.Weakest(CountIn);
 
-    /// <summary>True if a fallback node's record is part of the response.</summary>
-    public bool IsSloppy => _fallbacks?.Counted.Any() == true;
+    /// <summary>True if a fallback node's record is part of the response, or if the read is degraded.</summary>
+    public bool IsSloppy => IsDegraded || _fallbacks?.Counted.Any() == true;
+
+    /// <summary>True if the read may degrade and lacks a quorum of owners.</summary>
+    public bool IsDegraded => _mayDegrade && !_groups.IsMetBy(_responded);
 
     /// <summary>True if an owner that has responded is missing part of <see cref="Merged"/>.</summary>
     public bool HasStaleOwners => _merged.Exists && _current != _responded;
@@ -64,6 +77,9 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
 
     private ulong All => GroupMasks.First(_owners.Length);
 
+    private bool HasSloppyQuorum => (_responded != 0 || _merged.Exists)
+        && BitOperations.PopCount(_responded) + (_fallbacks?.Responded.Count ?? 0) >= GroupAt(0).Required;
+
     /// <summary>Starts the tally of a new read.</summary>
     /// <param name="owners">The owners, in the order in which to try them.</param>
     /// <param name="requirement">The consistency level.</param>
@@ -73,16 +89,21 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
     /// True if only owners count. Fallback nodes are still read if all owners together are below the floor, to learn whether the missing
     /// versions were purged or are waiting as hints.
     /// </param>
+    /// <param name="mayDegrade">See <see cref="SloppyReads"/>.</param>
     public ReadTally Reset(
         ReadOnlySpan<ReplicaId> owners, QuorumRequirement requirement, VersionVector floor, ConflictPolicy policy = default,
-        bool isStrict = false)
+        bool isStrict = false, bool mayDegrade = false)
     {
+        Invariant.Assert(!mayDegrade || (!isStrict && floor.IsEmpty && requirement.Groups.Length == 1));
         if (_owners.Length != owners.Length) _owners = new ReplicaId[owners.Length];
         owners.CopyTo(_owners);
         _groups.Reset(owners, requirement);
         (_floor, _policy, _isStrict) = (floor, policy, isStrict);
         (_tried, _pending, _responded, _empty, _current, _hedges) = (0, 0, 0, 0, 0, 0);
         (_lowestPurgeNumber, _lowestOwnerPurgeNumber) = (null, ulong.MaxValue);
+        _mayDegrade = mayDegrade;
+        _hasBusyOwner = false;
+        IsOverdue = false;
         Clear();
         return this;
     }
@@ -105,8 +126,7 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
 
     /// <summary>True once the read is complete. <paramref name="now"/> determines which versions have expired.</summary>
     public bool IsEnough(DateTimeOffset now) =>
-        (_groups.IsMetBy(_responded) || (_fallbacks is not null && !IsAnyShort() && _merged.HasValueAt(now, _policy)))
-        && _merged.Descends(_floor);
+        (_groups.IsMetBy(_responded) || IsEnoughWithoutOwnerQuorum(now)) && _merged.Descends(_floor);
 
     /// <summary>The replicas to read now. Each is returned only once. The next call reuses the list.</summary>
     public List<ReplicaId> Next(DateTimeOffset now)
@@ -136,6 +156,7 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
         if (bit == 0)
         {
             if (_fallbacks?.End(replica, record.Exists, isCounted: record.Exists && !_isStrict) != true || _isStrict) return;
+            _fallbacks.Responded.Add(replica);
         }
         else
         {
@@ -149,10 +170,28 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
         else _empty |= bit;
     }
 
-    public void Failed(ReplicaId replica)
+    /// <summary>Counts a failure. <paramref name="isBusy"/> means that the replica is available, but has shed the request.</summary>
+    public void Failed(ReplicaId replica, bool isBusy = false)
     {
-        if (BitOf(replica) is var bit and not 0) _pending &= ~bit;
-        else _fallbacks?.End(replica, mayHaveRecord: true, isCounted: false);
+        var bit = BitOf(replica);
+        if (bit == 0)
+        {
+            _fallbacks?.End(replica, mayHaveRecord: true, isCounted: false);
+            return;
+        }
+
+        _pending &= ~bit;
+        _hasBusyOwner |= isBusy;
+    }
+
+    private bool IsEnoughWithoutOwnerQuorum(DateTimeOffset now)
+    {
+        var hasEnoughCopies = _fallbacks is not null && !IsAnyShort() && _merged.HasValueAt(now, _policy);
+        if (!_mayDegrade) return hasEnoughCopies;
+
+        var hasConsultedOwners = _tried == All && _pending == 0;
+        if (hasEnoughCopies) return hasConsultedOwners || IsOverdue;
+        return hasConsultedOwners && !_hasBusyOwner && HasSloppyQuorum && (IsOverdue || IsExhausted);
     }
 
     private void Merge(in LazyRecord record, ulong bit)
@@ -199,9 +238,14 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
             if (Wants(group, isForSending)) (useful, isAnyWanting) = (useful | _groups[group], true);
         }
 
+        // If too many local owners have failed, the owners in other data centers may have the writes that only those had here.
+        if (_mayDegrade && !_groups.IsMetBy(_responded | _pending | ~_tried)) useful = All;
         if ((useful & ~_tried) != 0) return _owners[BitOperations.TrailingZeroCount(useful & ~_tried)];
         if (!isAnyWanting || (_fallbacks is null && _isStrict && _responded != All)) return null;
         _fallbacks ??= new FallbackReads(fallbacks());
+
+        // A write uses at most one fallback node per owner, so the cost of a degraded read need not grow with the cluster.
+        if (_mayDegrade && HasSloppyQuorum && _fallbacks.Responded.Count + _fallbacks.PendingCount >= _owners.Length) return null;
         foreach (var (node, dataCenter) in _fallbacks.Untried)
         {
             for (var group = 0; group < _groups.Count; group++)
@@ -210,6 +254,8 @@ internal sealed class ReadTally(Func<IEnumerable<(ReplicaId Node, string DataCen
             }
         }
 
-        return null;
+        // A fallback node in another data center is the last resort.
+        var needsAnyNode = _mayDegrade && !HasSloppyQuorum && _pending == 0 && !_fallbacks.HasPending;
+        return needsAnyNode && _fallbacks.Untried is [var remote, ..] ? remote.Node : null;
     }
 }

@@ -51,6 +51,9 @@ internal sealed record RequestRouterEnvironment(
     /// <summary>Whether every member of the ring supports a feature.</summary>
     public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
 
+    /// <summary>Whether default reads may be degraded (<see cref="SloppyReads"/>).</summary>
+    public bool HasSloppyReads { get; init; } = true;
+
     public Func<DownMembers> Down { get; init; } = () => DownMembers.None;
 
     /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests are hedged.</summary>
@@ -79,6 +82,8 @@ internal sealed record RequestRouterEnvironment(
 /// because an ordinary key remembers retries but not first attempts. So a retry must never be left behind: the client gets the
 /// hedge's response rather than the faster one, a retry on an ordinary key is not hedged, and a write that arrives as a retry is forwarded
 /// only to an owner that has just answered a probe. If the hedge is rejected, the request goes back to waiting for the silent owner.</para>
+/// <para>A coordinator that answers a default read with a sloppy quorum may be the only node that cannot reach the other owners, as just
+/// after its start. Unless those are known to be down, the router keeps that response while it briefly tries other coordinators.</para>
 /// <para>A <see cref="StepVector"/> has one attempt, at the first owner. Its steps have different owners after that one, so its sender
 /// resends them one by one.</para>
 /// <para>An owner rejects a request that was routed with an outdated ring. Routing then starts over as soon as this node has the newer
@@ -221,7 +226,7 @@ internal sealed class RequestRouter<TClient>
         var (now, isWarm) = (Now, _environment.IsWarm());
         foreach (var routed in _inFlight.Values)
         {
-            if (routed.Deadline < now - GraceMilliseconds) _expired.Add(routed);
+            if (routed.Deadline < now - GraceMilliseconds || routed.Sloppy?.DueAt <= now) _expired.Add(routed);
             else if (routed.IsAwaitingProbe || (isWarm && routed.IsPending && routed.Target != _environment.Self))
                 _silence.Expect(routed.Target);
         }
@@ -273,10 +278,23 @@ internal sealed class RequestRouter<TClient>
                 var timeout = (RequestTimeout)WriteRetries.Report(failure, isUncertain: true);
                 Finish(routed, UnknownOutcome(routed) with { Cause = timeout.Cause });
                 break;
+            case ClientReply reply when SloppyReads.IsSloppy(reply) && MayFindOwnerQuorum(routed):
+                var wait = Math.Min(_environment.FailoverAfterMilliseconds, (routed.Deadline - Now) / 2);
+                routed.Sloppy ??= new SloppyResponse(reply, DueAt: Now + wait);
+                TryNext(routed);
+                break;
             case ClientReply reply:
                 Finish(routed, reply);
                 break;
         }
+    }
+
+    private bool MayFindOwnerQuorum(RoutedRequest<TClient> routed)
+    {
+        if (!_environment.HasSloppyReads || routed.Request is not Get get || !SloppyReads.MayDegrade(get, _ring!)) return false;
+        var down = _environment.Down();
+        return SloppyReads.HasOwnerQuorum(
+            _ring!, routed.Token, _environment.Self, owner => _ring!.MemberOf(owner) is not null && !down.Contains(owner));
     }
 
     /// <summary>
@@ -537,6 +555,8 @@ internal sealed class RequestRouter<TClient>
         if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         _environment.Admission.Leave();
         _environment.Admission.RecordLatency(Now - routed.ReceivedAt);
+        if (reply is RequestFailure && routed.Sloppy is { } sloppy) reply = sloppy.Reply;
+        if (SloppyReads.IsSloppy(reply)) _environment.Meters.SloppyReads.Add(1);
         if (reply is NotEnoughReplicas few) reply = _environment.Down().Explain(few, _ring!, routed.Request);
         _port.Reply(routed.Client, reply);
     }

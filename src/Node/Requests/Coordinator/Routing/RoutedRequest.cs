@@ -60,7 +60,13 @@ internal sealed class RoutedRequest<TClient>
 
     /// <summary>The latest failure from a node that certainly wrote nothing.</summary>
     public RequestFailure? Failure { get; set; }
+
+    /// <summary>The first response to a read that had a sloppy quorum; usually null.</summary>
+    public SloppyResponse? Sloppy { get; set; }
 }
+
+/// <summary>The response that a client gets if no coordinator finds a quorum of owners by a time, in monotonic milliseconds.</summary>
+internal sealed record SloppyResponse(ClientReply Reply, long DueAt);
 
 /// <summary>An attempt at a silent coordinator. The request returns to it if the hedge is rejected.</summary>
 internal sealed record HedgedAttempt(ulong Number, IProtocolMessage Request, ReplicaId Target, long RingEpoch)
