@@ -52,11 +52,11 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
         (RequestFailure Failure, bool TakesEffect) failure;
         lock (_gate)
         {
-            if (!_failures.TryDequeue(out failure)) return Task.FromResult(_replica.Handle(request));
+            if (!_failures.TryDequeue(out failure)) return Task.FromResult(ReplyAnnotations.Add(_replica.Handle(request), request));
         }
 
         if (failure.TakesEffect) _replica.Handle(request);
-        return Task.FromResult<ClientReply>(failure.Failure);
+        return Task.FromResult(ReplyAnnotations.Add(failure.Failure, request));
     }
 
     /// <inheritdoc/>
@@ -95,7 +95,7 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
         public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) =>
             cancellationToken.IsCancellationRequested
                 ? Task.FromCanceled<ClientReply>(cancellationToken)
-                : Task.FromResult(replica.Handle(request));
+                : Task.FromResult(ReplyAnnotations.Add(replica.Handle(request), request));
 
         public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
             MemoryWatch.ReadAsync(replica, request, options.TimeProvider, cancellationToken);

@@ -32,6 +32,29 @@ internal static class WriteSender
         }
     }
 
+    /// <summary>Sends a batch in the same way. A write whose new ID is stale is resent alone.</summary>
+    /// <returns>The response, and the batch with the IDs that were sent last.</returns>
+    public static async Task<(ClientReply Reply, MultiPut Sent)> SendAsync(
+        IAkkaKvClient client, MultiPut batch, CancellationToken cancellationToken)
+    {
+        if (batch.Fault() is { } invalid) return (invalid, batch);
+        var pool = PoolOf(client);
+        var sent = batch.Writes.Select(write => write with { WriteId = write.WriteId ?? pool.Take(Token.Of(write.Key.Span)) }).ToArray();
+        var reply = await client.SendAsync(batch with { Writes = [.. sent] }, cancellationToken).ConfigureAwait(false);
+        var replies = (reply as MultiReply)?.Replies.ToArray();
+        await Task.WhenAll(batch.Writes.Select(CompleteAsync)).ConfigureAwait(false);
+        return (replies is null ? reply : new MultiReply([.. replies]), batch with { Writes = [.. sent] });
+
+        async Task CompleteAsync(WriteRequest write, int index)
+        {
+            if (write.WriteId is not null) return;
+            pool.Complete(Token.Of(write.Key.Span), sent[index].WriteId!.Value, replies?[index] ?? reply);
+            if (replies?[index] is not StaleWrite) return;
+            var alone = write with { Timeout = write.Timeout ?? batch.Timeout };
+            (replies[index], sent[index]) = await SendAsync(client, alone, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Sends a batch of writes without IDs, once.</summary>
     /// <returns>For each write the response, and the write to send if the caller tries again.</returns>
     public static async Task<(ClientReply Reply, WriteRequest Retry)[]> SendAllAsync(

@@ -28,7 +28,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     public Activity? Span { get; init; }
 
     /// <summary>The caller's span, under which the nodes continue its trace; null unless it is sampled.</summary>
-    public TraceParent? Trace { get; } = TraceParent.Of(Activity.Current);
+    public TraceParent? Trace { get; } = ClientTelemetry.CurrentTrace;
 
     /// <summary>The ID of a write and the pool that it came from; null for reads and for IDs that the caller has set.</summary>
     public (WriterPool Pool, WriteId Id)? Writer { get; set; }
@@ -160,7 +160,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
         if (Writer is var (pool, id)) pool.Complete(Token, id, reply);
         Writer = null;
         if (IsCanceled) Cancel(_cancellationToken);
-        else SetResult(reply);
+        else SetResult(ReplyAnnotations.Add(reply, Kind, Body));
     }
 
     protected abstract void SetResult(ClientReply reply);

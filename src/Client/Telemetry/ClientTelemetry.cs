@@ -16,8 +16,21 @@ internal static class ClientTelemetry
         "db.client.operation.duration", "s", "Request duration, including retries.", tags: null,
         new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
+    /// <summary>The span of a message's sender. It may have ended or be remote, so it cannot be <see cref="Activity.Current"/>.</summary>
+    private static readonly AsyncLocal<ActivityContext> SenderSpan = new();
+
+    /// <summary>The span under which the nodes continue the caller's trace; null unless it is sampled.</summary>
+    public static TraceParent? CurrentTrace => Activity.Current is { } span ? TraceParent.Of(span) : TraceParent.Of(SenderSpan.Value);
+
     /// <summary>False if there is no listener, in which case requests skip telemetry.</summary>
     public static bool IsListening => Source.HasListeners() || Duration.Enabled;
+
+    /// <summary>Sets the parent of the requests that the calling async method makes; the default for none.</summary>
+    public static void ContinueTrace(ActivityContext parent)
+    {
+        Activity.Current = null;
+        if (SenderSpan.Value != parent) SenderSpan.Value = parent;
+    }
 
     /// <summary>Measures a request, from its first attempt to the response.</summary>
     /// <param name="request">The request.</param>
@@ -37,7 +50,7 @@ internal static class ClientTelemetry
             Transact => ("transact", 1),
             _ => ("put", 1),
         };
-        using var span = Source.StartActivity(operation, ActivityKind.Client);
+        using var span = Source.StartActivity(operation, ActivityKind.Client, Activity.Current is null ? SenderSpan.Value : default);
         span?.SetTag("db.system.name", "akkakv").SetTag("db.operation.name", operation);
         if (keys > 1) span?.SetTag("db.operation.batch.size", keys);
         var began = Stopwatch.GetTimestamp();

@@ -21,6 +21,10 @@ internal sealed record TraceParent(ActivityTraceId TraceId, ActivitySpanId SpanI
     /// <summary>The field's tag and length.</summary>
     private static ReadOnlySpan<byte> Header => [0xFA, 0x7F, TraceIdBytes + SpanIdBytes];
 
+    /// <inheritdoc cref="Of(Activity)"/>
+    public static TraceParent? Of(ActivityContext span) =>
+        span.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) ? new TraceParent(span.TraceId, span.SpanId) : null;
+
     /// <summary>Returns null unless the span is sampled.</summary>
     public static TraceParent? Of(Activity? span) =>
         span is { Recorded: true, IdFormat: ActivityIdFormat.W3C } ? new TraceParent(span.TraceId, span.SpanId) : null;

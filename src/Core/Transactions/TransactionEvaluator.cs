@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using System.Text;
 
 namespace AkkaKv.Protocol;
 
@@ -57,8 +56,7 @@ internal static class TransactionEvaluator
         put with { ExpiresAtUnixMilliseconds = unixMilliseconds, TimeToLive = RequestLimits.MaximumTimeToLive };
 
     /// <summary>Names a key in an error message.</summary>
-    public static string Describe(ReadOnlyMemory<byte> key) =>
-        $"the key \"{string.Concat(Encoding.UTF8.GetString(key.Span).Select(c => char.IsControl(c) ? '\ufffd' : c))}\"";
+    public static string Describe(ReadOnlyMemory<byte> key) => $"the key \"{UnicodeText.Printable(key.Span)}\"";
 
     private static string? Violation(TransactionCondition condition, KeyRead read) => condition.Kind switch
     {

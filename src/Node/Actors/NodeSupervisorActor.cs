@@ -11,6 +11,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <code>
 /// /user/kv                     RequestRouterActor   routes the client requests of the first event loop
+///   actors                     ClientActor          orders each actor's requests by key
 ///   multi                      MultiRequestActor    splits multi-key requests
 /// /user/akkakv                 this actor
 ///   ring                       RingKeeperActor      stores the current ring and this node's vote on the next one

@@ -177,6 +177,7 @@ public static class AkkaKvHosting
             .AddHocon(LoopDispatchers.Hocon(node.Traffic.Loops.Length), HoconAddMode.Prepend)
             .AddHocon(settings.Config, HoconAddMode.Append)
             .AddHocon(AkkaKvPersistence.DefaultConfig(), HoconAddMode.Append)
+            .AddHocon(EnvelopeSerializer.Config.WithFallback(TracingMailbox.Registration), HoconAddMode.Append)
             .WithRemoting(remote)
             .WithClustering(new ClusterOptions
             {
@@ -223,18 +224,21 @@ public static class AkkaKvHosting
         var client = new NodeClient(node);
         var path = new RequestPath
         {
+            Client = client,
             Subscriptions = system.ActorOf(SubscriptionsActor.Props(client), "akkakv-subscriptions"),
             Transactions = node.Transactions,
         };
         node.Transactions.Report = failure => system.Log.Log(Akka.Event.LogLevel.ErrorLevel, failure, "A transaction failed unexpectedly");
         node.Transactions.StartSweeping();
         var router = system.ActorOf(
-            RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Lifecycle, path), "kv");
+            RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Lifecycle, path)
+                .WithMailbox(TracingMailbox.Id),
+            "kv");
         var supervisor = system.ActorOf(NodeSupervisorActor.Props(node, path, router), "akkakv");
         // The supervisor responds only after it has created the actors that the router sends requests to.
         await supervisor.Ask<ActorIdentity>(new Identify(null), StartLimit).ConfigureAwait(false);
         registry.Register<KvRouter>(router);
-        registry.Register<AkkaKvActor>(system.ActorOf(ClientActor.Props(client, router), "akkakv-node-client"));
+        registry.Register<AkkaKvActor>(router);
         node.Traffic.Descriptors.Settle();
         node.Traffic.Router.Use(path.Routers);
     }

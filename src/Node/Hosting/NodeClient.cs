@@ -18,17 +18,20 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     {
         ArgumentNullException.ThrowIfNull(request);
         if ((request as MultiRequest)?.Fault() is { } error) return error;
-        if (request is WriteRequest { WriteId: null } unnamed)
-            return (await WriteSender.SendAsync(this, unnamed, cancellationToken).ConfigureAwait(false)).Reply;
-        if (request is Transact { WriteId: null, IsReadOnly: false } transaction)
-            return (await TransactionSender.Of(this).SendAsync(transaction, cancellationToken).ConfigureAwait(false)).Reply;
+        return RetryableSender.LacksWriteId(request)
+            ? await RetryableSender.SendAsync(this, request, cancellationToken).ConfigureAwait(false)
+            : ReplyAnnotations.Add(await RetryAsync(request, cancellationToken).ConfigureAwait(false), request);
+    }
+
+    private async Task<ClientReply> RetryAsync(IClientRequest request, CancellationToken cancellationToken)
+    {
         var (watch, timeout) = (Stopwatch.StartNew(), request.Timeout ?? Options.Timeout);
         var isUncertain = false;
         while (true)
         {
             var left = timeout - watch.Elapsed;
             var reply = await AskAsync(MessageGate.Within(request, left), left).WaitAsync(cancellationToken).ConfigureAwait(false);
-            // The router assigns the ids of a batch and retries its writes itself.
+            // The router retries the writes of a batch itself.
             if (reply is RequestTimeout && request is MultiPut) return reply;
             var mayRetry = reply is RequestFailure { IsTransient: true, IsOutage: false };
             if (!mayRetry || timeout - watch.Elapsed < 2 * Pause) return WriteRetries.Report(reply, isUncertain);
@@ -61,6 +64,6 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
         if (MessageGate.IsInternal(request)) return traffic.Router.AskAsync(request, timeout);
         var source = traffic.Monitor.Clients.Local.SourceOf(Caller.Anonymous, null);
         return traffic.Messages.SendAsync(
-            source, request, timeout, (admitted, left) => traffic.Router.AskAsync(admitted, left), TraceParent.Of(Activity.Current));
+            source, request, timeout, (admitted, left) => traffic.Router.AskAsync(admitted, left), ClientTelemetry.CurrentTrace);
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using AkkaKv.Hosting;
 
 namespace AkkaKv.Protocol;
 
@@ -40,7 +41,7 @@ public sealed class AkkaKvClient : IAkkaKvClient
         ArgumentOutOfRangeException.ThrowIfNegative(options.RequestsWaiting, nameof(options));
         _options = options.ToOptions(contacts);
         var settings = options.ToSettings();
-        ProtocolSerializer.AddTo(system);
+        AkkaKvSerialization.AddTo(system);
         _dialer = new AkkaDialer(system, options.Tls);
         _loop = new ClientLoop(contacts, settings, _dialer);
         _requests = new RequestSender(_loop);

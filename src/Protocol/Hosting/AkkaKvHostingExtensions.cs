@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>Akka.Hosting extensions for AkkaKv. All of them use the client registered by <c>services.AddAkkaKvClient(...)</c>.</summary>
+/// <summary>Akka.Hosting extensions for AkkaKv. They use the client registered by <c>services.AddAkkaKvClient(...)</c>.</summary>
 public static class AkkaKvHostingExtensions
 {
     /// <summary>
@@ -18,8 +18,17 @@ public static class AkkaKvHostingExtensions
     /// <param name="builder">The actor system builder.</param>
     /// <param name="serviceKey">The key of a client registered with <c>AddKeyedAkkaKvClient</c>, or null for the default client.</param>
     public static AkkaConfigurationBuilder WithAkkaKvClient(this AkkaConfigurationBuilder builder, string? serviceKey = null) =>
-        builder.WithActors((system, registry, _) =>
-            registry.Register<AkkaKvActor>(system.ActorOf(ClientActor.Props(ClientOf(system, serviceKey)), "akkakv-client")));
+        builder.WithAkkaKvSerialization().StartActors(async (system, registry) =>
+        {
+            var actor = await AkkaKvActor.StartAsync(system, ClientOf(system, serviceKey), "akkakv-client").ConfigureAwait(false);
+            registry.Register<AkkaKvActor>(actor);
+        });
+
+    /// <summary>
+    /// Lets an actor system without a client exchange AkkaKv messages over Akka.Remote. <see cref="WithAkkaKvClient"/> includes this.
+    /// </summary>
+    public static AkkaConfigurationBuilder WithAkkaKvSerialization(this AkkaConfigurationBuilder builder) =>
+        builder.WithExtension<AkkaKvSerialization.Provider>();
 
     /// <summary>
     /// Stores the events and snapshots of persistent actors in AkkaKv. Sets the AkkaKv journal and snapshot store as the default plugins

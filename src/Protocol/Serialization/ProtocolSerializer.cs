@@ -28,7 +28,7 @@ public sealed class ProtocolSerializer : SerializerWithStringManifest
     public override string Manifest(object o) => ((int)ProtocolCodec.KindOf(Message(o))).ToString(CultureInfo.InvariantCulture);
 
     /// <inheritdoc/>
-    public override byte[] ToBinary(object obj) => ProtocolCodec.Encode(Message(obj));
+    public override byte[] ToBinary(object obj) => AnnotatedCodec.Encode(Message(obj));
 
     /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest)
@@ -37,17 +37,13 @@ public sealed class ProtocolSerializer : SerializerWithStringManifest
             throw new SerializationException($"'{manifest}' is not an AkkaKv protocol manifest.");
         try
         {
-            return ProtocolCodec.Decode((MessageKind)kind, bytes);
+            return AnnotatedCodec.Decode((MessageKind)kind, bytes);
         }
         catch (InvalidDataException e)
         {
             throw new SerializationException(e.Message, e);
         }
     }
-
-    /// <summary>Adds the serializer to a running actor system.</summary>
-    internal static void AddTo(ActorSystem system) =>
-        SerializerRegistration.Add<ProtocolSerializer>(system, "akkakv-protocol", typeof(IProtocolMessage));
 
     private static IProtocolMessage Message(object o) =>
         o as IProtocolMessage ?? throw new SerializationException($"{o.GetType()} is not an AkkaKv protocol message.");

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
 
@@ -11,11 +10,6 @@ namespace AkkaKv.Protocol;
 /// </remarks>
 internal static class SerializerRegistration
 {
-    /// <summary>Adds a serializer to a running actor system. Has no effect if it is already configured for these types.</summary>
-    public static void Add<TSerializer>(ActorSystem system, string alias, params IEnumerable<Type> boundTypes)
-        where TSerializer : Serializer =>
-        system.Settings.InjectTopLevelFallback(ConfigFor<TSerializer>(alias, boundTypes));
-
     /// <summary>The configuration that declares a serializer and binds types to it.</summary>
     public static Config ConfigFor<TSerializer>(string alias, IEnumerable<Type> boundTypes)
         where TSerializer : Serializer => ConfigurationFactory.ParseString($$"""

@@ -223,9 +223,23 @@ public sealed class RequestRouterActorTests : TestKit
         Assert.Contains("stopping", ExpectMsg<NotReady>().Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Timeout_should_carry_a_retry_with_the_id_that_the_coordinator_received()
+    {
+        Tell(new Put(_node.KeyOf(Self), "x"u8.ToArray()));
+        var first = _own.ExpectMsg<CoordinatorWork>();
+        _own.Reply(new WorkResponse(first.Number, new RequestTimeout(1, 2)));
+
+        Tell(ExpectMsg<RequestTimeout>().Retry!);
+
+        Assert.Equal(IdOf(first.Request).AsRetry(), IdOf(_own.ExpectMsg<CoordinatorWork>().Request));
+        Assert.True(RegisterWriters.HasTimestamp(IdOf(first.Request)));
+    }
+
     private static WriteId IdOf(IProtocolMessage request) => ((WriteRequest)request).WriteId!.Value;
 
-    private void Tell(IProtocolMessage request) => _router.Tell(request, TestActor);
+    /// <summary>Each request has a sender of its own, so that it does not wait for earlier ones for its key.</summary>
+    private void Tell(IProtocolMessage request) => _ = _router.Ask(request).PipeTo(TestActor);
 
     private void Lose(ReplicaId replica)
     {

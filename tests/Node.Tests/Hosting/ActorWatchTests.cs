@@ -18,7 +18,7 @@ public sealed class ActorWatchTests(SharedCluster shared) : TestKit("""
     [Fact]
     public async Task Remote_actor_should_watch_a_key_through_the_router()
     {
-        ProtocolSerializer.AddTo(Sys);
+        AkkaKvSerialization.AddTo(Sys);
         var (key, router) = ($"{Guid.NewGuid()}", Sys.ActorSelection($"akka.tcp://akkakv@127.0.0.1:{shared.Cluster[1].Port}/user/kv"));
         router.Tell(new WatchKeys(key) { Id = "one" }, TestActor);
         Assert.IsType<WatchCaughtUp>(Assert.Single(await NextAsync("one", router)));

@@ -73,6 +73,19 @@ public sealed class WriteRetryTests
         Assert.IsType<LeaseHeld>(FakeNodes.ReplyOf(acquire));
     }
 
+    [Fact]
+    public async Task Timeout_should_name_its_key_and_carry_the_write_with_its_id()
+    {
+        var add = new Add("key", 1) { WriteId = _pool.Take(Key) };
+        var request = new PendingRequest<ClientReply>(MessageKind.Add, ProtocolCodec.Encode(add), Key, deadline: 0, throws: false);
+
+        request.Complete(new RequestTimeout(1, 2));
+
+        var timeout = Assert.IsType<RequestTimeout>(await request.Task);
+        Assert.Equal("key", timeout.KeyText);
+        Assert.Equal(Structure.Of(add with { WriteId = add.WriteId?.AsRetry() }), Structure.Of(timeout.Retry));
+    }
+
     private Task<ClientReply?> Send(WriteRequest write)
     {
         var id = _pool.Take(Key);

@@ -62,6 +62,8 @@ internal static class Structure
     {
         var constructed = type.GetConstructors().SelectMany(constructor => constructor.GetParameters()).Select(parameter => parameter.Name).ToHashSet();
         return type.GetProperties(BindingFlags.Instance | BindingFlags.Public)
+            // Clients add a reply's key and retry, so those are not part of the nodes' schema.
+            .Where(property => property.DeclaringType != typeof(ClientReply) && (type, property.Name) != (typeof(RequestTimeout), "Retry"))
             .Where(property => property.GetIndexParameters().Length == 0 && (property.CanWrite || constructed.Contains(property.Name)));
     }
 }

@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Serialization;
 
 namespace AkkaKv.Protocol;
 
@@ -41,6 +44,14 @@ public abstract record ClientRequest : IClientRequest
     /// <summary>Encodes a key or value as UTF-8.</summary>
     /// <exception cref="ArgumentException">The text is not valid Unicode.</exception>
     protected static ReadOnlyMemory<byte> Utf8(string text) => UnicodeText.ToUtf8(text);
+
+    /// <summary>Formats the request for logs, with its key as text.</summary>
+    protected virtual bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(CultureInfo.InvariantCulture, $"Key = {UnicodeText.Printable(Key.Span)}, Timeout = {Timeout}, ")
+            .Append(CultureInfo.InvariantCulture, $"Context = {Context.Length} bytes, WantsReplicas = {WantsReplicas}");
+        return true;
+    }
 }
 
 /// <summary>The condition of a conditional write.</summary>
@@ -59,7 +70,7 @@ public readonly record struct WriteCondition(WriteConditionKind Kind, string Tex
 
     /// <summary>Holds if a strong key has had no value since it was read with this <see cref="KeyRead.Tag"/>.</summary>
     internal static WriteCondition StillMissing(ulong tag) =>
-        new(WriteConditionKind.DoesNotExist, tag.ToString(System.Globalization.CultureInfo.InvariantCulture)) { ComparesTag = true };
+        new(WriteConditionKind.DoesNotExist, tag.ToString(CultureInfo.InvariantCulture)) { ComparesTag = true };
 }
 
 /// <summary>The kinds of <see cref="WriteCondition"/>. The numeric values are part of the wire format.</summary>
@@ -230,7 +241,25 @@ public sealed record Scan : IClientRequest
 }
 
 /// <summary>The response to a client request.</summary>
-public abstract record ClientReply : IProtocolMessage;
+public abstract record ClientReply : IProtocolMessage
+{
+    private readonly Annotation<byte[]> _key;
+
+    /// <summary>The key of a single-key request, unless it is invalid; otherwise empty. Equality ignores it.</summary>
+    public ReadOnlyMemory<byte> Key { get => _key.Value; init => _key = new(value.ToArray()); }
+
+    /// <summary><see cref="Key"/>, decoded as UTF-8.</summary>
+    [JsonIgnore]
+    public string KeyText => Encoding.UTF8.GetString(Key.Span);
+
+    /// <summary>Formats the response for logs, with its key as text.</summary>
+    protected virtual bool PrintMembers(StringBuilder builder)
+    {
+        if (Key.IsEmpty) return false;
+        builder.Append("Key = ").Append(UnicodeText.Printable(Key.Span));
+        return true;
+    }
+}
 
 /// <summary>W nodes have synced the write to disk, or have synced a later write that saw it and supersedes it.</summary>
 /// <param name="Context">
@@ -321,7 +350,11 @@ public sealed record Found(
     public ImmutableArray<string> Replicas { get; init; } = [];
 
     /// <summary>Formats the response for logs, without values.</summary>
-    public override string ToString() => $"{nameof(Found)} {{ {string.Join(" | ", Versions.Select(version => version.Version))} }}";
+    public override string ToString()
+    {
+        var key = Key.IsEmpty ? "" : $"Key = {UnicodeText.Printable(Key.Span)}, ";
+        return $"{nameof(Found)} {{ {key}{string.Join(" | ", Versions.Select(version => version.Version))} }}";
+    }
 }
 
 /// <summary>The nodes that were read have no value for the key.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 
 namespace AkkaKv.Protocol;
 
@@ -19,6 +20,9 @@ public abstract record RequestFailure : ClientReply
 
     /// <summary>True if a write took so long that its sender may have moved on. A sender that is still waiting resends it.</summary>
     internal bool IsOverdue { get; init; }
+
+    /// <summary>Replaces the message of <see cref="NotReady"/> or <see cref="Overloaded"/> if a client is its source.</summary>
+    internal string? ClientMessage { get; init; }
 
     /// <summary>True if a strong key lacks a majority because nodes are known to be down. A node does not retry such a failure.</summary>
     internal bool IsOutage => this is NotEnoughReplicas { Outage.Length: > 0 };
@@ -76,6 +80,15 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
     /// <summary>Like <see cref="ExpiredWriteId"/>, a <see cref="Cause"/> that further retries do not resolve.</summary>
     internal const string RestoredKeys = "The transaction has committed, but a restore may have replaced its writes.";
 
+    private readonly Annotation<IClientRequest> _retry;
+
+    /// <summary>
+    /// The write with its write ID, marked as a retry; null for a read. Send it instead of the original request, which would count as a
+    /// new write. Equality ignores it.
+    /// </summary>
+    [JsonIgnore]
+    public IClientRequest? Retry { get => _retry.Value; init => _retry = new(value); }
+
     /// <summary>The requested consistency level.</summary>
     public Consistency Level { get; init; }
 
@@ -107,7 +120,7 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
 
     /// <inheritdoc/>
     public override string Message =>
-        Text($"The node is overloaded. Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node.");
+        ClientMessage ?? Text($"The node is overloaded. Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node.");
 }
 
 /// <summary>The key is empty or longer than the limit.</summary>
@@ -206,9 +219,6 @@ public sealed record NotReady(string Reason) : RequestFailure
     {
         ClientMessage = "The client has been disposed; create a new one. A write that was in flight may still take effect.",
     };
-
-    /// <summary>Replaces the message if the client, not a node, is the source of the failure.</summary>
-    private string? ClientMessage { get; init; }
 
     internal static NotReady Unreachable(string reason) => new(reason)
     {

@@ -37,4 +37,8 @@ internal static class UnicodeText
 
     private static ArgumentException InvalidText(int index, string what) =>
         new($"The {what} is not valid Unicode: it has an unpaired surrogate at index {index}. Pass binary data as bytes.");
+
+    /// <summary>Decodes a key for a log or an error message, replacing control characters.</summary>
+    public static string Printable(ReadOnlySpan<byte> key) =>
+        string.Concat(Encoding.UTF8.GetString(key).Select(letter => char.IsControl(letter) ? '\ufffd' : letter));
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using AkkaKv.Hosting;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -12,6 +13,7 @@ namespace AkkaKv.Node;
 /// <para>Each further event loop has a router of its own, for the requests on its keys (<see cref="Routers"/>). That only saves thread
 /// switches: any router can route a request for any key.</para>
 /// <code>
+/// any ActorRequest         from an application   -> ClientActor, which sends it back in order, as one of the next four
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
 /// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
@@ -77,7 +79,9 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         };
         _multi = loop == 0 ? Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi") : null;
         _actors = new ActorRequests(traffic, Self, OnRouterRequest, node.Settings.RequestTimeout);
-        Receive<IClientRequest>(request => ActorRequests.IsUnmeasured(request, Sender), request => _actors.Send(request, Sender));
+        var ordered = loop == 0 ? StartClientActor() : ActorRefs.Nobody;
+        Receive<IClientRequest>(request => ActorRequests.IsNew(request, Sender), ordered.Forward);
+        Receive<IClientRequest>(_ => Sender is ActorCall, request => _actors.Send(request, Sender));
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
         Receive<RouterRequest>(OnRouterRequest);
@@ -104,6 +108,9 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
             _sweeper.End();
             _router.Sweep();
         });
+        Receive<ValueRequest>(ordered.Forward);
+        Receive<CorrelatedRequest>(ordered.Forward);
+        Receive<TracedRequest>(ordered.Forward);
     }
 
     private sealed class Sweep : IDeadLetterSuppression;
@@ -161,6 +168,8 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <inheritdoc/>
     protected override bool AroundReceive(Receive receive, object message)
     {
+        // The mailbox adds the sending thread's span to every request, but listeners decide for themselves what to trace.
+        if (message is TracedRequest { Request: IClientRequest request } && !ActorRequests.IsNew(request, Sender)) message = request;
         var isHandled = base.AroundReceive(receive, message);
         _toCoordinators.Flush(Self);
         _toLanes.Flush(Self);
@@ -175,6 +184,12 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         _traffic.Admission.Leave(_router.Count);
         _peers.ClearSilent();
         _actors.Close();
+    }
+
+    private IActorRef StartClientActor()
+    {
+        var options = new AkkaKvOptions { Timeout = _node.Settings.RequestTimeout, TimeProvider = _node.Time };
+        return Context.ActorOf(ClientActor.Props(options, new ActorClients(Self, options, _path).ClientOf, Self), "actors");
     }
 
     private void OnRouterRequest(RouterRequest request)

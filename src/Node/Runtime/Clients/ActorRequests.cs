@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaKv.Protocol;
 
@@ -18,20 +17,14 @@ internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<Ro
     private readonly Dictionary<string, Host> _hosts = [];
     private bool _isClosed;
 
-    /// <summary>False for a request that a listener has measured already, or that the node makes for itself.</summary>
-    public static bool IsUnmeasured(IClientRequest request, IActorRef sender) =>
-        sender is not (HttpCall or ReplyReceiver) && !MessageGate.IsInternal(request);
+    /// <summary>False for a request that is already in order, comes from a listener, or that the node makes for itself.</summary>
+    public static bool IsNew(IClientRequest request, IActorRef sender) =>
+        sender is not (ActorCall or HttpCall or ReplyReceiver) && !MessageGate.IsInternal(request);
 
     /// <summary>Returns the request to the router once it is admitted, and passes the reply to its sender.</summary>
     /// <remarks>Actors have no login, so no rate limit applies.</remarks>
     public void Send(IClientRequest request, IActorRef sender)
     {
-        if (!IsComplete(request))
-        {
-            sender.Tell(new BadRequest("The request has a default array or a null entry. Use [] for no entries."), router);
-            return;
-        }
-
         var (connection, backlog) = HostOf(sender.Path.Address.Host ?? ClientRegistry.LocalAddress);
         var ticket = traffic.Messages.Arrive(connection.SourceOf(Caller.Anonymous, null), request);
         if (backlog.MustWait(ticket)) backlog.Hold(new HeldRequest<IActorRef>(sender, request, request.Timeout ?? defaultTimeout, ticket));
@@ -49,17 +42,6 @@ internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<Ro
         Route(traffic.Messages.Start(request.Ticket, request.Message, hasWaited: true), request.Client, remaining);
 
     void IBacklogPort<IActorRef>.Reject(IActorRef client, RequestFailure failure) => client.Tell(failure, router);
-
-    /// <summary>Other listeners decode their requests, but a local actor can send anything, and must not restart the router.</summary>
-    private static bool IsComplete(IClientRequest request) => request switch
-    {
-        MultiGet reads => IsComplete(reads.Gets),
-        MultiPut writes => IsComplete(writes.Writes),
-        Transact transaction => IsComplete(transaction.Conditions) && IsComplete(transaction.Operations),
-        _ => true,
-    };
-
-    private static bool IsComplete<T>(ImmutableArray<T> entries) => !entries.IsDefault && entries.All(entry => entry is not null);
 
     private void Route(in StartedMessage started, IActorRef sender, TimeSpan? remaining)
     {

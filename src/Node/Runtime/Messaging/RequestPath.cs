@@ -43,6 +43,9 @@ internal sealed class RequestPath
     /// <summary>Runs the watches that actors send to the router.</summary>
     public IActorRef Subscriptions { get; init; } = ActorRefs.Nobody;
 
+    /// <summary>The in-process client.</summary>
+    public IAkkaKvClient Client { get => field ?? throw new InvalidOperationException("There is no client."); init; }
+
     public TransactionsHandle Transactions { get => field ?? throw new InvalidOperationException("There are no transactions."); init; }
 
     public IEnumerable<IActorRef> Lanes => _lanes.Values;

@@ -1,0 +1,90 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Hosting;
+
+/// <summary>
+/// A request for a typed value, which is stored with the client's <see cref="AkkaKvOptions.Serializer"/>. Failures arrive as a
+/// <see cref="RequestFailure"/>, and exceptions of the serializer or of an update as Akka's <c>Status.Failure</c>.
+/// </summary>
+/// <remarks>These messages contain the application's types, so Akka serializes them like the application's own messages.</remarks>
+/// <param name="Key">The key.</param>
+public abstract record ValueRequest(string Key)
+{
+    internal abstract TimeSpan? Timeout { get; }
+
+    /// <exception cref="AkkaKvException">The request has failed.</exception>
+    internal abstract Task<object> RunAsync(IAkkaKvClient client);
+}
+
+/// <summary>Reads a value. The response is <see cref="ValueRead{T}"/>, even if the key has none.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Key">The key.</param>
+public sealed record GetValue<T>(string Key) : ValueRequest(Key)
+{
+    /// <summary>The options; null for the defaults.</summary>
+    public AkkaKvReadOptions? Options { get; init; }
+
+    internal override TimeSpan? Timeout => Options?.Timeout;
+
+    internal override async Task<object> RunAsync(IAkkaKvClient client)
+    {
+        var entry = await client.GetEntryAsync<T>(Key, Options).ConfigureAwait(false);
+        return new ValueRead<T>(Key, entry.Exists, entry.Value) { ETag = entry.ETag, Context = entry.Context };
+    }
+}
+
+/// <summary>Stores a value. The response is <see cref="Written"/>.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value.</param>
+public sealed record PutValue<T>(string Key, T Value) : ValueRequest(Key)
+{
+    /// <summary>The options; null for the defaults.</summary>
+    public AkkaKvWriteOptions? Options { get; init; }
+
+    internal override TimeSpan? Timeout => Options?.Timeout;
+
+    internal override async Task<object> RunAsync(IAkkaKvClient client) =>
+        ReplyAnnotations.WithKey(await client.PutAsync(Key, Value, Options).ConfigureAwait(false), KeyText.ToBytes(Key));
+}
+
+/// <summary>
+/// The base of an application's update messages. Reads a key, merges its siblings with <see cref="IMergeable{T}"/>, applies the change
+/// and writes the result, retrying conflicts. The response is <see cref="ValueUpdated{T}"/>.
+/// </summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Key">The key.</param>
+public abstract record UpdateValue<T>(string Key) : ValueRequest(Key)
+{
+    /// <summary>The options, without a context or condition; null for the defaults.</summary>
+    public AkkaKvWriteOptions? Options { get; init; }
+
+    internal sealed override TimeSpan? Timeout => Options?.Timeout;
+
+    /// <summary>Computes the new value. Runs outside any actor, and may run repeatedly.</summary>
+    /// <param name="current">The current value, or the default if there is none.</param>
+    public abstract T Apply(T? current);
+
+    internal sealed override async Task<object> RunAsync(IAkkaKvClient client) =>
+        new ValueUpdated<T>(Key, await client.UpdateAsync<T>(Key, Apply, Options).ConfigureAwait(false));
+}
+
+/// <summary>The response to <see cref="GetValue{T}"/>.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Key">The key.</param>
+/// <param name="Exists">True if the key has a value.</param>
+/// <param name="Value">The value, or the default if there is none. Siblings are merged as in <see cref="AkkaKvEntry{T}.Value"/>.</param>
+public sealed record ValueRead<T>(string Key, bool Exists, T? Value)
+{
+    /// <inheritdoc cref="AkkaKvEntry{T}.ETag"/>
+    public string ETag { get; init; } = "";
+
+    /// <inheritdoc cref="AkkaKvEntry{T}.Context"/>
+    public ReadOnlyMemory<byte> Context { get; init; }
+}
+
+/// <summary>An <see cref="UpdateValue{T}"/> has been stored.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value after the update.</param>
+public sealed record ValueUpdated<T>(string Key, T Value);
