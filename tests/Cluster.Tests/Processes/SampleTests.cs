@@ -50,6 +50,27 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     }
 
     [Fact]
+    [Trait("Category", "Soak")]
+    public async Task Carts_that_are_sharded_over_two_processes_should_keep_every_item()
+    {
+        var seed = Port();
+        await using var first = await Site.StartAsync("ShardedCart", Connection, $"--port={seed}", $"--seed-port={seed}");
+        await using var second = await Site.StartAsync("ShardedCart", Connection, $"--port={Port()}", $"--seed-port={seed}");
+        Site[] sites = [first, second];
+        string[] items = ["apple", "fig", "pear", "plum"];
+
+        for (var cart = 0; cart < 8; cart++)
+        {
+            var path = $"carts/sharded-{cart}";
+            var added = await Task.WhenAll(items.Select((item, index) => sites[index % 2].Browser.PostAsync($"{path}/{item}", null)));
+            Assert.All(added, response => response.EnsureSuccessStatusCode());
+            foreach (var site in sites) Assert.Equal(items, await site.Browser.GetFromJsonAsync<string[]>(path));
+        }
+
+        foreach (var site in sites) await site.WaitForLineAsync("Serving a cart");
+    }
+
+    [Fact]
     public async Task Order_should_grow_with_each_start_and_its_events_be_projected_once()
     {
         foreach (var (items, after, sequenceNr) in ((string, int, int)[])[("apple", 0, 1), ("apple, apple", 1, 2)])
@@ -135,6 +156,8 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
             await process.WaitForLineAsync("Now listening on", Limit);
             return new Site(process, address);
         }
+
+        public Task WaitForLineAsync(string text) => _process.WaitForLineAsync(text, Limit);
 
         public async ValueTask DisposeAsync()
         {
