@@ -29,7 +29,7 @@ public sealed record GetValue<T>(string Key) : ValueRequest(Key)
     internal override async Task<object> RunAsync(IAkkaKvClient client)
     {
         var entry = await client.GetEntryAsync<T>(Key, Options).ConfigureAwait(false);
-        return new ValueRead<T>(Key, entry.Exists, entry.Value) { ETag = entry.ETag, Context = entry.Context };
+        return new ValueRead<T>(Key, entry.Exists, entry.Value) { ETag = entry.ETag, Context = entry.Context, IsSloppy = entry.IsSloppy };
     }
 }
 
@@ -81,6 +81,9 @@ public sealed record ValueRead<T>(string Key, bool Exists, T? Value)
 
     /// <inheritdoc cref="AkkaKvEntry{T}.Context"/>
     public ReadOnlyMemory<byte> Context { get; init; }
+
+    /// <inheritdoc cref="AkkaKvEntry{T}.IsSloppy"/>
+    public bool IsSloppy { get; init; }
 }
 
 /// <summary>An <see cref="UpdateValue{T}"/> has been stored.</summary>

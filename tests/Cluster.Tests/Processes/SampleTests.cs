@@ -50,7 +50,6 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     }
 
     [Fact]
-    [Trait("Category", "Soak")]
     public async Task Carts_that_are_sharded_over_two_processes_should_keep_every_item()
     {
         var seed = Port();

@@ -79,7 +79,7 @@ internal static class JsonRecord
     };
 
     private static bool IsSalvaged(JsonElement json, RecordFields rules) =>
-        rules.Options is { KeyName: null or "key", AsObject: false }
+        rules.Options is { KeyName: null or "key", KeyTemplate: null, AsObject: false }
         && json.TryGetProperty(SalvagedRecord.FieldName, out var field) && field.ValueKind == JsonValueKind.String
         && !rules.IsIgnored(SalvagedRecord.FieldName);
 
