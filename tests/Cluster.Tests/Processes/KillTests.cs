@@ -4,7 +4,7 @@ using AkkaKv.Testing;
 namespace AkkaKv.Cluster.Tests;
 
 /// <summary>Real processes killed with SIGKILL: no acknowledged write is lost, and no write is rejected while W nodes are up.</summary>
-[Soak("processes")]
+[Trait("Category", "Slow")]
 public class KillTests
 {
     private static readonly TimeSpan ImportLimit = TimeSpan.FromMinutes(5);
@@ -13,6 +13,7 @@ public class KillTests
     private const string UnicodeData = "/usr/share/unicode/UnicodeData.txt";
 
     [ProgramFact(UnicodeData)]
+    [Soak("processes")]
     public async Task Import_should_lose_nothing_while_a_node_is_killed_and_again_when_all_are()
     {
         var whole = await File.ReadAllLinesAsync(UnicodeData);
