@@ -198,7 +198,7 @@ internal sealed class KvClient : IDisposable
         AllowAutoRedirect = false,
         UseCookies = false,
         UseProxy = false,
-        ConnectCallback = HttpConnector.ConnectAsync,
+        ConnectCallback = SocketConnector.ConnectHttpAsync,
         ConnectTimeout = connectLimit,
     }))
     {

@@ -168,7 +168,7 @@ internal sealed class HttpTransport : IDisposable
         {
             AllowAutoRedirect = followsRedirects,
             PooledConnectionLifetime = TimeSpan.FromMinutes(1),
-            ConnectCallback = HttpConnector.ConnectAsync,
+            ConnectCallback = SocketConnector.ConnectHttpAsync,
             ConnectTimeout = ProbeTimeout,
             // The response to a watch never ends, and the node keeps the watch until the connection closes.
             ResponseDrainTimeout = TimeSpan.Zero,

@@ -67,10 +67,10 @@ internal abstract class LaneConnection : IDisposable
     public static async Task<Stream> OpenStreamAsync(
         string host, int port, SslClientAuthenticationOptions? tls, LaneHello hello, CancellationToken cancellationToken)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket? socket = null;
         try
         {
-            await socket.ConnectAsync(host, port, cancellationToken).ConfigureAwait(false);
+            socket = await SocketConnector.ConnectAsync(host, port, cancellationToken).ConfigureAwait(false);
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (tls is not null)
             {
@@ -84,7 +84,7 @@ internal abstract class LaneConnection : IDisposable
         }
         catch (Exception e) when (IsConnectionError(e))
         {
-            socket.Dispose();
+            socket?.Dispose();
             throw new IOException($"no connection to {host}:{port}: {e.Message}", e);
         }
     }

@@ -48,15 +48,14 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
     private ArrayBufferWriter<byte> Output => _records ?? _waiting;
 
     /// <inheritdoc cref="LaneConnection.ConnectAsync"/>
-    public static Task<LoopConnection> DialAsync(
+    public static async Task<LoopConnection> DialAsync(
         string host, int port, SslClientAuthenticationOptions? tls, LaneHello hello, EventLoop loop, CancellationToken cancellationToken)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        return RunBlockingAsync(socket, Connect, cancellationToken);
+        var socket = await SocketConnector.ConnectOnThreadsAsync(host, port, cancellationToken).ConfigureAwait(false);
+        return await RunBlockingAsync(socket, Greet, cancellationToken).ConfigureAwait(false);
 
-        LoopConnection Connect()
+        LoopConnection Greet()
         {
-            socket.Connect(host, port);
             if (tls is null)
             {
                 socket.Send(Greeting(hello).Span);

@@ -30,12 +30,12 @@ internal sealed class S3Target : IBackupTarget
     public S3Target(S3Address address, TimeProvider time, HttpMessageHandler? transport = null)
     {
         (_address, _time) = (address, time);
-        if (address.Authorities is { } authorities)
+        transport ??= new SocketsHttpHandler
         {
-            var tls = new Access { Authorities = authorities }.ToTls();
-            transport ??= new SocketsHttpHandler { AllowAutoRedirect = false, SslOptions = tls };
-        }
-
+            AllowAutoRedirect = false,
+            ConnectCallback = Protocol.SocketConnector.ConnectHttpAsync,
+            SslOptions = address.Authorities is { } authorities ? new Access { Authorities = authorities }.ToTls() : new(),
+        };
         var config = new AmazonS3Config
         {
             DefaultConfigurationMode = DefaultConfigurationMode.Standard,
@@ -44,7 +44,7 @@ internal sealed class S3Target : IBackupTarget
             // Many compatible services reject the SDK's trailing checksums, so uploads carry Content-MD5 instead.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-            HttpClientFactory = transport is null ? null : new ClientFactory(transport),
+            HttpClientFactory = new ClientFactory(transport),
         };
         if (address.Endpoint is { } endpoint)
         {

@@ -95,6 +95,7 @@ internal sealed class RedisServer : IAsyncDisposable
     private static ConfigurationOptions OptionsOf(RedisAddress address, Access certificates) => new()
     {
         EndPoints = { { address.Host, address.Port } },
+        Tunnel = new ReachableAddress(ConnectLimit),
         User = address.User,
         Password = address.Password,
         Ssl = address.UsesTls,
