@@ -7,16 +7,13 @@ namespace AkkaKv.Protocol;
 /// <para>An entry's expiration times are stored with its value and compared with this process's clock. The value also has a slightly longer
 /// TTL, so that the cluster drops entries that are never read again.</para>
 /// <para>Reading an entry with a sliding expiration rewrites it, except during the first eighth of its window. The entry therefore expires
-/// 1 to 1.125 windows after its last read. The rewrite is conditional, and a concurrent set or removal wins over it. Readers do not wait
-/// for a slow rewrite, so entries stay readable while the cluster cannot accept writes. They then expire as if they had not been
-/// read.</para>
+/// 1 to 1.125 windows after its last read. A refresh waits until the rewrite is stored. A read leaves a slow rewrite to the
+/// <see cref="RewriteQueue"/>, so entries stay readable while the cluster cannot accept writes.</para>
 /// </remarks>
 internal sealed class ClusterCache : IDistributedCache
 {
-    /// <summary>
-    /// The limit on rewrites in flight. During a write outage each lasts until its timeout, and they must not starve reads.
-    /// </summary>
-    private const int RewriteLimit = 256;
+    /// <summary>An entry that expires this soon might not outlast a queued rewrite.</summary>
+    private const long UrgentMilliseconds = 10_000;
 
     /// <summary>
     /// Extra TTL, so that a node with a fast clock does not drop an entry that is still valid by this process's clock.
@@ -26,10 +23,13 @@ internal sealed class ClusterCache : IDistributedCache
     /// <summary>How long a reader waits for the rewrite of its entry. A healthy cluster needs a few milliseconds.</summary>
     private static readonly TimeSpan RewriteWait = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>Replaces <see cref="RewriteWait"/> if the entry is about to expire, or readers must slow down for the queue.</summary>
+    private static readonly TimeSpan UrgentRewriteWait = TimeSpan.FromSeconds(1);
+
     private readonly IAkkaKvClient _client;
     private readonly string _prefix;
     private readonly TimeProvider _time;
-    private int _rewrites;
+    private readonly RewriteQueue _rewrites;
 
     /// <summary>Creates a cache.</summary>
     /// <param name="client">The client; not disposed with the cache.</param>
@@ -40,6 +40,7 @@ internal sealed class ClusterCache : IDistributedCache
         _client = client;
         _prefix = prefix;
         _time = time ?? TimeProvider.System;
+        _rewrites = new RewriteQueue(client, _time);
     }
 
     private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -52,15 +53,11 @@ internal sealed class ClusterCache : IDistributedCache
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var id = Id(key);
-        if (await RequestBuilder.SendAsync(_client, new Get(id), token).ConfigureAwait(false) is not Found found) return null;
-        var now = Now;
-        if (Present(found) is not { } entry || !entry.IsThere(now)) return null;
-        if (entry.NeedsTouch(now))
+        if (await ReadAsync(Id(key), token).ConfigureAwait(false) is not var (entry, rewrite)) return null;
+        if (rewrite is not null)
         {
-            // The caller has its value. If the expiration cannot be extended now, a later read does it.
-            await TouchAsync(id, found, entry.Touched(now), now).WaitAsync(RewriteWait, _time, CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var isUrgent = entry.Until - Now is > 0 and < UrgentMilliseconds || _rewrites.IsBehind;
+            await WaitAsync(rewrite, isUrgent ? UrgentRewriteWait : RewriteWait, token).ConfigureAwait(false);
         }
 
         return entry.Value.ToArray();
@@ -89,8 +86,16 @@ internal sealed class ClusterCache : IDistributedCache
     public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
 
     /// <inheritdoc/>
-    /// <exception cref="AkkaKvException">The entry could not be read.</exception>
-    public Task RefreshAsync(string key, CancellationToken token = default) => GetAsync(key, token);
+    /// <exception cref="AkkaKvException">The entry could not be read, or its extension is not stored yet.</exception>
+    public async Task RefreshAsync(string key, CancellationToken token = default)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        var id = Id(key);
+        if (await ReadAsync(id, token).ConfigureAwait(false) is not { Rewrite: { } rewrite }) return;
+        await WaitAsync(rewrite, _client.Options.Timeout, token).ConfigureAwait(false);
+        var failure = rewrite.IsCompleted ? rewrite.Result : new RequestTimeout(0, 0) { Cause = "The entry has not been extended yet." };
+        if (failure is not null) throw RequestBuilder.ExceptionOf(failure, new Get(id));
+    }
 
     /// <inheritdoc/>
     public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
@@ -134,22 +139,28 @@ internal sealed class ClusterCache : IDistributedCache
         }
     }
 
-    private async Task TouchAsync(ReadOnlyMemory<byte> key, Found found, CacheEntry entry, long now)
+    /// <summary>Reads an entry, and queues its rewrite if it needs one. Returns null if the entry is missing or has expired.</summary>
+    private async Task<(CacheEntry Entry, Task<RequestFailure?>? Rewrite)?> ReadAsync(ReadOnlyMemory<byte> id, CancellationToken token)
     {
-        var put = PutOf(key, entry, now) with
+        // Check before the read too, because a rewrite may finish while the old entry is on its way here.
+        var pendingRead = _rewrites.PendingReadOf(id);
+        if (await RequestBuilder.SendAsync(_client, new Get(id), token).ConfigureAwait(false) is not Found found) return null;
+        if (Present(found) is not { } entry) return null;
+        var now = Now;
+        if (!entry.IsThere(now))
         {
-            Context = found.Context,
-            Condition = new WriteCondition(WriteConditionKind.ETagIs, found.ETag),
-        };
-        try
-        {
-            if (Interlocked.Increment(ref _rewrites) <= RewriteLimit)
-                await _client.SendAsync(put, CancellationToken.None).ConfigureAwait(false);
+            pendingRead = _rewrites.PendingReadOf(id) ?? pendingRead;
+            if (pendingRead is not { } readAt || !entry.Touched(readAt).IsThere(now)) return null;
         }
-        finally
-        {
-            Interlocked.Decrement(ref _rewrites);
-        }
+
+        return (entry, entry.NeedsTouch(now) ? _rewrites.Add(id, found, entry, now) : null);
+    }
+
+    /// <summary>Waits until a rewrite has an outcome or the limit has passed.</summary>
+    private async Task WaitAsync(Task rewrite, TimeSpan limit, CancellationToken token)
+    {
+        await rewrite.WaitAsync(limit, _time, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        token.ThrowIfCancellationRequested();
     }
 
     /// <summary>The put of an entry, with the time to live that matches its expiration.</summary>

@@ -10,4 +10,7 @@ internal static partial class ClientLog
 
     [LoggerMessage(Level = LogLevel.Information, Message = "No direct connection to {Address}; requests use other routes: {Reason}")]
     public static partial void LaneUnreachable(ILogger log, string address, string reason);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The sliding expiration of a cache entry could not be extended: {Reason}")]
+    public static partial void CacheEntryNotExtended(ILogger log, string reason);
 }

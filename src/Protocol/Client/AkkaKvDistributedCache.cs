@@ -8,8 +8,8 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <remarks>
 /// <para>An entry with a sliding expiration expires between 1 and 1.125 windows after its last read. If a read races with a write, the new
-/// value wins. If it races with a removal, the entry stays removed. Entries remain readable while the cluster cannot accept writes, but
-/// those reads do not extend their expiration.</para>
+/// value wins. If it races with a removal, the entry stays removed. Entries remain readable while the cluster cannot accept writes, and
+/// their extensions are stored when it can again. A refresh succeeds only once its extension is stored.</para>
 /// <para>Output caching requires an <c>IOutputCacheStore</c>, which this class does not implement.</para>
 /// <para>The synchronous methods block the calling thread until the response arrives. Prefer the asynchronous methods.</para>
 /// </remarks>
@@ -49,7 +49,7 @@ public sealed class AkkaKvDistributedCache : IDistributedCache
     public void Refresh(string key) => _cache.Refresh(key);
 
     /// <inheritdoc/>
-    /// <exception cref="AkkaKvException">The entry could not be read.</exception>
+    /// <exception cref="AkkaKvException">The entry could not be read, or its extension is not stored yet.</exception>
     public Task RefreshAsync(string key, CancellationToken token = default) => _cache.RefreshAsync(key, token);
 
     /// <inheritdoc/>
