@@ -26,6 +26,9 @@ internal sealed class ClusterCache : IDistributedCache
     /// <summary>Replaces <see cref="RewriteWait"/> if the entry is about to expire, or readers must slow down for the queue.</summary>
     private static readonly TimeSpan UrgentRewriteWait = TimeSpan.FromSeconds(1);
 
+    /// <summary>Lets the client report a timeout itself, with its cause, before a synchronous call gives up.</summary>
+    private static readonly TimeSpan TimeoutMargin = TimeSpan.FromMilliseconds(500);
+
     private readonly IAkkaKvClient _client;
     private readonly string _prefix;
     private readonly TimeProvider _time;
@@ -46,7 +49,7 @@ internal sealed class ClusterCache : IDistributedCache
     private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <inheritdoc/>
-    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+    public byte[]? Get(string key) => Block(key, () => GetAsync(key)).Result;
 
     /// <inheritdoc/>
     /// <exception cref="AkkaKvException">The entry could not be read.</exception>
@@ -64,8 +67,7 @@ internal sealed class ClusterCache : IDistributedCache
     }
 
     /// <inheritdoc/>
-    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
-        SetAsync(key, value, options).GetAwaiter().GetResult();
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Block(key, () => SetAsync(key, value, options));
 
     /// <inheritdoc/>
     /// <exception cref="AkkaKvException">The entry was not stored, or the outcome is unknown.</exception>
@@ -83,7 +85,7 @@ internal sealed class ClusterCache : IDistributedCache
     }
 
     /// <inheritdoc/>
-    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
+    public void Refresh(string key) => Block(key, () => RefreshAsync(key));
 
     /// <inheritdoc/>
     /// <exception cref="AkkaKvException">The entry could not be read, or its extension is not stored yet.</exception>
@@ -98,7 +100,7 @@ internal sealed class ClusterCache : IDistributedCache
     }
 
     /// <inheritdoc/>
-    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
+    public void Remove(string key) => Block(key, () => RemoveAsync(key));
 
     /// <inheritdoc/>
     /// <exception cref="AkkaKvException">The entry was not removed, or the outcome is unknown.</exception>
@@ -159,8 +161,19 @@ internal sealed class ClusterCache : IDistributedCache
     /// <summary>Waits until a rewrite has an outcome or the limit has passed.</summary>
     private async Task WaitAsync(Task rewrite, TimeSpan limit, CancellationToken token)
     {
-        await rewrite.WaitAsync(limit, _time, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (SynchronousCall.Current is { } call) call.Wait(rewrite, limit);
+        else await rewrite.WaitAsync(limit, _time, token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         token.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>Runs an operation on the calling thread. Returns its task if it has succeeded, and throws otherwise.</summary>
+    private TTask Block<TTask>(string key, Func<TTask> start)
+        where TTask : Task
+    {
+        var task = SynchronousCall.Run(start, _client.Options.Timeout + TimeoutMargin);
+        if (!task.IsCompleted) throw new AkkaKvTimeoutException(new RequestTimeout(0, 0), _prefix + key);
+        task.GetAwaiter().GetResult();
+        return task;
     }
 
     /// <summary>The put of an entry, with the time to live that matches its expiration.</summary>

@@ -25,6 +25,7 @@ internal sealed class HttpTransport : IDisposable
     private readonly ClientCredentials? _credentials;
     private readonly HttpClient _probes;
     private readonly HttpClient _batches;
+    private readonly HttpClient _blocking;
     private volatile bool _lanesUseTls;
 
     /// <exception cref="ArgumentException">The options have no endpoint, or an invalid one.</exception>
@@ -36,6 +37,7 @@ internal sealed class HttpTransport : IDisposable
         _probes = CreateClient(followsRedirects: true);
         // HttpClient removes Authorization from a redirected request, but would send the login header to any host.
         _batches = _credentials is null ? _probes : CreateClient(followsRedirects: false);
+        _blocking = CreateClient(new BlockingHttpHandler(options.Tls, options.Timeout + ResponseGrace));
     }
 
     public IReadOnlyList<string> Addresses => [.. _endpoints.Keys];
@@ -43,9 +45,11 @@ internal sealed class HttpTransport : IDisposable
     /// <summary>Whether lanes require TLS, according to the latest probe.</summary>
     public bool LanesUseTls => _lanesUseTls;
 
+    private bool MayUseProxy => !_endpoints.Values.All(endpoint => endpoint.DiscoveryUri.IsLoopback);
+
     /// <summary>Checks that an endpoint leads to a node, and requests its cluster ID.</summary>
     /// <exception cref="IOException">It does not; the message is a clause for users.</exception>
-    public async Task<EndpointInfo> ProbeAsync(string address)
+    public async Task<EndpointInfo> ProbeAsync(string address, bool blocks = false)
     {
         var endpoint = _endpoints[address];
         using var timeout = new CancellationTokenSource(ProbeTimeout);
@@ -55,7 +59,8 @@ internal sealed class HttpTransport : IDisposable
             using var request = endpoint.CreateRequest(HttpMethod.Get, endpoint.DiscoveryUri);
             // Lets a TCP load balancer choose another node for the next attempt.
             request.Headers.ConnectionClose = true;
-            using var response = await _probes.SendAsync(request, timeout.Token).ConfigureAwait(false);
+            var client = blocks && IsDirect(endpoint.DiscoveryUri) ? _blocking : _probes;
+            using var response = await client.SendAsync(request, timeout.Token).ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
             {
                 var info = EndpointInfo.Parse(await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false));
@@ -75,12 +80,12 @@ internal sealed class HttpTransport : IDisposable
     }
 
     /// <summary>Sends a batch, and passes each response on as it arrives.</summary>
-    public async Task<BatchResult> PostAsync(string address, IReadOnlyList<LaneItem> batch, Action<LaneItem> received)
+    public async Task<BatchResult> PostAsync(string address, IReadOnlyList<LaneItem> batch, Action<LaneItem> received, bool blocks = false)
     {
         using var timeout = new CancellationTokenSource(batch.Max(item => item.Remaining) + ResponseGrace);
         try
         {
-            using var response = await SendAsync(address, batch, timeout.Token).ConfigureAwait(false);
+            using var response = await SendAsync(address, batch, blocks, timeout.Token).ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
                 return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
 
@@ -125,8 +130,8 @@ internal sealed class HttpTransport : IDisposable
             try
             {
                 if (reader is not null) return await reader.ReadAsync().ConfigureAwait(false);
-                var response = await SendAsync(address, [new LaneItem(1, MessageKind.WatchKeys, TimeSpan.Zero, body)], silence.Token)
-                    .ConfigureAwait(false);
+                var watch = new LaneItem(1, MessageKind.WatchKeys, TimeSpan.Zero, body);
+                var response = await SendAsync(address, [watch], blocks: false, silence.Token).ConfigureAwait(false);
                 reader = new HttpWatchReader(response, silence);
                 if (response.IsSuccessStatusCode) return await reader.ReadAsync().ConfigureAwait(false);
                 var error = await ReadNodeErrorAsync(response, silence.Token).ConfigureAwait(false);
@@ -143,16 +148,23 @@ internal sealed class HttpTransport : IDisposable
     {
         _probes.Dispose();
         _batches.Dispose();
+        _blocking.Dispose();
     }
 
-    private async Task<HttpResponseMessage> SendAsync(string address, IReadOnlyList<LaneItem> batch, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> SendAsync(
+        string address, IReadOnlyList<LaneItem> batch, bool blocks, CancellationToken cancellationToken)
     {
         var endpoint = _endpoints[address];
         using var request = endpoint.CreateRequest(HttpMethod.Post, endpoint.BatchUri, _credentials);
         request.Content = new ReadOnlyMemoryContent(BatchFormat.Encode(batch));
         request.Content.Headers.ContentType = new MediaTypeHeaderValue(BatchFormat.ContentType);
-        return await _batches.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
+        var client = blocks && IsDirect(request.RequestUri!) ? _blocking : _batches;
+        return await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>True unless requests for this address must go through a forward proxy.</summary>
+    private bool IsDirect(Uri uri) =>
+        !MayUseProxy || HttpClient.DefaultProxy.IsBypassed(uri) || HttpClient.DefaultProxy.GetProxy(uri) is null;
 
     private static RequestFailure? DenialOf(HttpResponseMessage response, NodeError? error) => error?.Code switch
     {
@@ -173,12 +185,15 @@ internal sealed class HttpTransport : IDisposable
             // The response to a watch never ends, and the node keeps the watch until the connection closes.
             ResponseDrainTimeout = TimeSpan.Zero,
             SslOptions = ClientTls.Copy(_options.Tls, host: null),
-            UseProxy = !_endpoints.Values.All(endpoint => endpoint.DiscoveryUri.IsLoopback),
+            UseProxy = MayUseProxy,
             // A batch belongs to many callers, so it must not become part of any one trace.
             ActivityHeadersPropagator = null,
         };
-        return new HttpClient(handler) { MaxResponseContentBufferSize = JsonLimitBytes, Timeout = Timeout.InfiniteTimeSpan };
+        return CreateClient(handler);
     }
+
+    private static HttpClient CreateClient(HttpMessageHandler handler) =>
+        new(handler) { MaxResponseContentBufferSize = JsonLimitBytes, Timeout = Timeout.InfiniteTimeSpan };
 
     private static async Task<BatchResult> ReceiveAsync(
         HttpResponseMessage response, int expected, Action<LaneItem> received, CancellationToken cancellationToken)

@@ -5,7 +5,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// The client's I/O thread, which owns all sockets and does not use Akka. Any thread can submit requests. Requests from one event loop
-/// iteration are sent together, and they complete on the thread pool.
+/// iteration are sent together, and they complete on the thread pool, or on the thread of their <see cref="SynchronousCall"/>.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -14,7 +14,7 @@ namespace AkkaKv.Protocol;
 /// responses          loop          frames -> completed requests -> CompletionBatch, on the thread pool
 /// </code>
 /// Bounded by <see cref="ClientSettings.RequestsInFlight"/> and <see cref="ClientSettings.RequestsWaiting"/>. The loop's thread owns all
-/// state except the request count and the submissions.
+/// state except the request counts and the submissions.
 /// </remarks>
 internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 {
@@ -43,11 +43,17 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<FinishedRequest> _finished = [];
     private readonly CancellationTokenSource _closing = new();
+    private readonly PoolMonitor _pool = new();
+    private readonly StandbyCompleter _standby = new();
+
+    /// <summary>The HTTP requests that may still be waiting for the pool. The links limit their number.</summary>
+    private readonly List<HttpExchange> _exchanges = [];
 
     /// <summary>The batches that the running timer will spread, and those that wait for the next timer.</summary>
     private List<CompletionBatch> _watched = [];
     private List<CompletionBatch> _unwatched = [];
     private int _requests;
+    private int _blockingRequests;
     private bool _isPumpDue;
     private volatile bool _isClosed;
     private volatile bool _hasOpenLane;
@@ -71,6 +77,8 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     /// <summary>Whether a lane was open at the last tick.</summary>
     public bool HasOpenLane => _hasOpenLane;
+
+    private bool NeedsBlockingHttp => Volatile.Read(ref _blockingRequests) > 0 && _pool.IsStarved;
 
     /// <summary>Sends a request.</summary>
     /// <typeparam name="T">The reply that the caller expects; any other reply that is not a failure becomes null.</typeparam>
@@ -151,20 +159,27 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     void IClientPort.Send(LaneLink link, IProtocolMessage message) => link.Connection?.Send(message);
 
-    // HttpClient does part of its work synchronously, which must not hold up the loop.
-    void IClientPort.Probe(HttpLink link) => _ = Task.Run(() => ProbeAsync(link));
+    void IClientPort.Probe(HttpLink link) => StartExchange(new HttpExchange(blocks => ProbeAsync(link, blocks), isRepeatable: true));
 
-    void IClientPort.Post(HttpLink link, IReadOnlyList<LaneItem> batch) => _ = Task.Run(async () =>
-    {
-        var result = await _http!.PostAsync(link.Address, batch, item => Dispatch(() => _dispatcher.Received(link, item)))
-            .ConfigureAwait(false);
-        Dispatch(() => _dispatcher.BatchEnded(link, batch, result));
-    });
+    void IClientPort.Post(HttpLink link, IReadOnlyList<LaneItem> batch) =>
+        StartExchange(new HttpExchange(blocks => PostAsync(link, batch, blocks), isRepeatable: false));
 
     void IClientPort.Complete(PendingRequest request, ClientReply reply)
     {
+        if (request.Caller is { } caller && TryWake(caller, request, reply)) return;
         if (_finished.Count == 0) _loop.Post(LoopStage.Send, _completeFinished, this);
         _finished.Add(new FinishedRequest(request, reply));
+    }
+
+    /// <summary>Lets a synchronous caller complete its own request. Returns false if it has stopped waiting.</summary>
+    private bool TryWake(SynchronousCall caller, PendingRequest request, ClientReply reply)
+    {
+        Interlocked.Decrement(ref _blockingRequests);
+        return caller.TryPost(() =>
+        {
+            Interlocked.Decrement(ref _requests);
+            request.Complete(reply);
+        });
     }
 
     private void Start(PendingRequest request, CancellationToken cancellationToken)
@@ -188,6 +203,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     private void Submit(PendingRequest request)
     {
+        if (request.Caller is not null) Interlocked.Increment(ref _blockingRequests);
         _submitted.Add(request);
         // The loop may have ended before it took this request.
         if (_isClosed) FailSubmitted();
@@ -208,8 +224,19 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         if (_isClosed) return;
         _dispatcher.Tick();
         _hasOpenLane = _dispatcher.Links.HasOpenLane;
+        CheckPool();
         PumpSoon();
         _loop.PostAfter(TickMilliseconds, _tick, this);
+    }
+
+    /// <summary>Moves the work that waits for a starved thread pool to other threads.</summary>
+    private void CheckPool()
+    {
+        _exchanges.RemoveAll(static exchange => !exchange.CanMove);
+        if (_standby.HasWork || Volatile.Read(ref _blockingRequests) > 0) _pool.Probe();
+        _standby.SetActive(_pool.IsStarved);
+        if (!NeedsBlockingHttp) return;
+        foreach (var exchange in _exchanges) exchange.StartOnOwnThread();
     }
 
     /// <summary>Pumps once at the end of the iteration, so that its requests are sent together.</summary>
@@ -235,6 +262,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             var count = Math.Min(CompletionBatch.Limit, _finished.Count - start);
             var batch = new CompletionBatch(CollectionsMarshal.AsSpan(_finished).Slice(start, count).ToArray(), _submitted);
             batch.Start();
+            _standby.Add(batch);
             if (count > 1) _unwatched.Add(batch);
         }
 
@@ -264,11 +292,26 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         foreach (var batch in _watched.Concat(_unwatched)) batch.Spread();
     }
 
-    private async Task ProbeAsync(HttpLink link)
+    /// <summary>HttpClient does part of its work synchronously, which must not hold up the loop.</summary>
+    private void StartExchange(HttpExchange exchange)
+    {
+        if (NeedsBlockingHttp) exchange.StartOnOwnThread();
+        else exchange.StartOnPool();
+        _exchanges.Add(exchange);
+    }
+
+    private async Task PostAsync(HttpLink link, IReadOnlyList<LaneItem> batch, bool blocks)
+    {
+        var result = await _http!.PostAsync(link.Address, batch, item => Dispatch(() => _dispatcher.Received(link, item)), blocks)
+            .ConfigureAwait(false);
+        Dispatch(() => _dispatcher.BatchEnded(link, batch, result));
+    }
+
+    private async Task ProbeAsync(HttpLink link, bool blocks)
     {
         try
         {
-            var info = await _http!.ProbeAsync(link.Address).ConfigureAwait(false);
+            var info = await _http!.ProbeAsync(link.Address, blocks).ConfigureAwait(false);
             Dispatch(() => _dispatcher.Links.Probed(link, info, _dispatcher.Now));
         }
         catch (IOException e)
@@ -350,6 +393,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         _isClosed = true;
         FailSubmitted();
         SpreadAll();
+        _standby.SetActive(false);
         _ = _closing.CancelAsync();
         _dispatcher.Close();
         foreach (var connection in _awaitingWelcome) connection.Dispose();

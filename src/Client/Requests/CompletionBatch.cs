@@ -27,6 +27,9 @@ internal sealed class CompletionBatch(FinishedRequest[] requests, SubmissionQueu
     private int _claimed;
     private int _state = requests.Length > 1 ? Queued : Released;
 
+    /// <summary>True until a thread has taken the last request.</summary>
+    public bool HasRemaining => Volatile.Read(ref _claimed) < requests.Length;
+
     public void Start() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
     /// <summary>Releases the submissions, and queues a worker for each remaining request. Only the first call has an effect.</summary>
@@ -36,6 +39,12 @@ internal sealed class CompletionBatch(FinishedRequest[] requests, SubmissionQueu
         if (state == Released) return;
         if (state == Holding) submissions.Release();
         for (var left = requests.Length - Volatile.Read(ref _claimed); left > 0; left--) Start();
+    }
+
+    /// <summary>Completes the remaining requests on the calling thread.</summary>
+    public void CompleteRemaining()
+    {
+        while (HasRemaining) TryCompleteNext();
     }
 
     void IThreadPoolWorkItem.Execute()

@@ -30,6 +30,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>The caller's span, under which the nodes continue its trace; null unless it is sampled.</summary>
     public TraceParent? Trace { get; } = ClientTelemetry.CurrentTrace;
 
+    /// <summary>The synchronous call whose thread completes the request; null for an asynchronous caller.</summary>
+    public SynchronousCall? Caller { get; } = SynchronousCall.Current;
+
     /// <summary>The ID of a write and the pool that it came from; null for reads and for IDs that the caller has set.</summary>
     public (WriterPool Pool, WriteId Id)? Writer { get; set; }
 

@@ -21,6 +21,9 @@ internal sealed class HttpCall(ActorPath path, ReadLimiter? reads, EventLoop? re
     private static List<HttpCall>? _replied;
 
     private readonly TaskCompletionSource<ClientReply?> _completion = new();
+
+    /// <summary>Set for a synchronous call of an embedded node's client, whose thread completes the reply.</summary>
+    private readonly SynchronousCall? _caller = SynchronousCall.Current;
     private EventLoop? _resumeOn = resumeOn;
     private ClientReply? _reply;
 
@@ -43,6 +46,7 @@ internal sealed class HttpCall(ActorPath path, ReadLimiter? reads, EventLoop? re
         _reply = reply;
         // Encoding a large response would delay the loop's other connections.
         if (reads?.RecordResponse(reply) >= Admission.LargeBytes) _resumeOn = null;
+        if (_caller is not null && _caller.TryPost(Complete)) return;
         if (EventLoop.Current is not { } loop)
         {
             Finish();
