@@ -17,8 +17,9 @@ internal interface IKeyValueStore
     /// <summary>Reads one page of a cluster-wide scan.</summary>
     Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken);
 
-    /// <summary>Reads one page of keys in order. Only the tools that repair and trim a journal need this.</summary>
-    Task<ClientReply> ListAsync(ListKeys list, CancellationToken cancellationToken) => throw new NotSupportedException();
+    /// <summary>Reads one page of keys in order. Repairs and trims require this, and replays use it if they can.</summary>
+    Task<ClientReply> ListAsync(ListKeys list, CancellationToken cancellationToken) =>
+        Task.FromResult<ClientReply>(new IndexNotReady("this store has no key index"));
 
     /// <summary>A watch that restarts with each enumeration, and throws its failures. Null if the store has no watches.</summary>
     IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request, CancellationToken cancellationToken) => null;
@@ -48,6 +49,9 @@ internal sealed class ClientStore(IAkkaKvClient client) : IKeyValueStore
 
     /// <inheritdoc/>
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => client.SendAsync(scan, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<ClientReply> ListAsync(ListKeys list, CancellationToken cancellationToken) => client.SendAsync(list, cancellationToken);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -101,6 +105,10 @@ internal sealed class RouterStore : IKeyValueStore
 
     /// <inheritdoc/>
     public Task<ClientReply> ScanAsync(Scan scan, CancellationToken cancellationToken) => AskAsync(scan, scan.Timeout, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<ClientReply> ListAsync(ListKeys list, CancellationToken cancellationToken) =>
+        AskAsync(list, list.Timeout, cancellationToken);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -102,23 +102,28 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
         return first;
     }
 
-    /// <summary>
-    /// The rows from a number to the end of the log. Reads ahead in bounded windows, assuming that the next rows have as many entries as
-    /// the last one. If they do not, a window finds fewer rows, but never wrong ones.
-    /// </summary>
+    /// <summary>The rows from a number to the end of the log. Reads ahead in bounded windows (<see cref="RowPredictor"/>).</summary>
     public async IAsyncEnumerable<(long Row, RowState State)> FromAsync(string id, long row)
     {
-        long stride = 1;
-        for (var width = 1; ; width = Math.Min(width * 4, settings.ReadAhead))
+        var predictor = new RowPredictor(settings.ReadAhead);
+        var canList = settings.ReadAhead > 1;
+        while (true)
         {
-            var rows = Enumerable.Range(0, width).Select(index => row + index * stride).ToList();
+            if (canList && predictor.KeysToList > 0)
+            {
+                var listed = await TryListAfterAsync(id, row, predictor.KeysToList).ConfigureAwait(false);
+                canList = listed is not null;
+                predictor.OnListed(listed ?? []);
+            }
+
+            var rows = predictor.WindowFrom(row);
             var replies = await requests.GetAsync([.. rows.Select(number => KeyOf(id, number))], requests.Begin()).ConfigureAwait(false);
             for (var index = rows.IndexOf(row); index >= 0; index = rows.IndexOf(row))
             {
                 var state = RowState.Of(replies[index]);
                 if (state.Accepted is not { Entry: { } entry }) yield break;
                 yield return (row, state);
-                stride = Math.Max(1, entry.Last + 1 - row);
+                predictor.OnRead(row, entry.Last + 1);
                 row = entry.Last + 1;
             }
         }
@@ -138,6 +143,19 @@ internal sealed class LogRows(string kind, PersistenceRequests requests, Persist
         }
 
         return null;
+    }
+
+    /// <summary>The numbers of the next rows that have as many digits as this one; null if the cluster cannot list keys.</summary>
+    private async Task<IEnumerable<long>?> TryListAfterAsync(string id, long row, int limit)
+    {
+        var prefix = PrefixOf(id);
+        var from = KeyOf(id, row);
+        var page = await requests.TryListAsync(prefix, from, limit).ConfigureAwait(false);
+        // The page may include the keys of another log, whose ID starts with this one and a slash.
+        return page?.Rows.Where(listed => listed.Key.Length == from.Length)
+            .Select(listed => LogKey.Parse(listed.Key.Span))
+            .Where(key => key?.PrefixLength == prefix.Length && key.Value.Number > row)
+            .Select(key => key!.Value.Number!.Value);
     }
 
     private async Task<(JournalHead Head, ReadOnlyMemory<byte> Context)> ReadHeadWithContextAsync(string id, PersistenceOperation operation)

@@ -87,6 +87,21 @@ internal sealed class PersistenceRequests(
         };
     }
 
+    /// <summary>Makes one attempt to read a page of keys in order, without values. Returns null on failure.</summary>
+    public async Task<KeyPage?> TryListAsync(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> from, int limit)
+    {
+        var list = new ListKeys
+        {
+            Prefix = prefix,
+            From = from,
+            Limit = limit,
+            OmitsValues = true,
+            R = settings.Read,
+            Timeout = settings.RequestTimeout,
+        };
+        return await store.ListAsync(list, CancellationToken.None).ConfigureAwait(false) as KeyPage;
+    }
+
     /// <inheritdoc cref="IKeyValueStore.WatchAsync"/>
     public IAsyncEnumerable<WatchBatch>? WatchAsync(WatchKeys request) => store.WatchAsync(request, CancellationToken.None);
 
