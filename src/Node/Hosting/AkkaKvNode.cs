@@ -130,6 +130,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
         try
         {
             app.Use(next => http => ServerErrors.InvokeAsync(http, next));
+            app.Use(next => new ConnectionDrain(() => node is { Lifecycle.IsDraining: true }, next).InvokeAsync);
             var early = new EarlyResponses();
             app.Use(next => http => early.InvokeAsync(http, next));
             app.Use(next => new KeyShortcut(app.Services, next).InvokeAsync);
