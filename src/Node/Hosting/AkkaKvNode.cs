@@ -92,6 +92,7 @@ public sealed class AkkaKvNode : IAsyncDisposable
             .ConfigureAwait(false);
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { Args = [], ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
+        builder.Configuration.AddInMemoryCollection(NodeTelemetry.Variables());
         builder.Logging.ClearProviders().SetMinimumLevel(settings.LogLevel)
             .AddFilter("Microsoft", Max(settings.LogLevel, LogLevel.Warning))
             // StartAsync already throws a one-sentence reason for a failed start. The host would log it again with a stack trace.

@@ -23,6 +23,12 @@ internal static class NodeTelemetry
     /// <summary>The instruments that can have a series for each member, and therefore keep the default.</summary>
     private static readonly string[] _perMemberPrefixes = ["akkakv.lane.", "akkakv.hints."];
 
+    /// <summary>The OpenTelemetry variables of the environment. The SDK reads them from the host's configuration.</summary>
+    public static IEnumerable<KeyValuePair<string, string?>> Variables() => Environment.GetEnvironmentVariables().Keys.Cast<string>()
+        .Where(name => name.StartsWith("OTEL_EXPORTER_OTLP_", StringComparison.Ordinal)
+            || name is "OTEL_SERVICE_NAME" or "OTEL_RESOURCE_ATTRIBUTES")
+        .Select(name => KeyValuePair.Create(name, Environment.GetEnvironmentVariable(name)));
+
     /// <summary>Registers the exporters that the settings enable.</summary>
     public static void Add(IServiceCollection services, NodeSettings settings)
     {
@@ -33,8 +39,8 @@ internal static class NodeTelemetry
             resource.AddService("akkakv", serviceInstanceId: settings.Name).AddEnvironmentVariableDetector());
         if (telemetry is { OtlpEndpoint: { } collector, TracesPerSecond: > 0 })
         {
-            builder.WithTracing(tracing => tracing.AddSource(NodeMeters.Name)
-                .AddProcessor(provider => new OwnSpanProcessor(provider.GetRequiredService<NodeMeters>().Tracer.Source, collector)));
+            builder.WithTracing(tracing => tracing.AddSource(NodeMeters.Name).AddProcessor(provider => new OwnSpanProcessor(
+                provider.GetRequiredService<NodeMeters>().Tracer.Source, DestinationOf("traces", collector, provider))));
         }
 
         builder.WithMetrics(metrics =>
@@ -43,11 +49,8 @@ internal static class NodeTelemetry
             if (telemetry.HasPrometheus) metrics.AddPrometheusExporter();
             if (telemetry.OtlpEndpoint is { } endpoint)
             {
-                metrics.AddOtlpExporter((exporter, reader) =>
-                {
-                    exporter.Endpoint = endpoint;
-                    reader.PeriodicExportingMetricReaderOptions.ExportIntervalMilliseconds = (int)telemetry.OtlpInterval.TotalMilliseconds;
-                });
+                metrics.AddReader(provider => new PeriodicExportingMetricReader(
+                    new MetricExporter(DestinationOf("metrics", endpoint, provider)), (int)telemetry.OtlpInterval.TotalMilliseconds));
             }
         });
 
@@ -70,9 +73,24 @@ internal static class NodeTelemetry
             ? null
             : new MetricStreamConfiguration { CardinalityLimit = SeriesLimit };
 
+    private static OtlpDestination DestinationOf(string signal, Uri collector, IServiceProvider services) => new(
+        signal, collector, name => services.GetRequiredService<IConfiguration>()[name],
+        services.GetRequiredService<ILogger<OtlpDestination>>(), services.GetRequiredService<TimeProvider>());
+
+    private sealed class MetricExporter(OtlpDestination destination) : OtlpMetricExporter(destination.Options)
+    {
+        public override ExportResult Export(in OpenTelemetry.Batch<Metric> metrics) => destination.Report(base.Export(metrics));
+    }
+
+    private sealed class SpanExporter(OtlpDestination destination) : OtlpTraceExporter(destination.Options)
+    {
+        public override ExportResult Export(in OpenTelemetry.Batch<Activity> activityBatch) =>
+            destination.Report(base.Export(activityBatch));
+    }
+
     /// <summary>Other nodes in this process have sources with the same name, and export their spans themselves.</summary>
-    private sealed class OwnSpanProcessor(ActivitySource own, Uri collector)
-        : BatchActivityExportProcessor(new OtlpTraceExporter(new OtlpExporterOptions { Endpoint = collector }))
+    private sealed class OwnSpanProcessor(ActivitySource own, OtlpDestination destination)
+        : BatchActivityExportProcessor(new SpanExporter(destination))
     {
         public override void OnEnd(Activity data)
         {

@@ -9,7 +9,7 @@ public sealed record TelemetrySettings
     /// <summary>An additional port that serves only metrics; 0 for none.</summary>
     public int PrometheusPort { get; init; }
 
-    /// <summary>The OpenTelemetry collector that receives the node's metrics and spans over OTLP (gRPC); null for none.</summary>
+    /// <summary>The OpenTelemetry collector that receives the node's metrics and spans over OTLP; null for none.</summary>
     public required Uri? OtlpEndpoint { get; init; }
 
     /// <summary>How often the node sends its metrics to the collector.</summary>
