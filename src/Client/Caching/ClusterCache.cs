@@ -146,8 +146,11 @@ internal sealed class ClusterCache : IDistributedCache
     {
         // Check before the read too, because a rewrite may finish while the old entry is on its way here.
         var pendingRead = _rewrites.PendingReadOf(id);
-        if (await RequestBuilder.SendAsync(_client, new Get(id), token).ConfigureAwait(false) is not Found found) return null;
-        if (Present(found) is not { } entry) return null;
+        var get = new Get(id);
+        var read = await RequestBuilder.SendAsync(_client, get, token).ConfigureAwait(false);
+        // After a false miss, the application would replace a session with an empty one, and a refresh would extend nothing.
+        if (IsSloppyMiss(read)) read = await SloppyRead.ConfirmAsync(_client, get, read, token).ConfigureAwait(false);
+        if (read is not Found found || Present(found) is not { } entry) return null;
         var now = Now;
         if (!entry.IsThere(now))
         {
@@ -157,6 +160,9 @@ internal sealed class ClusterCache : IDistributedCache
 
         return (entry, entry.NeedsTouch(now) ? _rewrites.Add(id, found, entry, now) : null);
     }
+
+    private bool IsSloppyMiss(ClientReply read) =>
+        read is NotFound { IsSloppy: true } || (read is Found { IsSloppy: true } found && Present(found)?.IsThere(Now) != true);
 
     /// <summary>Waits until a rewrite has an outcome or the limit has passed.</summary>
     private async Task WaitAsync(Task rewrite, TimeSpan limit, CancellationToken token)

@@ -22,7 +22,7 @@ internal sealed class PendingRewrite(long readAt, long until)
     /// <summary>The attempt's failure; null if the entry has been extended, replaced or removed.</summary>
     public Task<RequestFailure?> Outcome => _outcome.Task;
 
-    /// <summary>Adds a read. Returns false if the attempt is under way and does not extend this entry far enough.</summary>
+    /// <summary>Adds a read. Returns false if the attempt has started and does not extend this entry far enough.</summary>
     public bool TryJoin(CacheEntry entry, long now)
     {
         lock (_gate)

@@ -13,7 +13,9 @@ internal static class UpdateBatch
         try
         {
             var get = new Get(KeyText.ToBytes(key)) { Timeout = updates[0].Options.Timeout, IsStrict = updates[0].Options.IsStrict };
-            var read = await ReadAsync(client, get).ConfigureAwait(false);
+            var read = await RequestBuilder.SendAsync(client, get, CancellationToken.None).ConfigureAwait(false);
+            // An update that aborts, or deletes a missing key, sends no condition that would detect a stale read.
+            read = await SloppyRead.ConfirmAsync(client, get, read, CancellationToken.None).ConfigureAwait(false);
             var (write, applied) = Apply(updates, read);
             var (reply, retry) = write is null
                 ? default
@@ -37,23 +39,6 @@ internal static class UpdateBatch
         }
 
         return null;
-    }
-
-    /// <summary>
-    /// An update that aborts, or deletes a missing key, sends no condition that would detect a stale read. A sloppy read is therefore
-    /// repeated with its context, which requires the same quorum as a condition.
-    /// </summary>
-    private static async Task<ClientReply> ReadAsync(IAkkaKvClient client, Get get)
-    {
-        var read = await RequestBuilder.SendAsync(client, get, CancellationToken.None).ConfigureAwait(false);
-        var confirmation = read switch
-        {
-            Found { IsSloppy: true } found => get with { Context = found.Context },
-            NotFound { IsSloppy: true } missing => get with { Context = missing.Context },
-            _ => null,
-        };
-        if (confirmation is null) return read;
-        return await RequestBuilder.SendAsync(client, confirmation, CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>Returns the conditional write that has the effect of all applied updates, or null if they change nothing.</summary>

@@ -5,8 +5,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Node.Tests;
 
-[Trait("Category", "Slow")]
-[Trait("Category", "Soak")]
+[Soak("nodes")]
 public sealed class CacheRestartTests(ITestOutputHelper output)
 {
     private const int Entries = 100_000;
