@@ -104,11 +104,13 @@ internal sealed class ReadOperation : Operation
             ? new NotFound(Presenter.ContextOfMissingKey(ring, _request, _row.Token))
             : Presenter.Read(ring, _row.Token, visible, _read.PurgeNumber, _read.IsSloppy, now));
         if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
-        if (_read.IsDegraded && reply is NotFound missing) reply = MarkSloppy(missing);
+        if (_read.IsDegraded && reply is NotFound missing)
+        {
+            // A router of an earlier release would drop the mark, and its client would take the absence for certain.
+            var canMark = Coordinator.Environment.AllNodesSupport(NodeFeature.SloppyReads);
+            reply = canMark ? missing with { IsSloppy = true } : _read.NotEnough();
+        }
+
         return _request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply;
     }
-
-    /// <summary>A router of an earlier release would drop the mark, and its client would take the absence for certain.</summary>
-    private ClientReply MarkSloppy(NotFound missing) =>
-        Coordinator.Environment.AllNodesSupport(NodeFeature.SloppyReads) ? missing with { IsSloppy = true } : _read.NotEnough();
 }
