@@ -8,7 +8,7 @@ namespace AkkaKv.Cluster.Tests;
 /// Runs released and current nodes together, as in a rolling upgrade, then runs current nodes alone with the release's data and clients.
 /// Any change to the ring, wire or disk format must pass this test.
 /// </summary>
-[Soak("nodes")]
+[Soak("upgrades")]
 public sealed class ReleasedNodesTests
 {
     private const int Nodes = 3;
