@@ -6,10 +6,12 @@ namespace AkkaKv.Node.Tests;
 [Trait("Category", "Slow")]
 public sealed class HttpSloppyReadTests
 {
+    private const string FourMembers = "akkakv.cluster.expect = 4";
+
     [Fact]
     public async Task Degraded_read_should_be_marked_and_counted_and_never_decide_an_update()
     {
-        await using var cluster = await TestCluster.StartAsync(nodes: 4);
+        await using var cluster = await TestCluster.StartAsync(nodes: 4, FourMembers);
         var owner = await StopTwoOwnersAsync(cluster);
         var http = owner.Http;
 
@@ -34,7 +36,7 @@ public sealed class HttpSloppyReadTests
     [Fact]
     public async Task Read_should_fail_if_sloppy_reads_are_off()
     {
-        await using var cluster = await TestCluster.StartAsync(nodes: 4, "akkakv.request.sloppy-reads = off");
+        await using var cluster = await TestCluster.StartAsync(nodes: 4, $"{FourMembers}\nakkakv.request.sloppy-reads = off");
         var owner = await StopTwoOwnersAsync(cluster);
 
         Assert.Equal("NotEnoughReplicas", (await owner.Http.GetAsync("/kv/cart")).Error);
