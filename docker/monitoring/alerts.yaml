@@ -27,12 +27,12 @@ groups:
           description: Run `akkakv status` to see which nodes are down, and restart them.
 
       - alert: AkkaKvDiskFillsUp
-        expr: akkakv_disk_free_bytes / akkakv_disk_capacity_bytes < 0.1
+        expr: (akkakv_disk_free_bytes - akkakv_disk_reserve_bytes or akkakv_disk_free_bytes) / akkakv_disk_capacity_bytes < 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free"
-          description: Free some space, enlarge the disk, or add nodes. A node with a full disk rejects writes.
+          description: Free some space, enlarge the disk, or add nodes. Once only the reserve is left, writes that add data fail.
 
       - alert: AkkaKvDiskTakesNoWrites
         expr: max by (job, instance) (akkakv_disk_read_only or akkakv_storage_read_only) > 0

@@ -74,6 +74,12 @@ public sealed record StorageOptions
     /// </summary>
     public ShardingOptions? Sharding { get; init; }
 
+    /// <summary>
+    /// Keeps sharded compaction within the free disk space. Compactions that write up to <see cref="MemtableLimitBytes"/> always run, so
+    /// that a nearly full store can free space. Default none.
+    /// </summary>
+    public IFreeSpace? FreeSpace { get; init; }
+
     /// <summary>Identifies the application's tombstones and expiring values. Default none.</summary>
     public IRowClassifier? RowClassifier { get; init; }
 

@@ -67,7 +67,7 @@ internal sealed record KvResponse
     public AttemptOutcome Outcome => IsSuccess ? AttemptOutcome.Final : ReadError()?.Error switch
     {
         "LeaseHeld" or "UnfitValue" or "ConditionFailed" => AttemptOutcome.Final,
-        "TransactionAborted" or "RateLimited" => AttemptOutcome.NotApplied,
+        "TransactionAborted" or "RateLimited" or "DiskFull" => AttemptOutcome.NotApplied,
         "NotEnoughReplicas" or "Overloaded" or "NotReady" or "StaleRing" or "ClockOff" or "StaleWrite" or "TooManyLogins" =>
             AttemptOutcome.NotApplied,
         _ => IsWorthRetrying ? AttemptOutcome.Unknown : AttemptOutcome.NotApplied,

@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv;
 
 /// <summary>
-/// Too few replicas are reachable, the cluster is overloaded, or the user is at its rate limit. Nothing was written. Try again after
-/// <see cref="RetryAfter"/>.
+/// Too few replicas are reachable, the cluster is overloaded or full, or the user is at its rate limit. Nothing was written. Try again
+/// after <see cref="RetryAfter"/>.
 /// </summary>
 /// <param name="failure">The failure.</param>
 /// <param name="key">The key; null if the request had none.</param>

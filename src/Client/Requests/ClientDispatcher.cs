@@ -280,7 +280,7 @@ internal sealed class ClientDispatcher
 
         var wait = BackOffOf(request);
         if (failure is Overloaded) _silence.Overloaded(now);
-        var isForCaller = failure is RequestTimeout or NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt }
+        var isForCaller = failure is RequestTimeout or DiskFull or NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt }
             || request.ConfirmsOutage(failure);
         if (!failure.IsTransient || isForCaller || now + wait >= request.Deadline
             || (failure is Overloaded && !RetryBudget.TryTake(ref _retryBudgetFullAt, now)))

@@ -21,6 +21,7 @@ internal static class HeartbeatCodec
             AkkaLowest = sign.AkkaLowest.Value,
             SharesAkka = sign.SharesAkka,
             IsReply = sign.IsReply,
+            Space = (uint)sign.Space,
         };
         foreach (var suspicion in sign.Suspicions)
         {
@@ -50,5 +51,6 @@ internal static class HeartbeatCodec
         AkkaLowest = new ReplicaId(wire.AkkaLowest),
         SharesAkka = wire.SharesAkka,
         IsReply = wire.IsReply,
+        Space = (SpaceLevel)Math.Min(wire.Space, (uint)SpaceLevel.Critical),
     };
 }

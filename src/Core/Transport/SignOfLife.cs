@@ -74,4 +74,7 @@ public sealed record SignOfLife(Guid ClusterId, ReplicaId Replica, Incarnation I
 
     /// <summary>True if this heartbeat replies to one from the recipient, and so needs no reply itself.</summary>
     public bool IsReply { get; init; }
+
+    /// <summary>The state of the sender's disk.</summary>
+    internal SpaceLevel Space { get; init; }
 }

@@ -196,6 +196,9 @@ internal sealed record SpaceInfo
     [Description("The size of the data volume.")]
     public long? CapacityBytes { get; set; }
 
+    [Description("The free space that is kept for deletes and compaction. Below it, the node has no space for new data.")]
+    public long? ReserveBytes { get; set; }
+
     [Description("Ranges whose rows were lost and are being rebuilt from the other replicas. Absent if there are none.")]
     public int? LostRanges { get; set; }
 

@@ -20,7 +20,7 @@ internal sealed class NodeDisk : IAsyncDisposable
 
     private NodeDisk(
         NodeSettings settings, DataDirectory directory, RingDocument? ring, ImmutableArray<IStorageEngine> stores, IFileSystem files,
-        TimeProvider time)
+        MemberSpace members, TimeProvider time)
     {
         _settings = settings;
         _space = new DiskSpace(files, settings.DataDirectory);
@@ -36,7 +36,7 @@ internal sealed class NodeDisk : IAsyncDisposable
         }
 
         Identity = new IdentityCheck(time, isNeeded: directory.IsRestart, settings.Disks.ConfirmWithin, _unverified);
-        Gate = new ReplicaGate(Identity, Lost) { MetadataFailure = () => MetadataFailure };
+        Gate = new ReplicaGate(Identity, Lost) { MetadataFailure = () => MetadataFailure, Space = members };
         foreach (var store in stores) Hints.Load(store);
     }
 
@@ -60,6 +60,8 @@ internal sealed class NodeDisk : IAsyncDisposable
 
     /// <summary>How the node's memory is divided.</summary>
     public required MemoryBudget Memory { get; init; }
+
+    public required DiskReserve Reserve { get; init; }
 
     /// <summary>The cache that all stores share.</summary>
     public required StorageCache Cache { get; init; }
@@ -112,7 +114,7 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// The free space required to resume writes after the disk was full: twice the total memtable size. With less, the disk would soon fill
     /// up again.
     /// </summary>
-    public long NeededBytes => 2L * Memory.MemtableBytes * Stores.Length;
+    public long NeededBytes => Reserve.FlushBytes;
 
     /// <summary>Why this node is read-only and how to fix it, as a clause; null if it accepts writes.</summary>
     public string? WhyReadOnly => Stores.FirstOrDefault(store => !store.State.AcceptsCommits) is { } store
@@ -136,6 +138,11 @@ internal sealed class NodeDisk : IAsyncDisposable
         var leaves = new LeafTable[settings.Repair.IsEnabled ? directory.Stores : 0];
         var budget = new MemoryBudget(settings, directory.Stores);
         var cache = budget.CreateCache(Descriptors.OfThisProcess().Limit);
+        var members = new MemberSpace(directory.ReplicaId);
+        var reserve = new DiskReserve(budget.MemtableBytes, directory.Stores, settings.Disks.ReserveBytes, members)
+        {
+            Volume = () => DiskSpace.Of(settings.DataDirectory),
+        };
         var options = new StorageOptions
         {
             MemtableLimitBytes = budget.MemtableBytes,
@@ -151,6 +158,7 @@ internal sealed class NodeDisk : IAsyncDisposable
             CompactionDelay = CompactionDelay,
             CompactionFilter = expiry,
             RowClassifier = classifier,
+            FreeSpace = reserve,
         };
         var stores = new List<IStorageEngine>();
         var keyIndexes = new KeyIndex?[directory.Stores];
@@ -173,9 +181,12 @@ internal sealed class NodeDisk : IAsyncDisposable
                 }));
             }
 
-            var disk = new NodeDisk(settings, directory, ring, [.. stores], files, time)
+            reserve.TableBytes = () => stores.Sum(store => store.Statistics.Tables.BytesPerLevel.Sum());
+            reserve.Measure();
+            var disk = new NodeDisk(settings, directory, ring, [.. stores], files, members, time)
             {
                 Memory = budget,
+                Reserve = reserve,
                 Cache = cache,
                 Leaves = [.. leaves],
                 LastChanges = budget.KeepsLastChanges ? new LastChanges(leaves[0].Shape) : null,

@@ -58,6 +58,9 @@ internal sealed class CompactionScheduler(
     /// <summary>The last values that <see cref="OnTick"/> received.</summary>
     private (ulong? IdleSequence, ulong? StoppedDrop) _idle;
 
+    /// <summary>The value of <see cref="IFreeSpace.IsLow"/> at the last plan.</summary>
+    private bool _wasSpaceLow;
+
     /// <summary>The next time at which values in the tables expire, as of the last plan.</summary>
     private long? _nextExpiry;
 
@@ -96,6 +99,8 @@ internal sealed class CompactionScheduler(
 
     /// <summary>The rows in all tables, as of the last plan. Guarded by the gate.</summary>
     public long TableRows { get; private set; }
+
+    public bool IsSpaceLow => options.FreeSpace is { IsLow: true };
 
     private bool IsPaused => _pausedUntil is { } until && time.GetTimestamp() < until;
 
@@ -157,7 +162,7 @@ internal sealed class CompactionScheduler(
         var expiredBefore = options.RowClassifier?.ExpiredBefore;
         lock (_gate)
         {
-            if (_idle == (idleSequence, stoppedDrop) && !(expiredBefore >= _nextExpiry))
+            if (_idle == (idleSequence, stoppedDrop) && !(expiredBefore >= _nextExpiry) && _wasSpaceLow == IsSpaceLow)
                 return;
 
             (_idle, _mustPlan) = ((idleSequence, stoppedDrop), true);
@@ -272,16 +277,20 @@ internal sealed class CompactionScheduler(
         var (tables, expiredBefore) = (levels.DescribedInfos(), options.RowClassifier?.ExpiredBefore);
         Probes.Retain(levels);
         var shadows = Probes.For(levels);
+        var availableBytes = Math.Max(options.FreeSpace?.Measure() ?? long.MaxValue, options.MemtableLimitBytes);
         CompactionState state;
         TaskCompletionSource? request = null;
         lock (_gate)
         {
+            _wasSpaceLow = IsSpaceLow;
             state = new CompactionState(tables, StuckTables().ToHashSet(), levels.Drops.All)
             {
                 IsIdle = _idle.IdleSequence == versions.VisibleSequence,
                 HaveDropsStopped = levels.Drops.All.All(drop => drop.Number <= _idle.StoppedDrop),
                 ExpiredBefore = expiredBefore,
                 Shadows = shadows,
+                IsSpaceLow = _wasSpaceLow,
+                AvailableBytes = availableBytes,
             };
 
             // A request that arrived after this version was replaced may cover tables that the version lacks.

@@ -149,8 +149,19 @@ internal sealed class Compactor : IDisposable
             : throw new InvalidOperationException("The compaction filter returned a value that is longer than the original.");
     }
 
+    /// <summary>
+    /// Gives up a merge whose space has been taken since it was planned. A flush that found the disk full would make the store read-only.
+    /// </summary>
+    private void RequireFreeSpace()
+    {
+        var isDivisible = _inputs.Count > 1 && InputBytes > _options.MemtableLimitBytes;
+        if (isDivisible && _options.FreeSpace?.Measure() <= 0)
+            throw new IOException("The disk has too little free space for the compaction. It will be repeated in smaller steps.");
+    }
+
     private void BeginOutput()
     {
+        RequireFreeSpace();
         (var number, _drops) = NextOutput();
         CreatedFiles.Add(FileNames.Of(FileKind.Table, number));
         _writer = new TableWriter(_files, _directory, number, _smallestSequence, _options)

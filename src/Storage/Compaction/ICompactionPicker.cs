@@ -21,6 +21,12 @@ internal sealed record CompactionState(
     /// <summary>Nothing has been committed for a while.</summary>
     public bool IsIdle { get; init; }
 
+    /// <inheritdoc cref="IFreeSpace.IsLow"/>
+    public bool IsSpaceLow { get; init; }
+
+    /// <summary>The disk space that a compaction may use for its outputs.</summary>
+    public long AvailableBytes { get; init; } = long.MaxValue;
+
     /// <summary>No range has been dropped for a while.</summary>
     public bool HaveDropsStopped { get; init; }
 

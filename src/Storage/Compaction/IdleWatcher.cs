@@ -6,6 +6,7 @@ namespace AkkaKv.Storage;
 /// <remarks>
 /// On a timer, it tells the scheduler when commits and range drops have stopped and when values have expired. It also flushes a memtable
 /// that has been open for a minute and may shadow a good part of the tables, because compaction cannot see the rows that it deletes.
+/// While the disk is nearly full, it does not wait for that minute.
 /// </remarks>
 internal sealed class IdleWatcher : IDisposable
 {
@@ -70,6 +71,8 @@ internal sealed class IdleWatcher : IDisposable
                 if (isScanDue)
                     _scannedSequence = _versions.VisibleSequence;
             }
+
+            isFlushDue |= _compactions.IsSpaceLow && age > 0 && !open.IsEmpty;
         }
 
         _compactions.OnTick(idleSequence, stoppedDrop);

@@ -171,6 +171,7 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
         _writtenBytes += info?.FileBytes ?? 0;
 
         logs.Retire(memtable.LogNumber);
+        options.FreeSpace?.Measure();
         foreach (var request in TakeRequests(memtable.LogNumber))
             request.Succeed(versions.VisibleSequence);
     }

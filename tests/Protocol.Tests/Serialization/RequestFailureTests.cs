@@ -41,7 +41,7 @@ public class RequestFailureTests
 
     [Fact]
     public void Only_temporary_failures_are_transient() => Assert.Equal(
-        ["ClockOff", "NotEnoughReplicas", "NotReady", "Overloaded", "RateLimited", "RequestTimeout", "StaleRing", "TooManyLogins", "TooManyWatches", "TransactionAborted"],
+        ["ClockOff", "DiskFull", "NotEnoughReplicas", "NotReady", "Overloaded", "RateLimited", "RequestTimeout", "StaleRing", "TooManyLogins", "TooManyWatches", "TransactionAborted"],
         RandomMessages.TypesOf(typeof(RequestFailure))
             .Where(type => ((RequestFailure)RandomMessages.Of(type, new Random(1))).IsTransient).Select(type => type.Name));
 }

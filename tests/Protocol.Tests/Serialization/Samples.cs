@@ -164,6 +164,7 @@ internal static class Samples
         ["not-found-replicas-v1"] = new NotFound(Bytes("context")) { Replicas = ["n1", "n2"] },
         ["failure-not-enough-replicas-level-v1"] = new NotEnoughReplicas(2, 1) { Level = Consistency.EachQuorum, DataCenter = "dc2" },
         ["failure-request-timeout-level-v1"] = new RequestTimeout(1, 3) { Level = Consistency.Quorum },
+        ["failure-disk-full-v1"] = new DiskFull("n1, n2"),
         ["failure-clock-off-v1"] = new ClockOff("n1", 5300),
         ["failure-too-many-entries-v1"] = new TooManyEntries(1001, 1000),
         ["failure-request-too-large-v1"] = new RequestTooLarge(4194305, 4194304),

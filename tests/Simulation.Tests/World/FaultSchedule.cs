@@ -36,6 +36,7 @@ internal sealed class FaultSchedule
             node.Time.Lead = -TimeSpan.FromMilliseconds(Chance.Between(20, faults.ClockLagMilliseconds));
         Every(faults.CompactEveryMilliseconds, () => Chance.OneOf(Nodes).Replica.Compact());
         Every(faults.StrayCopyEveryMilliseconds, LeaveStrayCopy);
+        Every(faults.SpaceChangeEveryMilliseconds, ChangeFreeSpace);
         Every(faults.PurgeEveryMilliseconds, RaisePurgeNumber);
         Every(faults.RingChangeEveryMilliseconds, _simulation.Moves.Edit);
         if (faults.RingChangeEveryMilliseconds > 0) Every(15, _simulation.Moves.Step);
@@ -55,6 +56,7 @@ internal sealed class FaultSchedule
         foreach (var from in Nodes)
         {
             foreach (var to in Nodes) _simulation.Network.Heal(from, to);
+            foreach (var to in Nodes) to.Space.Set(from.Id, SpaceLevel.Normal);
         }
 
         _doubted.Clear();
@@ -83,6 +85,14 @@ internal sealed class FaultSchedule
         {
             foreach (var to in Nodes.Where(to => to != from)) _simulation.Network.Send(from, to, nameof(Heartbeat), () => { });
         }
+    }
+
+    /// <summary>Some peers miss the heartbeat that reports the change.</summary>
+    private void ChangeFreeSpace()
+    {
+        var changed = Chance.OneOf(Nodes);
+        var level = Chance.OneOf(Enum.GetValues<SpaceLevel>());
+        foreach (var node in Nodes.Where(node => node == changed || Chance.Of(0.8))) node.Space.Set(changed.Id, level);
     }
 
     private void JumpClock()

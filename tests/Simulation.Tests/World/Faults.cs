@@ -78,6 +78,9 @@ internal sealed record Faults
     /// <summary>A purge of a partition starts, finds nothing to remove, and stays open.</summary>
     public int PurgeEveryMilliseconds { get; init; }
 
+    /// <summary>A disk fills up, or gets space again.</summary>
+    public int SpaceChangeEveryMilliseconds { get; init; }
+
     /// <summary>
     /// The size above which a node collapses hints into ranges. A hint takes about 100 bytes, and its copy as much again.
     /// </summary>

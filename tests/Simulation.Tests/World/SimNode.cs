@@ -40,6 +40,7 @@ internal sealed class SimNode : ICoordinatorPort
         Id = id;
         Time = new NodeClock(simulation.Events);
         Clocks = new ClockMonitor(Time);
+        Space = new MemberSpace(id);
         Replica = null!;
         Coordinator = null!;
         Router = null!;
@@ -60,6 +61,8 @@ internal sealed class SimNode : ICoordinatorPort
 
     /// <summary>The node's current ring.</summary>
     public Ring Ring => Disk.Ring ?? Simulation.Ring;
+
+    public MemberSpace Space { get; }
 
     public NodeClock Time { get; }
 
@@ -127,6 +130,7 @@ internal sealed class SimNode : ICoordinatorPort
                 HintAfterMilliseconds = 300,
                 HasSloppyReads = Simulation.HasSloppyReads,
                 Overdue = Overdue,
+                Space = Space,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 RecoverIntent = (key, attempt) => Later(10, () => Transactions.Engine.Recovery.Begin(key, attempt)),
                 ReadThroughRouter = async (read, then) => then(await Transactions.SendAsync(read)),

@@ -37,6 +37,7 @@ internal class SimStorage : IStorePort, IStoreObserver
                 node.ScheduleMoves();
             },
             Observer = this,
+            Space = node.Space,
             Changes = node.Watches?.Log,
             TransactionRows = TransactionRows,
         };

@@ -308,6 +308,14 @@ internal sealed class Simulation
         return Run(simulation, trace);
     }
 
+    /// <summary>Runs a seed in which disks fill up and get space again; N=3, W=2, R=2.</summary>
+    public static IReadOnlyDictionary<string, int> RunFilling(int seed, Action<string>? trace)
+    {
+        var shape = new Chance(seed ^ 0x5eed);
+        var faults = Faults.Draw(new Chance(seed)) with { SpaceChangeEveryMilliseconds = shape.Between(10, 100) };
+        return Run(With(faults, seed, shape.Between(3, 5), isTraced: trace is not null), trace);
+    }
+
     /// <summary>Runs a seed in a cluster of a given shape.</summary>
     public static IReadOnlyDictionary<string, int> RunIn(
         ClusterShape shape, int seed, Action<string>? trace = null, PlantedBug bug = PlantedBug.None) => Run(

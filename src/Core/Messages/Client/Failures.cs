@@ -24,8 +24,8 @@ public abstract record RequestFailure : ClientReply
     /// <summary>Replaces the message of <see cref="NotReady"/> or <see cref="Overloaded"/> if a client is its source.</summary>
     internal string? ClientMessage { get; init; }
 
-    /// <summary>True if a strong key lacks a majority because nodes are known to be down. A node does not retry such a failure.</summary>
-    internal bool IsOutage => this is NotEnoughReplicas { Outage.Length: > 0 };
+    /// <summary>True if the key's replicas are known to be down or full. A node does not retry such a failure.</summary>
+    internal bool IsOutage => this is NotEnoughReplicas { Outage.Length: > 0 } or DiskFull;
 
     /// <summary>What this response to a write proves.</summary>
     internal AttemptOutcome Outcome => this is RequestTimeout ? AttemptOutcome.Unknown
@@ -121,6 +121,18 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
     /// <inheritdoc/>
     public override string Message =>
         ClientMessage ?? Text($"The node is overloaded. Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node.");
+}
+
+/// <summary>Too few of the key's replicas have disk space for the write. Nothing was written. Reads and deletes still work.</summary>
+/// <param name="Nodes">The names of the replicas that are short of space, separated by commas.</param>
+public sealed record DiskFull(string Nodes) : RequestFailure
+{
+    /// <inheritdoc/>
+    public override bool IsTransient => true;
+
+    /// <inheritdoc/>
+    public override string Message =>
+        $"The write needs space, but the disk is nearly full on {Nodes}. Delete keys, add nodes or enlarge the disks, and try again.";
 }
 
 /// <summary>The key is empty or longer than the limit.</summary>

@@ -215,6 +215,9 @@ public enum RefusalReason
 
     /// <summary>The replica's key index is being built or is unavailable. The detail reports the progress or the cause.</summary>
     IndexNotReady = 62,
+
+    /// <summary>The write would take disk space that is reserved for deletes and compaction.</summary>
+    NoSpace = 63,
 }
 
 /// <summary>The replica has not executed the request, and will not.</summary>

@@ -18,6 +18,7 @@ namespace AkkaKv.Node;
 internal sealed class LivenessActor : ReceiveActor, IWithTimers
 {
     private const string Name = "liveness";
+    private const long SpaceExchangeMilliseconds = 10_000;
 
     private readonly NodeContext _node;
     private readonly PeerTable _peers;
@@ -36,6 +37,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     private AkkaView? _view;
     private long _ringEpoch;
     private int _addressVersion;
+    private (SpaceLevel Own, long At) _spaceExchange;
 
     public LivenessActor(NodeContext node, PeerTable peers, NodeLifecycle life, RequestPath path)
     {
@@ -76,6 +78,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         if (akka != _view)
             _liveness.Hint(akka.Members.Where(member => member.IsUnreachable).Select(member => member.Replica).OfType<ReplicaId>());
         _view = akka;
+        ExchangeSpaceLevels(now);
         foreach (var changed in _liveness.Tick(now, _node.Time.GetUtcNow()))
         {
             ReportVerdict(ring, changed);
@@ -99,6 +102,16 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         _ = _life.NotReadyReason();
     }
 
+    /// <summary>In a large cluster, most members exchange no regular heartbeats, but they must learn of full and freed disks.</summary>
+    private void ExchangeSpaceLevels(long now)
+    {
+        var own = _peers.Space.Own;
+        var isRepeatDue = _peers.Space.IsAnyShort && now - _spaceExchange.At >= SpaceExchangeMilliseconds;
+        if (own == _spaceExchange.Own && !isRepeatDue) return;
+        _spaceExchange = (own, now);
+        _liveness.ProbeAll();
+    }
+
     /// <summary>Closes Akka's connection to a member that has long been silent, because it may be open but dead.</summary>
     private void Reconnect(Ring ring, ReplicaId replica)
     {
@@ -114,6 +127,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         _node.Meters.HeartbeatsSent.Add(1, new KeyValuePair<string, object?>("channel", "akka"));
         other.Tell(heartbeat with
         {
+            Space = _peers.Space.Own,
             AkkaUid = akka.SelfUid,
             AkkaMembers = akka.Connected.Length,
             AkkaLowest = akka.Lowest,
@@ -125,6 +139,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
     {
         var now = Now;
         var lateness = _liveness.OnHeartbeat(heartbeat, now);
+        if (_liveness.LatestOf(heartbeat.Replica) is { } latest) _peers.Space.Set(latest.Replica, latest.Space);
         if (_view is not null && _liveness.ReplyTo(heartbeat, now) is { } reply) Send(heartbeat.Replica, reply, _view);
         if (lateness is not { } late) return;
         _peers.Lateness.Add(late);

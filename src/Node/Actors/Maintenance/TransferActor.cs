@@ -161,7 +161,8 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
     private void OnPullFailed(PullStep pull, ReplicaId source, Exception failure) => Report(
         $"The transfer of partition {pull.Partition} from {_node.NameOf(source)} failed and will resume", failure,
         pull.Failures >= FailuresBeforeWarning
-        || failure is IOException or RefusalException { Refusal.Reason: RefusalReason.Unreadable or RefusalReason.ReadOnly });
+        || failure is IOException
+            or RefusalException { Refusal.Reason: RefusalReason.Unreadable or RefusalReason.ReadOnly or RefusalReason.NoSpace });
 
     private void Report(string what, Exception failure, bool needsOperator)
     {

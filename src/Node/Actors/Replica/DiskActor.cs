@@ -28,6 +28,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private long _rangesLogged;
     private bool _isChecking;
     private bool _hasLoggedReservedKeys;
+    private bool _wasSpaceLow;
     private string? _loggedOutage;
 
     public DiskActor(
@@ -67,6 +68,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private void OnTick()
     {
         LogOutage();
+        LogSpace();
         if (_isChecking) return;
         _isChecking = true;
         var (self, stopping) = (Self, _stopping.Token);
@@ -75,6 +77,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
             string? waitingFor = null;
             try
             {
+                _disk.Reserve.Measure();
                 RestartIfRecovered();
                 _disk.Directory.Purges.TryRecover();
                 waitingFor = await _rebuild.RunAsync(stopping).ConfigureAwait(false);
@@ -113,6 +116,15 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
         _loggedOutage = outage;
         if (outage is null) _log.Info("This node accepts writes again");
         else _log.Error("This node is read-only, because {0}. Reads are still served", outage);
+    }
+
+    private void LogSpace()
+    {
+        if (_disk.Reserve.IsLow == _wasSpaceLow) return;
+        _wasSpaceLow = !_wasSpaceLow;
+        var finding = DiskFindings.BelowReserve(_node.Settings.Name, _disk.Reserve.Bytes);
+        if (_wasSpaceLow) _log.Warning("{0} {1}", finding.What, finding.NextStep);
+        else _log.Info("The disk has space for new data again");
     }
 
     private void LogReservedKeys()

@@ -100,6 +100,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         {
             Hints = hints,
             Gate = gate,
+            Space = gate?.Space,
             Changes = changes,
             TransactionRows = transactionRows,
             LastChanges = lastChanges,

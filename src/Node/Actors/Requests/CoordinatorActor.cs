@@ -73,6 +73,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 node.Settings.RequestsInFlight, (long)node.Settings.HedgeAfter.TotalMilliseconds)
             {
                 Clocks = node.Clocks,
+                Space = peers.Space,
                 Siblings = node.Settings.SiblingLimits,
                 HintAfterMilliseconds = (long)node.Settings.Hints.After.TotalMilliseconds,
                 FallbackAfterMilliseconds = (long)node.Settings.Hints.StandInAfter.TotalMilliseconds,

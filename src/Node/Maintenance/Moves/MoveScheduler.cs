@@ -163,7 +163,8 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
 
     /// <summary>An attempt to reach a source is cheap, but one that this node's disk rejects may have streamed a whole chunk.</summary>
     private long PauseAfterPull(Exception failure, int failures) => failures < QuickRetries ? 0
-        : failure is RefusalException { Refusal.Reason: RefusalReason.ReadOnly } ? _backoff.Milliseconds(failures - QuickRetries)
+        : failure is RefusalException { Refusal.Reason: RefusalReason.ReadOnly or RefusalReason.NoSpace }
+            ? _backoff.Milliseconds(failures - QuickRetries)
         : retryMilliseconds;
 
     private void OnDropped(int partition)

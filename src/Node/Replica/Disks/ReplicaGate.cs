@@ -18,6 +18,9 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     /// <summary>Returns <see cref="NodeDisk.MetadataFailure"/>. While there is one, only reads may proceed.</summary>
     public Func<string?> MetadataFailure { get; init; } = () => null;
 
+    /// <summary>The members that are short of disk space. <see cref="SpaceRules"/> need the row, so the writer applies them.</summary>
+    public MemberSpace Space { get; init; } = new(default);
+
     /// <summary>The lost ranges of all stores.</summary>
     public IEnumerable<LostRange> Lost => lost.SelectMany(ranges => ranges.All);
 

@@ -65,6 +65,7 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         BloomBitsPerKey = 0,
         LastLevelCompression = null,
         Sharding = null,
+        FreeSpace = null,
         RowClassifier = null,
         CompactionFilter = null,
         NoteKeeper = null,

@@ -68,6 +68,9 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     /// </summary>
     public long ProtectedSince { get; set; } = long.MaxValue;
 
+    /// <summary>How short of disk space the write's quorum is.</summary>
+    public SpaceLevel QuorumSpace { get; set; }
+
     /// <summary>Replicas that the coordinator cannot send this write to. Their hints are stored in the same batch as the write.</summary>
     public IReadOnlyList<ReplicaId> HintsFor { get; init; } = [];
 

@@ -66,6 +66,9 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// <summary>The failure detector: which members are up, suspected or down.</summary>
     public Liveness Liveness { get; } = new(context.Self, disk.Directory.Starts, context.Settings.Liveness);
 
+    /// <summary>The members that are short of disk space. The liveness actor writes the peers' levels.</summary>
+    public MemberSpace Space => disk.Gate.Space;
+
     /// <summary>The links that fault injection has cut.</summary>
     public CutLinks CutLinks { get; } = new();
 
@@ -130,6 +133,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     {
         List<ReplicaId> members = [.. ring.Members.Select(member => member.ReplicaId)];
         Addresses.OnRing(before, ring);
+        Space.Retain(members);
         CatchUp.Use(members.Where(member => member != context.Self));
         Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time));
         Progress.Use(ring.Document.Generation);

@@ -47,6 +47,9 @@ internal sealed class RoundWriter(
 
     public TransactionRows? TransactionRows { get; set; }
 
+    /// <summary>The members that are short of disk space; null to accept writes until the disk is full.</summary>
+    public MemberSpace? Space { get; set; }
+
     /// <summary>A test hook; null in production.</summary>
     public IStoreObserver? Observer { get; set; }
 
@@ -137,6 +140,8 @@ internal sealed class RoundWriter(
             // Only new writes expire here. A replicated record is stored even if it is late, or a hint would have to deliver it again.
             if (_now >= write.Work.Deadline && write.Work.Request is AssignDotRequest)
                 ReplyNow(write, new ReplicaRefusal(RefusalReason.Expired, "the request's deadline has passed"));
+            else if (Space is { IsAnyShort: true } && SpaceRules.Rejects(Space, fence.Ring, write.Work.Request, row))
+                ReplyNow(write, SpaceRules.Refusal);
             else if (write.Work.Request is AssignDotRequest dotRequest) AssignDot(round, write, row, dotRequest);
             else if (write.Work.Request is ReplicaStore store) Store(round, write, row, store);
             else if (write.Work.Request is RegisterRequest register) Vote(round, write, row, register);
@@ -214,6 +219,7 @@ internal sealed class RoundWriter(
         var purgeNumber = merge.Purges.NumberOf(row.Id.Token);
         if (dotRequest.HintsFor.Count == 0 && merge.AssignDotToPlain(row.Id.Token, row.Span, dotRequest) is { } plain)
         {
+            if (RejectIfNoSpace(write, row, dotRequest, plain)) return;
             Observer?.Applied(write, DecodeCopy(row), RecordCodec.Decode(plain));
             round.Replace(row, plain);
             ReplyNow(write, new DotAssigned(plain) { PurgeNumber = purgeNumber });
@@ -236,8 +242,9 @@ internal sealed class RoundWriter(
         }
         else
         {
-            Observer?.Applied(write, row.Record, outcome.Record);
             var encoded = RecordCodec.Encode(outcome.Record!);
+            if (!outcome.IsRepeat && RejectIfNoSpace(write, row, dotRequest, encoded)) return;
+            Observer?.Applied(write, row.Record, outcome.Record);
             if (outcome.IsChanged) round.Replace(row, encoded, outcome.Record);
             foreach (var target in dotRequest.HintsFor) Hints?.Store(round, dotRequest.Key, target, outcome.Record!, encoded.Length);
             ReplyNow(write, new DotAssigned(outcome.Record!, encoded)
@@ -248,6 +255,15 @@ internal sealed class RoundWriter(
             });
             round.ReplyAfterCommit(write, Stored);
         }
+    }
+
+    private bool RejectIfNoSpace(in PendingWrite write, RoundRow row, AssignDotRequest request, ReadOnlySpan<byte> record)
+    {
+        var isNewValue = request.Write is Put && request.Observed.PreviousDot == default;
+        var level = Space?.Own == SpaceLevel.Critical ? SpaceLevel.Critical : request.QuorumSpace;
+        if (!isNewValue || SpaceRules.Allows(level, row.Id.Key.Span, row.Span, record)) return false;
+        ReplyNow(write, SpaceRules.Refusal);
+        return true;
     }
 
     private void Store(CommitRound round, in PendingWrite write, RoundRow row, ReplicaStore store)

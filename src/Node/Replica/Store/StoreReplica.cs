@@ -128,6 +128,12 @@ internal sealed class StoreReplica
         init => _writer.TransactionRows = value;
     }
 
+    /// <inheritdoc cref="RoundWriter.Space"/>
+    public MemberSpace? Space
+    {
+        init => _writer.Space = value;
+    }
+
     public LastChanges? LastChanges { get; init; }
 
     /// <summary>Rejects requests that the disk's state does not allow; null to allow all.</summary>

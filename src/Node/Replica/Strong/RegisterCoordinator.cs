@@ -23,6 +23,8 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     /// <summary>The delay before a request is first resent to silent replicas. Their responses count until the deadline.</summary>
     public long ResendMilliseconds { get; init; } = 500;
 
+    public MemberSpace Space { get; init; } = new(Self);
+
     public DelayLog Delays { get; init; } = DelayLog.Off;
 
     /// <summary>The timeout of requests that no client waits for, such as those that settle keys.</summary>

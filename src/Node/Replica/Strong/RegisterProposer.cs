@@ -274,8 +274,8 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
                 continue;
             }
 
-            (next, var reply) = ClockLeads.MayRepeatOrdinaryWrite(next, call.Request, wallTime)
-                ? (next, new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId })
+            (next, var reply) = RejectionOf(call, next, wallTime) is { } rejection
+                ? (next, rejection)
                 : coordinator.Leases.Apply(RowKey, call, next, wallTime, now);
             _batch.Add(call);
             _replies.Add(reply);
@@ -285,6 +285,17 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
 
         _waiting.RemoveRange(0, taken);
         return next;
+    }
+
+    private RequestFailure? RejectionOf(RegisterCall call, Register held, long wallTime)
+    {
+        if (ClockLeads.MayRepeatOrdinaryWrite(held, call.Request, wallTime))
+            return new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId };
+
+        var space = coordinator.Environment.Space;
+        if (!space.IsAnyShort) return null;
+        var majority = _ring!.MajorityOf(_partition);
+        return SpaceRules.Allows(space.LevelOf(majority), call, held) ? null : space.Rejection(_ring, majority);
     }
 
     /// <summary>Reads the register again, because the cached one does not show what other proposers have done.</summary>

@@ -176,7 +176,7 @@ internal sealed class RegisterTally
             if (cast.Record is not null && reply is RegisterVote { IsNewKey: true }) _newKeyVotes++;
         }
 
-        _hasReadOnlyOwner |= reply is ReplicaRefusal { Reason: RefusalReason.ReadOnly };
+        _hasReadOnlyOwner |= reply is ReplicaRefusal { Reason: RefusalReason.ReadOnly or RefusalReason.NoSpace };
         var promised = cast.Record?.Promised ?? (reply as RegisterVote)?.Promised ?? default;
         HighestRound = Math.Max(HighestRound, promised.Round);
     }

@@ -24,6 +24,8 @@ internal sealed record CoordinatorEnvironment(
     /// <summary>Tracks whether this node's clock is accurate enough for timestamps and expiration.</summary>
     public ClockMonitor Clocks { get; init; } = new(Time);
 
+    public MemberSpace Space { get; init; } = new(Self);
+
     public SiblingLimits Siblings { get; init; } = SiblingLimits.Default;
 
     /// <summary>How long a replica may take to acknowledge a write before a hint is stored for it, unless the deadline is later.</summary>
@@ -89,6 +91,7 @@ internal sealed record CoordinatorEnvironment(
     {
         IsReachable = IsReachable,
         IsBehind = IsBehind,
+        Space = Space,
         AllNodesSupport = AllNodesSupport,
         PurgeOf = PurgeOf,
         Delays = Meters.Delays,

@@ -18,6 +18,12 @@ internal static class DiskFindings
         "They can be read, exported and deleted, but not written. List them with GET /kv?prefix=%00akkakv/, copy their values to other "
         + "keys, and delete them with DELETE /kv?key=%00akkakv/NAME.");
 
+    public static Finding BelowReserve(string name, long reserveBytes) => new(
+        "disk-space", name,
+        Text($"The disk on {name} is nearly full: it has less free space than its reserve of {reserveBytes >> 20} MiB. ")
+        + "Writes that add data fail unless enough other replicas have space.",
+        "Delete keys, add nodes or enlarge the disk. Reads and deletes continue, and writes resume automatically.");
+
     private static IEnumerable<Finding> Of(string name, SpaceInfo disk, Ring ring)
     {
         if (disk.ReadOnlyBecause is { } outage)
@@ -26,7 +32,11 @@ internal static class DiskFindings
                 "disk", name, $"{name} is read-only: {outage}.", "Reads continue. Writes need a quorum of the other replicas.");
         }
 
-        if (disk.CapacityBytes > 0 && (double?)disk.FreeBytes / disk.CapacityBytes is < MinimumFreeShare and var free)
+        if (disk is { ReserveBytes: { } reserve, ReadOnlyBecause: null } && disk.FreeBytes < reserve)
+        {
+            yield return BelowReserve(name, reserve);
+        }
+        else if (disk.CapacityBytes > 0 && (double?)disk.FreeBytes / disk.CapacityBytes is < MinimumFreeShare and var free)
         {
             yield return new Finding(
                 "disk-space", name, Text($"The disk on {name} is nearly full: {100 * free:0.#}% free."),

@@ -151,6 +151,8 @@ internal static class NodeGauges
         meter.CreateObservableGauge("akkakv.disk.free", () => Measure(volume => volume.Free), "By", "Free space on the data volume");
         meter.CreateObservableGauge("akkakv.disk.capacity", () => Measure(volume => volume.Size), "By", "Size of the data volume");
         meter.CreateObservableGauge(
+            "akkakv.disk.reserve", () => parts.Disk.Reserve.Bytes, "By", "The free space below which the node has no space for new data");
+        meter.CreateObservableGauge(
             "akkakv.disk.read_only", () => parts.Disk.AcceptsWrites ? 0 : 1,
             "1", "1 while the node rejects writes because it cannot write to its disk, otherwise 0");
 

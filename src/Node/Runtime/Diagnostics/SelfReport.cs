@@ -123,6 +123,7 @@ internal static class SelfReport
         {
             FreeBytes = volume?.Free,
             CapacityBytes = volume?.Size,
+            ReserveBytes = disk.Reserve.Bytes,
             LostRanges = disk.Lost.Sum(lost => lost.All.Length) is > 0 and var ranges ? ranges : null,
             Unverified = disk.Identity is { IsConfirmed: true, IsVerified: false } ? true : null,
             ReservedPrefixKeys = disk.ReservedPrefixKeys.Count is > 0 and var keys ? keys : null,

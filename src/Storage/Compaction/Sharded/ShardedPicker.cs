@@ -18,26 +18,36 @@ namespace AkkaKv.Storage;
 /// most garbage is merged completely. Shards thereby drift out of step, and each is rewritten at about twice the average garbage ratio,
 /// which halves the cost compared with a limit per shard. Inserts alone never trigger such a merge.</para>
 /// <para>While both kinds of work are due, they get equal shares of the bytes, so neither starves the other.</para>
+/// <para><b>On a nearly full disk</b>, stacks are split until they fit in the free space, and tiers that do not fit wait.</para>
 /// </remarks>
 internal sealed class ShardedPicker(StorageOptions options, ShardingOptions sharding) : ICompactionPicker
 {
     /// <summary>A table that has lost this share of its rows to range drops is rewritten without waiting for further drops.</summary>
     private const double DroppedShare = 0.25;
 
+    /// <summary>The garbage limit while the disk is nearly full, when space matters more than write amplification.</summary>
+    private const double LowSpaceGarbageLimit = 0.02;
+
     private readonly int _fanout = Math.Max(2, options.LevelZeroTables);
 
     /// <summary>A larger stack is split before it is merged. This bounds a compaction's duration and its temporary disk space.</summary>
     private readonly long _limitBytes = 16 * options.TableTargetBytes;
+
+    /// <summary>The smaller of <see cref="_limitBytes"/> and the available space, for the current plan.</summary>
+    private long _stackLimitBytes;
 
     /// <summary>The bytes that tiering is ahead of the other work.</summary>
     private long _tieringLeadBytes;
 
     public CompactionPlan Plan(CompactionState state)
     {
+        _stackLimitBytes = Math.Min(_limitBytes, state.AvailableBytes);
         var tables = state.Levels.SelectMany((level, number) => level.Select(table => new ShardedTable(number, table))).ToList();
         var stacks = ShardStack.Of(tables, table => state.Stuck.Contains(table.Number));
         var space = new SpaceEstimator(state.Drops, state.ExpiredBefore, state.Shadows);
-        var fullest = stacks.SelectMany(stack => Tier.Of(stack, Math.Sqrt(_fanout), _limitBytes)).MaxBy(tier => tier.Count);
+        var fullest = stacks.SelectMany(stack => Tier.Of(stack, Math.Sqrt(_fanout), _limitBytes))
+            .Where(tier => tier.Runs.Sum(run => run.Bytes) <= state.AvailableBytes)
+            .MaxBy(tier => tier.Count);
         var backlog = fullest?.Count ?? 0;
         var tiering = backlog >= _fanout ? Merge(fullest!.Stack, fullest.Runs, space) : null;
 
@@ -86,6 +96,8 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
     private CompactionPick? PickForGarbage(List<ShardedTable> tables, List<ShardStack> stacks, CompactionState state, SpaceEstimator space)
     {
         var limit = state.IsIdle ? sharding.GarbageLimit / 2 : sharding.GarbageLimit;
+        if (state.IsSpaceLow)
+            limit = LowSpaceGarbageLimit;
         if (GarbageRatio(tables, keepsDeletes: false) < limit)
             return null;
 
@@ -114,7 +126,7 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
             ? Rewrite(old, space)
             : null;
 
-    private bool Fits(ShardStack stack) => stack.Bytes <= _limitBytes || stack.Shard.Bits == Shard.MaximumBits;
+    private bool Fits(ShardStack stack) => stack.Bytes <= _stackLimitBytes || stack.Shard.Bits == Shard.MaximumBits;
 
     /// <summary>Merges a whole stack, or cuts its widest tables so that the stacks within it can be merged separately.</summary>
     private CompactionPick MergeOrSplit(ShardStack stack, SpaceEstimator space)
@@ -122,10 +134,10 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
         if (Fits(stack))
             return Merge(stack, stack.Runs, space);
 
-        var bits = stack.Shard.Bits + (int)Math.Ceiling(Math.Log2((double)stack.Bytes / _limitBytes));
+        var bits = stack.Shard.Bits + (int)Math.Ceiling(Math.Log2((double)stack.Bytes / _stackLimitBytes));
         var bytes = 0L;
         var widest = stack.Runs.SkipWhile(run => !run.IsOwnedBy(stack.Shard))
-            .TakeWhile(run => run.IsOwnedBy(stack.Shard) && (bytes += run.Bytes) <= _limitBytes)
+            .TakeWhile(run => run.IsOwnedBy(stack.Shard) && (bytes += run.Bytes) <= _stackLimitBytes)
             .ToList();
         var pick = widest.Count > 0
             ? Merge(stack, widest, space)

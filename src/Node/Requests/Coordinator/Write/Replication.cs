@@ -83,6 +83,8 @@ internal sealed class Replication
         public bool IsPending { get; set; } = true;
     }
 
+    public QuorumRequirement Requirement => _requirement;
+
     /// <summary>True once W slots are filled.</summary>
     public bool HasQuorum => _tally.HasQuorum;
 

@@ -105,6 +105,8 @@ internal sealed class WriteOperation : Operation
 
     private Dot OwnDot => _context?.OwnDot ?? default;
 
+    private SpaceLevel QuorumSpace => Environment.Space.LevelOf(_replication.Requirement);
+
     private bool IsOwner => GroupMasks.SlotOf(_owners.AsSpan(), Self) >= 0;
 
     public WriteOperation Reset(ulong ticket, Ring ring, long deadline, WriteRequest request)
@@ -310,6 +312,7 @@ internal sealed class WriteOperation : Operation
         // A late rejection of the read must not be mistaken for a rejection of the write.
         Coordinator.CancelRequests(this);
         var request = CreateDotRequest();
+        request.QuorumSpace = QuorumSpace;
         if (ProtectedSince() is { } since) request.ProtectedSince = since;
         Coordinator.Send(this, Self, _replication.PlanLocalHints() is { Count: > 0 } hints ? request with { HintsFor = hints } : request);
     }
@@ -353,6 +356,11 @@ internal sealed class WriteOperation : Operation
                 }
 
                 Read();
+                break;
+
+            // If only this node is short of space, another owner can coordinate the write.
+            case ReplicaRefusal { Reason: RefusalReason.NoSpace } when QuorumSpace != SpaceLevel.Normal:
+                Fail(Environment.Space.Rejection(Ring, _replication.Requirement));
                 break;
 
             case ReplicaRefusal refusal:

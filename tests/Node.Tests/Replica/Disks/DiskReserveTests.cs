@@ -1,0 +1,69 @@
+using System.Net;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node.Tests;
+
+public sealed class DiskReserveTests
+{
+    private const long MiB = 1 << 20;
+
+    [Theory]
+    [InlineData(1_000_000, 0, 200, "Normal")]
+    [InlineData(1_000_000, 0, 100, "Critical")]
+    [InlineData(1_000_000, 900_000, 9_600, "Normal")]
+    [InlineData(1_000_000, 900_000, 9_500, "Low")]
+    [InlineData(1_000_000, 900_000, 250, "Critical")]
+    [InlineData(450, 120, 150, "Normal")]
+    [InlineData(450, 120, 149, "Critical")]
+    public void Level_should_follow_the_amount_of_data(long diskMebibytes, long tableMebibytes, long freeMebibytes, string level)
+    {
+        var members = new MemberSpace(new ReplicaId(1));
+        var reserve = new DiskReserve(64 * MiB, stores: 1, configuredBytes: null, members)
+        {
+            Volume = () => (freeMebibytes * MiB, diskMebibytes * MiB),
+            TableBytes = () => tableMebibytes * MiB,
+        };
+
+        reserve.Measure();
+
+        Assert.Equal(level, members.Own.ToString());
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Full_cluster_should_serve_everything_but_growth_and_resume_without_a_restart()
+    {
+        await using var cluster = await TestCluster.StartAsync(hocon: """akkakv.cluster.consistency.strong = ["strong/"]""");
+        await using var client = AkkaKvCluster.Connect(
+            new AkkaKvOptions { Endpoints = [cluster.Http.Address.ToString()], Timeout = Eventually.Limit });
+        string[] keys = ["plain", "strong/one", "strong/two", "strong/counter"];
+        foreach (var key in keys) await cluster.Http.PutUntilWrittenAsync($"/kv/{key}?w=all", "1");
+
+        await SetFreeSpaceAsync(cluster, MiB, SpaceLevel.Critical);
+
+        var rejected = await cluster.Http.PutAsync("/kv/new", "value");
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, "DiskFull"), (rejected.Status, rejected.Error));
+        var error = await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => client.PutAsync("strong/new", "value"));
+        Assert.Contains("n1, n2, n3. Delete keys", error.Message, StringComparison.Ordinal);
+        Assert.IsType<DiskFull>(await client.SendAsync(new Transact([], [new Delete("strong/one"), new Put("strong/new", "value")])));
+        foreach (var key in keys) Assert.IsType<Found>(await client.SendAsync(new Get(key)));
+        Assert.Equal(2, await client.AddAsync("strong/counter"));
+        Assert.IsType<Deleted>(await client.SendAsync(new Delete("plain")));
+        Assert.IsType<Transacted>(await client.SendAsync(new Transact([], [new Delete("strong/one"), new Delete("strong/two")])));
+        await Eventually.HoldsAsync(async () => (await cluster.Http.GetAsync("/health/ready")).Status == HttpStatusCode.OK, "n1 is ready");
+
+        await SetFreeSpaceAsync(cluster, 500 * MiB, SpaceLevel.Normal);
+
+        Assert.IsType<Written>(await client.SendAsync(new Put("new", "value")));
+        Assert.IsType<Written>(await client.SendAsync(new Put("strong/new", "value")));
+    }
+
+    private static async Task SetFreeSpaceAsync(TestCluster cluster, long bytes, SpaceLevel expected)
+    {
+        var nodes = cluster.Nodes.Select(node => node.Running.Parts).ToList();
+        foreach (var node in nodes) node.Disk.Reserve.Volume = () => (bytes, 1_000 * MiB);
+        await Eventually.HoldsAsync(
+            () => nodes.All(node => nodes.All(member => node.Peers.Space.LevelOf(member.Context.Self) == expected)),
+            $"every node knows that all disks are at the level {expected}");
+    }
+}

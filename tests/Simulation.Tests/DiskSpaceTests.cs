@@ -1,0 +1,57 @@
+using AkkaKv.Protocol;
+using Xunit.Abstractions;
+
+namespace AkkaKv.Simulation.Tests;
+
+public sealed class DiskSpaceTests(ITestOutputHelper output)
+{
+    private readonly ScriptedCluster _cluster = new();
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Every_seed_should_satisfy_the_model() => Seeds.Run(output, "space", 15, Simulation.RunFilling, "DiskFull");
+
+    [Fact]
+    public void Quorum_without_space_should_reject_growth_and_write_nothing()
+    {
+        _cluster.Send<Written>("A", _cluster.Put("old", new string('a', 1_000), w: 3));
+        SetLevel(SpaceLevel.Low, "B", "C");
+
+        Assert.Equal("B, C", _cluster.Send<DiskFull>("A", _cluster.Put("new", "value")).Nodes);
+        _cluster.Send<DiskFull>("A", _cluster.Put("old", new string('b', 1_001)));
+        _cluster.Send<Written>("A", _cluster.Put("old", new string('c', 1_000)));
+        _cluster.Settle();
+        Assert.Empty(_cluster.HoldersOf("new"));
+
+        SetLevel(SpaceLevel.Critical, "A", "B", "C");
+        _cluster.Send<DiskFull>("A", _cluster.Put("old", new string('d', 1_000)));
+        _cluster.Send<Written>("A", _cluster.Put("old", new string('e', 999)));
+        _cluster.Send<Deleted>("A", _cluster.Delete("old"));
+
+        SetLevel(SpaceLevel.Normal, "A", "B");
+        _cluster.Send<Written>("A", _cluster.Put("new", "value"));
+    }
+
+    [Fact]
+    public void One_full_owner_should_get_its_writes_as_hints_when_it_has_space()
+    {
+        var key = _cluster.KeyOf("A", "B", "C");
+        SetLevel(SpaceLevel.Critical, "A");
+
+        _cluster.Send<Written>("A", _cluster.Put(key, "value"));
+        _cluster.Settle();
+        Assert.Equal(["B", "C"], _cluster.HoldersOf(key));
+
+        SetLevel(SpaceLevel.Normal, "A");
+        _cluster.HandOver();
+        Assert.Equal(["A", "B", "C"], _cluster.HoldersOf(key));
+    }
+
+    private void SetLevel(SpaceLevel level, params string[] names)
+    {
+        foreach (var node in _cluster.Simulation.Nodes)
+        {
+            foreach (var name in names) node.Space.Set(_cluster[name].Id, level);
+        }
+    }
+}
