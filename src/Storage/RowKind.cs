@@ -5,4 +5,7 @@ internal enum RowKind : byte
 {
     Put = 1,
     Delete = 2,
+
+    /// <summary>Only in a commit log: a put whose value is a <see cref="RowPatch"/>.</summary>
+    Patch = 3,
 }

@@ -157,7 +157,10 @@ internal sealed class StoreOpener
         {
             var rows = BatchRows.FromRecord(record, out var firstSequence, out var count, out var note);
             ExpectSequence(reader, record.Offset, firstSequence);
-            memtable.Add(firstSequence, rows, count, _order);
+            if (PatchedBatch.HasPatches(rows))
+                PatchedBatch.Replay(rows, firstSequence, count, memtable);
+            else
+                memtable.Add(firstSequence, rows, count, _order);
             _lastSequence += (ulong)count;
             _options.NoteKeeper?.Take(_lastSequence, note);
             _rows += count;

@@ -38,15 +38,27 @@ public sealed class WriteBatch
 
     internal ReadOnlySpan<byte> Rows => _rows.AsSpan(0, ByteSize);
 
+    /// <summary>The reused ranges of the rows that have any, by the row's index; null if no row has.</summary>
+    internal Dictionary<int, ReusedRange[]>? Reused { get; private set; }
+
     /// <summary>Sets the value of a key.</summary>
     /// <exception cref="ArgumentException">The key is empty or too long, or the batch would exceed <see cref="LimitBytes"/>.</exception>
-    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Add(RowKind.Put, key, value);
+
+    /// <summary>Sets a value that repeats large parts of the key's previous one. The commit log then stores only the rest.</summary>
+    /// <remarks>
+    /// The ranges are hints: the store checks them, and ignores any that are wrong or out of order. Releases before 0.4.0 cannot replay a
+    /// log with such a row.
+    /// </remarks>
+    /// <exception cref="ArgumentException">The key is empty or too long, or the batch would exceed <see cref="LimitBytes"/>.</exception>
+    public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ReadOnlySpan<ReusedRange> reused)
     {
-        var target = Reserve(key, value.Length);
-        var length = WriteKey(target, RowKind.Put, key);
-        length += Varint.Write(target[length..], (ulong)value.Length);
-        value.CopyTo(target[length..]);
-        Accept(length + value.Length);
+        Put(key, value);
+        if (reused.IsEmpty)
+            return;
+
+        Reused ??= [];
+        Reused[Count - 1] = reused.ToArray();
     }
 
     /// <summary>Deletes a key. Has no effect if the key does not exist.</summary>
@@ -60,6 +72,17 @@ public sealed class WriteBatch
         ByteSize = 0;
         IsAscending = true;
         Note = default;
+        Reused = null;
+    }
+
+    /// <summary>Adds a row that has a value.</summary>
+    internal void Add(RowKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        var target = Reserve(key, value.Length);
+        var length = WriteKey(target, kind, key);
+        length += Varint.Write(target[length..], (ulong)value.Length);
+        value.CopyTo(target[length..]);
+        Accept(length + value.Length);
     }
 
     private int WriteKey(Span<byte> target, RowKind kind, ReadOnlySpan<byte> key)

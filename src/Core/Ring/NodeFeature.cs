@@ -105,4 +105,7 @@ public enum NodeFeature
     /// such levels.
     /// </summary>
     Version030 = 100,
+
+    /// <summary>The stored formats of version 0.4.0.</summary>
+    Version040 = 101,
 }

@@ -45,6 +45,7 @@ internal static class ReplicaWire
         writer.Fixed64(Wire.ReplicaStore.HintForFieldNumber, store.HintFor.Value);
         writer.Number(Wire.ReplicaStore.PurgeNumberFieldNumber, store.PurgeNumber);
         writer.Flag(Wire.ReplicaStore.AsksForUnseenFieldNumber, store.AsksForUnseen);
+        writer.Flag(Wire.ReplicaStore.OmitsValuesFieldNumber, store.OmitsValues);
     }
 
     public static ReplicaStore ReadStore(WireReader reader)
@@ -53,6 +54,7 @@ internal static class ReplicaWire
         var hintFor = 0UL;
         var purgeNumber = 0UL;
         var asksForUnseen = false;
+        var omitsValues = false;
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -72,13 +74,22 @@ internal static class ReplicaWire
                 case (Wire.ReplicaStore.AsksForUnseenFieldNumber, WireType.Varint):
                     asksForUnseen = reader.Varint() != 0;
                     break;
+                case (Wire.ReplicaStore.OmitsValuesFieldNumber, WireType.Varint):
+                    omitsValues = reader.Varint() != 0;
+                    break;
                 default:
                     reader.Skip();
                     break;
             }
         }
 
-        return new ReplicaStore(key, record) { HintFor = new ReplicaId(hintFor), PurgeNumber = purgeNumber, AsksForUnseen = asksForUnseen };
+        return new ReplicaStore(key, record)
+        {
+            HintFor = new ReplicaId(hintFor),
+            PurgeNumber = purgeNumber,
+            AsksForUnseen = asksForUnseen,
+            OmitsValues = omitsValues,
+        };
     }
 
     public static void Write(ref WireWriter writer, ReplicaStored stored)

@@ -31,6 +31,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
 
     public static GatedFeature RateLimits { get; } = Add("rate-limits", NodeFeature.Version030, "Limiting the rate of a user");
 
+    public static GatedFeature SiblingDeltas { get; } =
+        Add("sibling-deltas", NodeFeature.Version040, "Sending and logging only the new value of a key with siblings");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

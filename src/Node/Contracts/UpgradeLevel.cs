@@ -13,6 +13,7 @@ internal sealed record UpgradeLevel(NodeFeature Feature, string Version)
     public static ImmutableArray<UpgradeLevel> All { get; } =
     [
         new(NodeFeature.Version030, "0.3.0"),
+        new(NodeFeature.Version040, "0.4.0"),
     ];
 
     public static UpgradeLevel Latest => All[^1];

@@ -40,7 +40,7 @@ internal ref struct BatchRows
 
         Value = Kind switch
         {
-            RowKind.Put => Varint.ReadBytes(_rows, ref _position),
+            RowKind.Put or RowKind.Patch => Varint.ReadBytes(_rows, ref _position),
             RowKind.Delete => default,
             _ => throw new InvalidDataException($"unknown row kind {(byte)Kind}"),
         };

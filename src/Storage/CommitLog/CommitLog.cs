@@ -88,13 +88,15 @@ internal sealed class CommitLog : IDisposable
     }
 
     /// <summary>Writes a group. Returns once it is durable or, with a sync interval, once it has reached the OS.</summary>
-    public void Write(List<Commit> group)
+    /// <param name="group">The commits.</param>
+    /// <param name="inserted">The memtable, if it already holds the group's rows, so that they can be written as patches.</param>
+    public void Write(List<Commit> group, Memtable? inserted = null)
     {
         var last = _writtenSequence;
         foreach (var commit in group)
         {
             Debug.Assert(commit.LastSequence == last + (ulong)commit.Batch!.Count);
-            _writer!.AddBatch(last + 1, commit.Batch!);
+            _writer!.AddBatch(last + 1, inserted is null ? commit.Batch! : PatchedBatch.Of(commit.Batch!, last + 1, inserted));
             last = commit.LastSequence;
         }
 

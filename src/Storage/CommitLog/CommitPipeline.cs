@@ -108,7 +108,12 @@ internal sealed class CommitPipeline(
         foreach (var commit in group)
             commit.LastSequence = sequence += (ulong)commit.Batch!.Count;
 
-        if (bytes >= _overlappedGroupBytes && group.Exists(commit => BatchOrder.Changes(commit.Batch!)))
+        if (group.Exists(static commit => commit.Batch!.Reused is not null))
+        {
+            Insert(group);
+            log.Write(group, versions.Current.Open);
+        }
+        else if (bytes >= _overlappedGroupBytes && group.Exists(commit => BatchOrder.Changes(commit.Batch!)))
         {
             WriteAndInsert(group);
         }

@@ -218,6 +218,8 @@ public sealed class FileInspector
     {
         if (kind == RowKind.Put)
             Show(offset, "put", ("sequence", sequence), ("key", Copy(key)), ("value", Copy(value)));
+        else if (kind == RowKind.Patch)
+            Show(offset, "patch", ("sequence", sequence), ("key", Copy(key)), ("bytes", (long)value.Length));
         else
             Show(offset, "delete", ("sequence", sequence), ("key", Copy(key)));
     }

@@ -52,13 +52,19 @@ internal sealed class Memtable : RefCounted
             if (count % PrefetchKeys == 0 && _rows.IsHashed)
                 Prefetch(rows);
 
-            LastSequence = firstSequence + (ulong)count++;
-            if (FirstSequence == 0)
-                FirstSequence = LastSequence;
-            _rows.Insert(rows.Key, LastSequence, rows.Kind, rows.Value);
+            AddRow(firstSequence + (ulong)count, rows.Kind, rows.Key, rows.Value);
+            count++;
         }
 
         return count;
+    }
+
+    public void AddRow(ulong sequence, RowKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        LastSequence = sequence;
+        if (FirstSequence == 0)
+            FirstSequence = sequence;
+        _rows.Insert(key, sequence, kind, value);
     }
 
     /// <summary>Adds a whole batch, sorting it first if that is faster.</summary>
@@ -97,6 +103,13 @@ internal sealed class Memtable : RefCounted
 
         row = new FoundRow(SkipListNode.Sequence(node), SkipListNode.Kind(node), SkipListNode.Value(node).ToArray());
         return true;
+    }
+
+    /// <summary>Like <see cref="TryGet"/>, but without a copy. Empty if the key has no value here.</summary>
+    public unsafe ReadOnlySpan<byte> ValueOf(ReadOnlySpan<byte> key, ulong snapshot)
+    {
+        var node = _rows.Find(key, snapshot);
+        return node == null ? default : SkipListNode.Value(node);
     }
 
     /// <summary>Prepares for lookups of about <see cref="PrefetchKeys"/> keys.</summary>

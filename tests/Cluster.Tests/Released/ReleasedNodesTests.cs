@@ -41,7 +41,7 @@ public sealed class ReleasedNodesTests
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
         var isBeforeUsersAndWatches = release is ReleasedBuild.First or ReleasedBuild.Second;
-        var hasCurrentFormats = release is ReleasedBuild.Fifth;
+        var hasUpgradeLevel = release is ReleasedBuild.Fifth;
         var written = new Dictionary<string, string>();
         await WriteEverywhereAsync("released");
         await PutAsync("kv/siblings?value=one", await ContextOfAsync("released-0"), HttpStatusCode.BadRequest);
@@ -88,11 +88,8 @@ public sealed class ReleasedNodesTests
         await WeighAsync(planner: 2, "n1", 1);
         await WriteEverywhereAsync("moved-by-released");
         await VerifyKeysAsync();
-        if (!hasCurrentFormats)
-        {
-            await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
-            await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
-        }
+        await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
+        if (!hasUpgradeLevel) await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
 
         await cluster.UpgradeAsync(2);
         await cluster.UntilReadyAsync(0, 1, 2);
@@ -108,8 +105,7 @@ public sealed class ReleasedNodesTests
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
         await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
-        if (hasCurrentFormats) await UpgradeShouldBeFinalizedAsync();
-        else await FinalizationShouldRuleOutARollbackAsync();
+        await FinalizationShouldRuleOutARollbackAsync();
         await EnforcedAccessShouldFailClearlyAsync();
 
         Task<Cli.Tests.CliRun> RunAsync(int node, params string[] arguments) =>
@@ -130,7 +126,8 @@ public sealed class ReleasedNodesTests
 
         async Task FinalizationShouldRuleOutARollbackAsync()
         {
-            Assert.Contains("Waiting: Revocation of client certificates", (await RunAsync(0, "status")).Text, StringComparison.Ordinal);
+            var waiting = hasUpgradeLevel ? "Sending and logging only the new value" : "Revocation of client certificates";
+            Assert.Contains($"Waiting: {waiting}", (await RunAsync(0, "status")).Text, StringComparison.Ordinal);
             await Eventually.HoldsAsync(
                 Limit, async () => (await RunAsync(2, "cluster", "finalize")).ExitCode == Cli.ExitCode.Success, "the upgrade is finalized");
             await UpgradeShouldBeFinalizedAsync();
@@ -141,7 +138,7 @@ public sealed class ReleasedNodesTests
             await cluster.UseReleaseAsync(2, release);
             cluster.Begin(2);
             Assert.NotEqual(0, await cluster[2].WaitForExitAsync(Limit));
-            Assert.Matches("100, (which this release does not support|a feature that this release does not know)", cluster[2].Log);
+            Assert.Matches("101, (which this release does not support|a feature that this release does not know)", cluster[2].Log);
             cluster.UseCurrentBuild(2);
             await cluster.StartAsync(2);
             await cluster.UntilReadyAsync(0, 1, 2);

@@ -131,6 +131,7 @@ internal sealed class SimNode : ICoordinatorPort
                 HasSloppyReads = Simulation.HasSloppyReads,
                 Overdue = Overdue,
                 Space = Space,
+                MinimumDeltaBytes = 0,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
                 RecoverIntent = (key, attempt) => Later(10, () => Transactions.Engine.Recovery.Begin(key, attempt)),
                 ReadThroughRouter = async (read, then) => then(await Transactions.SendAsync(read)),

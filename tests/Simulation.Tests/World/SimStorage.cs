@@ -170,6 +170,12 @@ internal class SimStorage : IStorePort, IStoreObserver
             case ReplicaRefusal { Reason: RefusalReason.StaleRing or RefusalReason.StalePurge or RefusalReason.Expired or RefusalReason.Overdue } refusal:
                 Simulation.Checker.Cover(refusal.Reason == RefusalReason.StaleRing ? "asked by an older ring" : $"refused: {refusal.Reason}");
                 break;
+            case ReplicaRefusal { Reason: RefusalReason.MissingValues }:
+                Simulation.Checker.Cover("delta rejected");
+                break;
+            case ReplicaStored when ask.Request is ReplicaStore { OmitsValues: true }:
+                Simulation.Checker.Cover("delta stored");
+                break;
             case ReplicaRecord { Hash: not 0, Record.IsEmpty: true }:
                 Simulation.Checker.Cover("digest equal");
                 break;

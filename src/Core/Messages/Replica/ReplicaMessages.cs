@@ -55,6 +55,12 @@ public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>
     /// </summary>
     public bool AsksForUnseen { get; init; }
 
+    /// <summary>
+    /// True if the record's empty values stand for values that the receiver should already hold. If it lacks one, it responds with
+    /// <see cref="RefusalReason.MissingValues"/>. Requires <see cref="NodeFeature.Version040"/>.
+    /// </summary>
+    internal bool OmitsValues { get; init; }
+
     internal override Token? RowToken => Token.Of(Key.Span);
 }
 
@@ -218,6 +224,9 @@ public enum RefusalReason
 
     /// <summary>The write would take disk space that is reserved for deletes and compaction.</summary>
     NoSpace = 63,
+
+    /// <summary>The record omits a value that the replica does not hold. The sender must send the whole record.</summary>
+    MissingValues = 64,
 }
 
 /// <summary>The replica has not executed the request, and will not.</summary>

@@ -44,6 +44,12 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>The ring version that the round's first write was checked against.</summary>
     public long RingEpoch { get; set; }
 
+    /// <summary>True if the commit log may store only the new values of a record with siblings.</summary>
+    public bool LogsDeltas { get; set; }
+
+    /// <summary>The rows whose further writes are parked until this round has ended.</summary>
+    public List<RowId> DeferredRows { get; } = [];
+
     /// <summary>The number of writes whose responses wait for this commit.</summary>
     public int Writers => _writers.Count;
 
@@ -109,7 +115,8 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         Invariant.Assert(row.IsLoaded);
         row.IsPublished |= isVisible;
         var (before, after) = (row.Digest, RowDigest.Of(encoded, row.Id.Key.Span));
-        Batch.Put(row.Key.Span, encoded.Span);
+        if (decoded is { Siblings.Length: > 1 }) PutSiblings(row, encoded);
+        else Batch.Put(row.Key.Span, encoded.Span);
         row.Change(encoded, after, decoded);
         NoteChange(row, before, after);
     }
@@ -184,6 +191,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     public void Clear()
     {
         _writers.Clear();
+        DeferredRows.Clear();
         foreach (var row in CollectionsMarshal.AsSpan(_rowPool)[.._rows.Count]) row.Reset(default, default);
         if (_rowPool.Count > KeptRows) _rowPool.RemoveRange(KeptRows, _rowPool.Count - KeptRows);
         _rows.Clear();
@@ -196,6 +204,13 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         else Batch.Clear();
         if (_buffer.Capacity > LimitBytes) _buffer = new ArrayBufferWriter<byte>();
         else _buffer.ResetWrittenCount();
+    }
+
+    private void PutSiblings(RoundRow row, ReadOnlyMemory<byte> encoded)
+    {
+        var isDelta = LogsDeltas && row.Span.Length >= SiblingDelta.MinimumBytes;
+        Batch.Put(row.Key.Span, encoded.Span, isDelta ? SiblingDelta.SharedValues(row.Borrowed!.Value, encoded) : []);
+        row.SiblingBytes += encoded.Length;
     }
 
     private Memory<byte> Reserve(int bytes)

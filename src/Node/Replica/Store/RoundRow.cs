@@ -30,6 +30,9 @@ internal sealed class RoundRow
     /// <summary>True if the round changes what readers of the key may see, so that watchers must be notified.</summary>
     public bool IsPublished { get; set; }
 
+    /// <summary>The total size of the records with siblings that the round has written to the row.</summary>
+    public long SiblingBytes { get; set; }
+
     /// <summary>True if the row's content is known: it has been looked up and needs no disk read.</summary>
     public bool IsLoaded => LookupResult is MemoryLookup.Found or MemoryLookup.Absent;
 
@@ -67,6 +70,7 @@ internal sealed class RoundRow
     public void Reset(RowId id, ReadOnlyMemory<byte> key)
     {
         (Id, Key, IsChanged, IsPublished) = (id, key, false, false);
+        SiblingBytes = 0;
         Set(null, default);
     }
 

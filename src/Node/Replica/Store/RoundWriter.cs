@@ -29,6 +29,9 @@ internal sealed class RoundWriter(
     /// <summary>The number of rows looked up together. It is small because rows can be large.</summary>
     private const int GroupLimit = 16;
 
+    /// <summary>Each write rebuilds its key's whole record. One key with siblings may rebuild about this much in a round.</summary>
+    private const int KeyShareBytes = 512 * 1024;
+
     private static readonly ReplicaStored Stored = new();
 
     private readonly List<(PendingWrite Write, RoundRow Row)> _group = new(GroupLimit);
@@ -60,6 +63,7 @@ internal sealed class RoundWriter(
     {
         _now = Monotonic.Milliseconds(time);
         _committing = before;
+        round.LogsDeltas = fence.Ring is { } ring && GatedFeature.SiblingDeltas.IsEnabledIn(ring.Document);
         while (!round.IsFull && TakeGroup(round))
         {
             LookUpNew(round);
@@ -137,6 +141,8 @@ internal sealed class RoundWriter(
 
             watch.Note(row.Key.Span);
             if (pending.TryParkBehind(write) || TryRemoveHintWithoutRow(round, write) || !EnsureLoaded(round, write, row)) return;
+            if (DeferIfHot(round, write, row)) return;
+
             // Only new writes expire here. A replicated record is stored even if it is late, or a hint would have to deliver it again.
             if (_now >= write.Work.Deadline && write.Work.Request is AssignDotRequest)
                 ReplyNow(write, new ReplicaRefusal(RefusalReason.Expired, "the request's deadline has passed"));
@@ -173,6 +179,15 @@ internal sealed class RoundWriter(
         pending.Park(write);
         port.Fetch(row.Id.ToRowKey());
         return false;
+    }
+
+    /// <summary>Parks a write until the round has ended if its key has used up its share, so that other keys can pass it.</summary>
+    private bool DeferIfHot(CommitRound round, in PendingWrite write, RoundRow row)
+    {
+        if (row.SiblingBytes < KeyShareBytes) return false;
+        pending.Park(write);
+        round.DeferredRows.Add(write.Row);
+        return true;
     }
 
     /// <summary>Parks the write and returns true if the vector proves that the store has lost a dot.</summary>
@@ -274,6 +289,12 @@ internal sealed class RoundWriter(
             return;
         }
 
+        if (store.OmitsValues)
+        {
+            StoreDelta(round, write, row, store);
+            return;
+        }
+
         if (fence.Ring is { } ring && ring.Conflicts.IsStrong(store.Key.Span) && TryRepair(round, write, row, store.Record)) return;
 
         if (store.HintFor == default && merge.IsOverwrite(row.Id.Token, row.Span, store.Record.Span))
@@ -294,12 +315,30 @@ internal sealed class RoundWriter(
             : Stored);
     }
 
+    /// <summary>Merges a record that omits values. Any unusual case is left to the whole record, which the sender then sends.</summary>
+    private void StoreDelta(CommitRound round, in PendingWrite write, RoundRow row, ReplicaStore store)
+    {
+        var isUsual = store.HintFor == default && !row.IsRegister && Space?.Own != SpaceLevel.Critical;
+        if (!isUsual || SiblingDelta.Restore(RecordCodec.Decode(store.Record), row.Record) is not { } incoming)
+        {
+            ReplyNow(write, new ReplicaRefusal(RefusalReason.MissingValues, "it lacks a value that the record omits"));
+            return;
+        }
+
+        if (ParkIfDataLost(write, row, incoming.Vector) || !TryMerge(round, write, row, store, incoming)) return;
+
+        // Such a write keeps the siblings that it has not seen, so only marks matter to its coordinator.
+        round.ReplyAfterCommit(write, store.AsksForUnseen && RetryMarks.AnyMissing(incoming, row.Record!)
+            ? new ReplicaStored { Unseen = row.Encoded!.Value, PurgeNumber = merge.Purges.NumberOf(row.Id.Token) }
+            : Stored);
+    }
+
     /// <summary>Merges a record into the row; false if the result was rejected.</summary>
     private bool TryMerge(CommitRound round, in PendingWrite write, RoundRow row, ReplicaStore store, Record incoming)
     {
         var outcome = merge.Store(row.Id.Token, row.Record, incoming);
         // If the incoming record completely replaces the old one, store its bytes as they are.
-        var isMerged = outcome.IsChanged && !ReferenceEquals(outcome.Record, incoming);
+        var isMerged = outcome.IsChanged && (store.OmitsValues || !ReferenceEquals(outcome.Record, incoming));
         var encoded = isMerged ? RecordCodec.Encode(outcome.Record!) : store.Record;
         if (isMerged && SiblingLimits.CannotBeSent(row.Record, outcome.Record!, encoded.Length))
         {

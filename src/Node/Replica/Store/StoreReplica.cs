@@ -231,9 +231,9 @@ internal sealed class StoreReplica
         _current.Update(_cache);
         if (LastChanges is not null) _current.Update(LastChanges);
         if (Changes is { IsActive: true } changes) changes.Publish(_current.Changes());
-        _current.End(_port, refusal);
+        End(_current, refusal);
         // The next round builds on rows from the failed batch, which may be missing from the commit log.
-        if (refusal is not null) _next.End(_port, refusal);
+        if (refusal is not null) End(_next, refusal);
         ReportRing();
         while (!_isCommitting && _next.IsEmpty && _exclusives.TryDequeue(out var next)) RunExclusive(next.Caller, next.Work);
         ScheduleDrain();
@@ -275,6 +275,12 @@ internal sealed class StoreReplica
         }
 
         ScheduleDrain();
+    }
+
+    private void End(CommitRound round, ReplicaRefusal? refusal)
+    {
+        foreach (var row in round.DeferredRows) _pending.Retry(row, skipsFirst: false);
+        round.End(_port, refusal);
     }
 
     /// <summary>Suspends the cache while rows may change outside of commit rounds.</summary>

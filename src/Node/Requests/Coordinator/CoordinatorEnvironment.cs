@@ -28,6 +28,9 @@ internal sealed record CoordinatorEnvironment(
 
     public SiblingLimits Siblings { get; init; } = SiblingLimits.Default;
 
+    /// <inheritdoc cref="SiblingDelta.MinimumBytes"/>
+    public int MinimumDeltaBytes { get; init; } = SiblingDelta.MinimumBytes;
+
     /// <summary>How long a replica may take to acknowledge a write before a hint is stored for it, unless the deadline is later.</summary>
     public long HintAfterMilliseconds { get; init; } = 2_000;
 

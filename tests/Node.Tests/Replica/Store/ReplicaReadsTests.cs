@@ -52,6 +52,25 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
     }
 
     [Fact]
+    public async Task Write_should_pass_the_queued_writes_of_a_key_with_large_siblings()
+    {
+        for (var writer = 0; writer < 20; writer++)
+        {
+            var put = new Put("hot", new string('x', 100_000)) { WriteId = _writeIds.Next() };
+            Handle(new AssignDotRequest { Write = put, Supersedes = VersionVector.Empty });
+        }
+
+        await WriteAsync("other", "1");
+
+        Assert.Equal("1", Read("other"));
+        Assert.Equal(4, Siblings());
+        for (var round = 0; round < 16; round++) await WriteAsync("other", "2");
+        Assert.Equal(20, Siblings());
+
+        int Siblings() => RecordCodec.Decode(_engine.Get(RowKey.Of(Key("hot")))!.Value).Siblings.Length;
+    }
+
+    [Fact]
     public async Task Dropped_range_should_leave_the_cache()
     {
         await WriteAsync("a", "1");

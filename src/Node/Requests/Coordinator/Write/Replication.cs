@@ -33,6 +33,9 @@ internal sealed class Replication
     /// <summary>True if replicas must report versions that the write does not supersede (<see cref="UnseenVersions"/>).</summary>
     private bool _collectsUnseen;
 
+    /// <summary>The write's ID if it keeps concurrent versions, whose values the owners probably hold; otherwise null.</summary>
+    private WriteId? _siblingWrite;
+
     /// <summary>Owners that were reachable when replication was planned.</summary>
     private ulong _reachable;
 
@@ -137,6 +140,7 @@ internal sealed class Replication
         Clear();
         (_ring, _partition, _key, _collectsUnseen) = (ring, ring.PartitionOf(write.Token), write.Key, collectsUnseen);
         _owners = ring.WriteOwnerIdsOf(_partition);
+        _siblingWrite = write.SupersedesAcknowledgedWrites ? null : write.Id;
 
         // While a key is becoming strong, every write must reach a majority of its owners, whatever the client requested.
         var isBecomingStrong = ring.Conflicts.IsBecomingStrong(_key.Span);
@@ -210,6 +214,7 @@ internal sealed class Replication
     {
         _sentAt = _coordinator.Now;
         _storeRequest = new ReplicaStore(_key, assigned.Encoded) { PurgeNumber = assigned.PurgeNumber, AsksForUnseen = _collectsUnseen };
+        var toOwners = isResend ? _storeRequest : WithoutOtherValues(_storeRequest, assigned);
         for (var slot = 0; slot < _owners.Length; slot++)
         {
             if (_owners[slot] == Self)
@@ -220,7 +225,7 @@ internal sealed class Replication
             else if ((_reachable & Bit(slot)) != 0)
             {
                 _pending |= Bit(slot);
-                Send(_owners[slot], _storeRequest);
+                Send(_owners[slot], toOwners);
             }
         }
 
@@ -250,6 +255,10 @@ internal sealed class Replication
             if (isStored) _writtenOrHinted |= _hintRequests[index].Owners;
             else _hintedLater &= ~_hintRequests[index].Owners;
             _hintRequests.RemoveAt(index);
+        }
+        else if (reply is ReplicaRefusal { Reason: RefusalReason.MissingValues })
+        {
+            Send(from, _storeRequest!);
         }
         else if (SlotOf(from) is var slot and >= 0)
         {
@@ -290,6 +299,13 @@ internal sealed class Replication
 
     /// <summary>Makes the local replica store hints for all owners that are not covered.</summary>
     public void StoreHints() => StoreHints(All & ~_writtenOrHinted & ~_hintedLater);
+
+    private ReplicaStore WithoutOtherValues(ReplicaStore store, DotAssigned assigned)
+    {
+        var isWorthwhile = assigned.HasSiblings && assigned.Encoded.Length >= _coordinator.Environment.MinimumDeltaBytes;
+        if (!isWorthwhile || _siblingWrite is not { } write || !GatedFeature.SiblingDeltas.IsEnabledIn(_ring.Document)) return store;
+        return store with { Record = RecordCodec.Encode(SiblingDelta.Omit(assigned.Record, write)), OmitsValues = true };
+    }
 
     private int SlotOf(ReplicaId replica) => GroupMasks.SlotOf(_owners.AsSpan(), replica);
 
