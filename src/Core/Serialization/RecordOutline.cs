@@ -34,7 +34,6 @@ internal struct RecordOutline
     /// <summary>True if the record belongs in the key index. A malformed record does, so that reading it reports the error.</summary>
     /// <remarks>
     /// A quorum read finds a value only if one of its replicas holds that value, so a replica need not list the keys that it has deleted.
-    /// Expiry is ignored, because no write marks the moment at which a value expires. An expired key leaves the index when it is purged.
     /// </remarks>
     public readonly bool IsIndexed => !_hasOnlyTombstones || HasTransactionState;
 

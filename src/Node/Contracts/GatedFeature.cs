@@ -34,6 +34,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature SiblingDeltas { get; } =
         Add("sibling-deltas", NodeFeature.Version040, "Sending and logging only the new value of a key with siblings");
 
+    public static GatedFeature IndexedExpiry { get; } =
+        Add("indexed-expiry", NodeFeature.Version040, "Listings that skip expired keys without reading them");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -123,18 +123,15 @@ internal sealed class NodeDisk : IAsyncDisposable
         : null;
 
     /// <summary>Opens the stores of a data directory.</summary>
-    /// <param name="settings">The node's settings.</param>
+    /// <param name="node">The node's settings, clocks and ring.</param>
     /// <param name="directory">The directory, which this object closes.</param>
     /// <param name="ring">The ring stored in the directory; null for none.</param>
-    /// <param name="expiry">Drops expired rows during compactions.</param>
-    /// <param name="classifier">Identifies tombstones and expiring rows.</param>
     /// <param name="files">The file system.</param>
-    /// <param name="time">The clock.</param>
     /// <exception cref="StorageException">A store cannot be opened. Stores that were already open have been closed.</exception>
-    public static NodeDisk Open(
-        NodeSettings settings, DataDirectory directory, RingDocument? ring, ICompactionFilter expiry, IRowClassifier classifier,
-        IFileSystem files, TimeProvider time)
+    public static NodeDisk Open(NodeContext node, DataDirectory directory, RingDocument? ring, IFileSystem files)
     {
+        var settings = node.Settings;
+        var time = node.Time;
         var leaves = new LeafTable[settings.Repair.IsEnabled ? directory.Stores : 0];
         var budget = new MemoryBudget(settings, directory.Stores);
         var cache = budget.CreateCache(Descriptors.OfThisProcess().Limit);
@@ -156,8 +153,8 @@ internal sealed class NodeDisk : IAsyncDisposable
             SlowdownTables = 20,
             StopTables = 32,
             CompactionDelay = CompactionDelay,
-            CompactionFilter = expiry,
-            RowClassifier = classifier,
+            CompactionFilter = new ExpiryFilter(node.Clocks, node.Meters),
+            RowClassifier = new RecordClassifier(node.Clocks),
             FreeSpace = reserve,
         };
         var stores = new List<IStorageEngine>();
@@ -175,7 +172,11 @@ internal sealed class NodeDisk : IAsyncDisposable
                     var keyOptions = LsmKeyIndexStore.OptionsFrom(options, path, budget.KeyIndexMemtableBytes);
                     var entries = new LsmKeyIndexStore(files, LsmKeyIndexStore.DirectoryOf(path), keyOptions, time);
                     keyIndexes[storeIndex]?.Dispose();
-                    var keys = keyIndexes[storeIndex] = new KeyIndex(entries, directory.StoreIds[storeIndex]);
+                    var keys = keyIndexes[storeIndex] = new KeyIndex(entries, directory.StoreIds[storeIndex])
+                    {
+                        VerifiedTime = () => node.Clocks.VerifiedMilliseconds,
+                        StoresExpiry = () => (node.Ring?.Document ?? ring) is { } known && GatedFeature.IndexedExpiry.IsEnabledIn(known),
+                    };
                     var notes = new StoreNotes(leaves.ElementAtOrDefault(storeIndex), keys);
                     return LsmStore.Open(path, options with { NoteKeeper = notes }, files, time);
                 }));

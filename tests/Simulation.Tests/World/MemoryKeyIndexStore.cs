@@ -5,7 +5,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>The entries of a simulated node's key index. They survive restarts, and can fail or become corrupt.</summary>
 internal sealed class MemoryKeyIndexStore : IKeyIndexStore
 {
-    private readonly SortedSet<byte[]> _keys = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
+    private readonly SortedDictionary<byte[], KeyLifetime> _keys = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
     private byte[]? _state;
     private ulong _stamp;
     private bool _isDamaged;
@@ -28,7 +28,7 @@ internal sealed class MemoryKeyIndexStore : IKeyIndexStore
         return () =>
         {
             _keys.Clear();
-            _keys.UnionWith(keys);
+            foreach (var (key, lifetime) in keys) _keys.Add(key, lifetime);
             _state = state;
         };
     }
@@ -53,7 +53,12 @@ internal sealed class MemoryKeyIndexStore : IKeyIndexStore
     {
         if (IsWritable && (!IsFailing || ++_failures % 2 == 0))
         {
-            foreach (var (key, isAdded) in changes) _ = isAdded ? _keys.Add(key.ToArray()) : _keys.Remove(key.ToArray());
+            foreach (var (key, lifetime) in changes.ToList())
+            {
+                if (lifetime.IsIndexed) _keys[key.ToArray()] = lifetime;
+                else _keys.Remove(key.ToArray());
+            }
+
             _state = state.Encode();
         }
 
@@ -61,17 +66,19 @@ internal sealed class MemoryKeyIndexStore : IKeyIndexStore
         if (!IsWritable) throw new IOException("The simulated key index cannot be written.");
     }
 
-    public IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    public IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
         IsCorrupt = _isDamaged;
         if (IsCorrupt) throw new CorruptionException("keys", 0, "the simulated key index is corrupt");
-        return _keys.Where(key => from.Span.SequenceCompareTo(key) <= 0 && (until.IsEmpty || until.Span.SequenceCompareTo(key) > 0))
-            .Select(key => (ReadOnlyMemory<byte>)key);
+        return _keys.Keys.Where(key => from.Span.SequenceCompareTo(key) <= 0 && (until.IsEmpty || until.Span.SequenceCompareTo(key) > 0))
+            .Select(key => new KeyChange(key, _keys[key]));
     }
 
-    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IReadOnlyList<ReadOnlyMemory<byte>> keys) => false;
+    public KeyLifetime LifetimeOf(ReadOnlySpan<byte> key) => _keys.GetValueOrDefault(key.ToArray());
 
-    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) => throw new NotSupportedException();
+    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long liveBytes) => false;
+
+    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, KeyLifetime expired) => throw new NotSupportedException();
 
     public void Delete()
     {

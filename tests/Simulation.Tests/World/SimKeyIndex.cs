@@ -40,6 +40,9 @@ internal sealed class SimKeyIndex(SimNode node)
 
     /// <summary>Puts back a copy of the index from a random earlier moment; null if none was taken.</summary>
     private Action? _restoreCopy;
+
+    /// <summary>The time that the index sees during a check.</summary>
+    private long? _checkedTime;
     private ulong _flushed;
     private ulong _sequence;
     private ulong _visible;
@@ -52,7 +55,13 @@ internal sealed class SimKeyIndex(SimNode node)
         _committing.Clear();
         _entries.Close();
         RestoreOldCopy();
-        _index = new KeyIndex(_entries, StoreId) { Steps = new KeyIndexSteps(rowLimit: 1 + _random.Next(3)), BacklogLimitBytes = 32 };
+        _index = new KeyIndex(_entries, StoreId)
+        {
+            Steps = new KeyIndexSteps(rowLimit: 1 + _random.Next(3)),
+            BacklogLimitBytes = 32,
+            VerifiedTime = () => _checkedTime ?? node.Clocks.VerifiedMilliseconds,
+            StoresExpiry = () => GatedFeature.IndexedExpiry.IsEnabledIn(node.Ring.Document),
+        };
         _notes = new StoreNotes(leaves: null, _index);
         _notes.Begin(Simulation.Bug == PlantedBug.KeyIndexGapIgnored ? 0 : _flushed);
         if (_log.Count == 0) _notes.Take(_flushed, []);
@@ -133,7 +142,7 @@ internal sealed class SimKeyIndex(SimNode node)
         if (Simulation.Bug == PlantedBug.KeyIndexMissesBulkLoad) return;
         if (_random.Next(2) == 0) _restoreCopy = _entries.Copy();
         var keys = new BulkKeys();
-        if (RecordOutline.Of(row.Value).IsIndexed) keys.Add(rowKey);
+        if (KeyLifetime.Of(RecordOutline.Of(row.Value)) is { IsIndexed: true } lifetime) keys.Add(rowKey, lifetime);
         _load = _index.AddBulk(keys);
         Simulation.Checker.Cover("key index bulk load");
         Act();
@@ -185,17 +194,31 @@ internal sealed class SimKeyIndex(SimNode node)
         }
     }
 
+    /// <summary>Checks the index before any key expires, and just before each one does.</summary>
     private void Check()
     {
-        if (_index.Read(All) is not { IsEnd: true } page) return;
+        CheckAt(0);
+        var expiries = node.Disk.Rows.Values.Select(row => RecordOutline.Of(row.Value).LatestExpiry).Where(expiry => expiry > 0);
+        foreach (var expiry in expiries.Distinct().Take(4)) CheckAt(expiry - 1);
+    }
+
+    private void CheckAt(long time)
+    {
+        _checkedTime = time;
+        var page = _index.Read(All);
+        _checkedTime = null;
+        if (page is not { IsEnd: true }) return;
         Simulation.Checker.Cover("key index checked");
         var listed = page.Keys.Select(key => Encoding.UTF8.GetString(key.Span)).ToHashSet();
         foreach (var (key, row) in node.Disk.Rows)
         {
-            if (!listed.Contains(key) && row.Record.Siblings.Any(sibling => !sibling.IsTombstone))
+            if (!listed.Contains(key) && row.Record.Siblings.Any(sibling => !sibling.IsTombstone && !HasExpired(sibling, time)))
                 throw new SimulationFault($"The key index of {node} omits '{key}', whose record is {row.Record}.");
         }
     }
+
+    private static bool HasExpired(Sibling sibling, long time) =>
+        time > 0 && (sibling.DroppedValueHash is not null || sibling.ExpiresAtUnixMilliseconds <= time);
 
     private sealed class Snapshot(SimDisk disk, ulong sequence) : ISnapshot
     {

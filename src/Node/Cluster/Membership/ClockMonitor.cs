@@ -87,6 +87,9 @@ internal sealed class ClockMonitor
         }
     }
 
+    /// <summary>The physical clock, under the conditions of <see cref="DropsBefore"/>; otherwise null.</summary>
+    public long? VerifiedMilliseconds => DropsBefore + ExpiryDelayMilliseconds;
+
     /// <summary>
     /// The peers seen in the last minute whose clocks are out of tolerance, and how far each is ahead of this clock. Empty if this clock is
     /// itself out of tolerance.

@@ -20,10 +20,10 @@ internal sealed class BulkKeys
     public IEnumerable<ReadOnlyMemory<byte>> Batches => _batches.Select(batch => batch.Encoded);
 
     /// <summary>Adds the key of a row that is not a tombstone.</summary>
-    public void Add(ReadOnlySpan<byte> rowKey)
+    public void Add(ReadOnlySpan<byte> rowKey, KeyLifetime lifetime)
     {
         if (_batches is not [.., { Encoded.Length: < BatchBytes }]) _batches.Add(new KeyChanges());
-        _batches[^1].Add(rowKey[RowKey.TokenBytes..], isAdded: true);
+        _batches[^1].Add(rowKey[RowKey.TokenBytes..], lifetime);
         ByteSize += rowKey.Length - RowKey.TokenBytes;
         var token = RowKey.TokenOf(rowKey);
         var (first, last) = Tokens ?? new TokenRange(token, token);

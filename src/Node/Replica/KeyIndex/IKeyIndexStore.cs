@@ -31,17 +31,19 @@ internal interface IKeyIndexStore
     /// <summary>Replaces the stamp atomically. Durable on return.</summary>
     void WriteStamp(ulong stamp);
 
-    /// <summary>The keys in [from, until), in ascending order. An empty bound means unbounded.</summary>
-    IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
+    /// <summary>
+    /// The entries in [from, until), in ascending order. An empty bound means unbounded. The memory of each key is valid only until the
+    /// next one is requested.
+    /// </summary>
+    IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
 
-    /// <summary>The keys from a bound on. The memory of each is valid only until the next one is requested.</summary>
-    IEnumerable<ReadOnlyMemory<byte>> ScanTransient(ReadOnlyMemory<byte> from) => Scan(from, default);
+    KeyLifetime LifetimeOf(ReadOnlySpan<byte> key);
 
-    /// <summary>True if scanning [from, until), which holds the given keys, mostly reads removed entries.</summary>
-    bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IReadOnlyList<ReadOnlyMemory<byte>> keys);
+    /// <summary>True if scanning [from, until), whose needed entries have the given size, mostly reads others.</summary>
+    bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long liveBytes);
 
-    /// <summary>Discards the removed entries in a sparse range, so that scans no longer read them.</summary>
-    void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
+    /// <summary>Discards the removed entries in a sparse range, and those up to a lifetime, so that scans no longer read them.</summary>
+    void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, KeyLifetime expired);
 
     /// <summary>Frees the space of all removed entries. May be called at any time, from any thread.</summary>
     Task CompactAllAsync() => Task.CompletedTask;

@@ -34,6 +34,8 @@ internal enum MaintenanceResult
 /// bulk load are added before their rows exist. Removals in the load's token range are deferred to a sweep, because they may concern a row
 /// that the load is about to replace. Neither a drop nor a load has a sequence number, so each gives the store a new random stamp. An index
 /// with another stamp, such as a copy from before a load, is deleted and built again.</para>
+/// <para><b>Expiry.</b> An entry lives at least as long as its record's values (<see cref="KeyLifetime"/>). Listings skip the entries that
+/// have expired, and a range that has mostly such entries loses them. If the clock then goes back, the index is built again.</para>
 /// <para><b>Failures</b> never reach the store. While the index cannot be written, listings use it together with the backlog. It is built
 /// again only if it is corrupt, or if the backlog outgrows <see cref="BacklogLimitBytes"/>.</para>
 /// <para>Thread-safe. All writes to the index hold one lock for a bounded step; <see cref="Take"/> and <see cref="Read"/> never take it.
@@ -69,6 +71,12 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     public event Action? WorkArrived;
 
     public KeyIndexSteps Steps { get; init; } = new();
+
+    /// <summary>Returns the Unix time in milliseconds; null while the clock is not verified.</summary>
+    public Func<long?> VerifiedTime { get; init; } = () => null;
+
+    /// <summary>Returns false while an earlier release, which does not update expiry times, may still write to the store.</summary>
+    public Func<bool> StoresExpiry { get; init; } = () => false;
 
     /// <summary>The size of the changes that are retained in memory while the index cannot be written.</summary>
     public long BacklogLimitBytes { get; init; } = 16 * 1024 * 1024;
@@ -143,7 +151,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
             // Each batch releases the lock, so that a large load does not delay a flush or a range drop.
             foreach (var batch in keys.Batches)
             {
-                if (!TryWriteBulk(() => entries.Commit(KeyChanges.Read(batch), _state!))) return load;
+                if (!TryWriteBulk(() => Commit(KeyChanges.Read(batch), _state!))) return load;
             }
 
             TryWriteBulk(RenewStamp);
@@ -160,20 +168,27 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     public KeyIndexPage? Read(ReplicaKeyScan scan)
     {
         var generation = _generation;
-        if (_state is not { BuildFrom: null }) return null;
+        if (_state is not { BuildFrom: null } state) return null;
+        if (HasClockGoneBack(state))
+        {
+            WorkArrived?.Invoke();
+            return null;
+        }
+
         try
         {
             // Changes move from the backlog to the entries, so reading in that order misses none.
             var (changes, _) = _backlog.Snapshot();
-            var page = KeyIndexPage.Of(entries.Scan(scan.From, scan.Until), scan);
+            var reader = new LiveKeyReader(VerifiedTime(), Steps.SkipLimit);
+            var page = reader.Read(entries.Scan(scan.From, scan.Until), scan);
             var end = page.EndIn(scan);
-            if (entries.IsSparse(scan.From.Span, end.Span, page.Keys))
+            if (entries.IsSparse(scan.From.Span, end.Span, reader.RetainedBytes))
             {
-                _sparse = new SparseRange(scan.From.ToArray(), end.ToArray());
+                _sparse = new SparseRange(scan.From.ToArray(), end.ToArray(), reader.Removable);
                 WorkArrived?.Invoke();
             }
 
-            return generation == _generation ? page.With(changes.Where(change => change.IsAdded).Select(change => change.Key), scan) : null;
+            return generation == _generation ? page.With(changes.Where(reader.IsLive).Select(change => change.Key), scan) : null;
         }
         catch (ObjectDisposedException)
         {
@@ -256,6 +271,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         try
         {
             if (entries.IsCorrupt) Delete("it was corrupt");
+            if (_state is { } state && HasClockGoneBack(state)) Delete("the clock went back after expired keys were removed");
             if (_state is null || !entries.IsWritable) Open();
             write();
             return true;
@@ -314,6 +330,9 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         return stamp == state.Stamp || stamp == state.NextStamp ? null : "it did not match its store, for example after a restore";
     }
 
+    private bool HasClockGoneBack(KeyIndexState state) =>
+        state.Expired.Expires && VerifiedTime() is { } now && !state.Expired.HasEndedBy(now);
+
     private static ulong NewStamp() => BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
 
     /// <summary>Invalidates all earlier copies of the index. This one stays valid wherever a crash interrupts the change.</summary>
@@ -343,6 +362,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     private void Delete(string reason)
     {
         _buildReason = reason;
+        _sparse = null;
         Suspend();
         entries.Delete();
     }
@@ -380,7 +400,8 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         if (_sparse is { } sparse)
         {
             _sparse = null;
-            entries.Compact(sparse.From, sparse.Until);
+            if (sparse.Expired.Seconds > state.Expired.Seconds) Commit([], state with { Expired = sparse.Expired });
+            entries.Compact(sparse.From, sparse.Until, sparse.Expired);
             return MaintenanceResult.Worked;
         }
 
@@ -408,11 +429,19 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
             changes = isDeferred[false];
         }
 
-        entries.Commit(changes, next);
+        entries.Commit(changes.Select(change => change.Lifetime.Expires ? WithSafeExpiry(change) : change), next);
         _state = next;
     }
 
-    private sealed record SparseRange(byte[] From, byte[] Until);
+    /// <summary>During a load, it is unknown whether the loaded row or a written one survives, so the longer lifetime counts.</summary>
+    private KeyChange WithSafeExpiry(KeyChange change)
+    {
+        if (!StoresExpiry()) return change with { Lifetime = KeyLifetime.Forever };
+        var isLoading = _state is { Loading: { IsEmpty: false } loading } && loading.Contains(Token.Of(change.Key.Span));
+        return isLoading ? change with { Lifetime = KeyLifetime.Longer(change.Lifetime, entries.LifetimeOf(change.Key.Span)) } : change;
+    }
+
+    private sealed record SparseRange(byte[] From, byte[] Until, KeyLifetime Expired);
 
     private sealed class PendingLoad(KeyIndex index, TokenRange tokens) : IDisposable
     {

@@ -31,6 +31,9 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
     /// <summary>The tokens of the bulk loads in progress, whose entries must not be removed.</summary>
     public TokenSet Loading { get; init; } = TokenSet.Empty;
 
+    /// <summary>The longest lifetime of any entry that was removed because it had expired.</summary>
+    public KeyLifetime Expired { get; init; }
+
     /// <summary>The fraction of the rows that have been indexed. Tokens are uniform, so the build position measures it.</summary>
     public double Progress => BuildFrom is null ? 1 : Math.Min(0.999, RowKey.TokenAt(BuildFrom).Value / (double)ulong.MaxValue);
 
@@ -47,6 +50,7 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
         Loading = { Loading.ToBounds() },
         Stamp = Stamp,
         NextStamp = NextStamp ?? 0,
+        Expired = Expired.Seconds,
     }.ToByteArray();
 
     /// <exception cref="InvalidDataException">The bytes are invalid, or another release wrote them in an unknown format.</exception>
@@ -72,6 +76,7 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
             Loading = TokenSet.FromBounds(wire.Loading),
             Stamp = wire.Stamp,
             NextStamp = wire.NextStamp == 0 ? null : wire.NextStamp,
+            Expired = new KeyLifetime(wire.Expired),
         };
     }
 }

@@ -16,6 +16,9 @@ internal sealed class KeyIndexSteps(int rowLimit = 8_192)
     /// <summary>How many index entries cost about as much to scan as one row.</summary>
     private const int EntriesPerRow = 8;
 
+    /// <summary>The number of expired entries that one page may skip.</summary>
+    public int SkipLimit => 32 * rowLimit;
+
     /// <summary>Indexes the next rows in token order.</summary>
     public (List<KeyChange> Changes, KeyIndexState Next) Build(KeyIndexState state, ISnapshot rows)
     {
@@ -23,8 +26,8 @@ internal sealed class KeyIndexSteps(int rowLimit = 8_192)
         var (count, bytes) = (0, 0L);
         foreach (var row in rows.Scan(state.BuildFrom, RowKey.End))
         {
-            if (RowKey.IsRecord(row.Key.Span) && RecordOutline.Of(row.Value.Span).IsIndexed)
-                changes.Add(new KeyChange(RowKey.KeyOf(row.Key).ToArray(), IsAdded: true));
+            if (RowKey.IsRecord(row.Key.Span) && KeyLifetime.Of(RecordOutline.Of(row.Value.Span)) is { IsIndexed: true } lifetime)
+                changes.Add(new KeyChange(RowKey.KeyOf(row.Key).ToArray(), lifetime));
             bytes += row.Key.Length + row.Value.Length;
             if (++count == rowLimit || bytes >= ByteLimit) return (changes, state with { BuildFrom = RowKey.After(row.Key.Span) });
         }
@@ -41,7 +44,7 @@ internal sealed class KeyIndexSteps(int rowLimit = 8_192)
         if (state.Sweeping.IsEmpty) state = state with { Sweeping = state.Stale, Stale = TokenSet.Empty };
         var changes = new List<KeyChange>();
         var (count, bytes) = (0, 0L);
-        foreach (var key in entries.ScanTransient(state.SweepFrom))
+        foreach (var (key, _) in entries.Scan(state.SweepFrom, default))
         {
             bytes += key.Length;
             if (state.Sweeping.Contains(Token.Of(key.Span)))
@@ -50,7 +53,7 @@ internal sealed class KeyIndexSteps(int rowLimit = 8_192)
                 var row = rows.Get(rowKey);
                 if (row is not null) bytes += Math.Max(row.Value.Length, LookupBytes);
                 if (row is null || !RecordOutline.Of(row.Value.Span).IsIndexed)
-                    changes.Add(new KeyChange(RowKey.KeyOf(rowKey), IsAdded: false));
+                    changes.Add(new KeyChange(RowKey.KeyOf(rowKey), KeyLifetime.None));
             }
 
             if (++count == EntriesPerRow * rowLimit || changes.Count == rowLimit || bytes >= ByteLimit)

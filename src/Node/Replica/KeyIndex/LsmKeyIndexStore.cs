@@ -5,8 +5,8 @@ namespace AkkaKv.Node;
 
 /// <summary>Stores a key index in a small leveled <see cref="LsmStore"/>, in a subdirectory of the store that it indexes.</summary>
 /// <remarks>
-/// An entry's row key is the byte 1 followed by the key, and its value is empty. The <see cref="KeyIndexState"/> is the last row, so that
-/// ascending keys and the state overlap only the last table of each level.
+/// An entry's row key is the byte 1 followed by the key, and its value is its expiry, if any. The <see cref="KeyIndexState"/> is the last
+/// row, so that ascending keys and the state overlap only the last table of each level.
 /// </remarks>
 /// <param name="files">The file system.</param>
 /// <param name="directory">The index's directory (<see cref="DirectoryOf"/>).</param>
@@ -17,9 +17,6 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     private const byte EntryPrefix = 1;
     private const string LockName = "LOCK";
     private const string CurrentName = "CURRENT";
-
-    /// <summary>The size of a row in a table, excluding its key, rounded up.</summary>
-    private const int RowOverheadBytes = 16;
 
     /// <summary>The most live entries that <see cref="Compact"/> rewrites. The range may have been refilled since it was sparse.</summary>
     private const int RewrittenKeysLimit = 16_384;
@@ -61,7 +58,7 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         StopTables = 64,
         // Commits are rare and large, so preallocated logs would gain nothing.
         CommitLogSpaceBytes = 0,
-        // The index is only scanned.
+        // Only bulk loads of expiring keys look up single entries.
         BloomBitsPerKey = 0,
         LastLevelCompression = null,
         Sharding = null,
@@ -113,33 +110,30 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     }
 
     /// <inheritdoc/>
-    public IEnumerable<ReadOnlyMemory<byte>> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
-        Engine.Scan(RowKeyOf(from.Span), EndOf(until.Span)).Select(row => row.Key[1..]);
+    public IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
+        Engine.ScanTransient(RowKeyOf(from.Span), EndOf(until.Span)).Select(row => new KeyChange(row.Key[1..], Decode(row.Value.Span)));
 
     /// <inheritdoc/>
-    public IEnumerable<ReadOnlyMemory<byte>> ScanTransient(ReadOnlyMemory<byte> from) =>
-        Engine.ScanTransient(RowKeyOf(from.Span), StateKey).Select(row => row.Key[1..]);
+    public KeyLifetime LifetimeOf(ReadOnlySpan<byte> key) => Engine.Get(RowKeyOf(key)) is { } value ? Decode(value.Span) : KeyLifetime.None;
 
     /// <inheritdoc/>
-    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, IReadOnlyList<ReadOnlyMemory<byte>> keys)
-    {
-        var liveBytes = keys.Sum(key => (long)key.Length + RowOverheadBytes);
-        return Engine.ApproximateSize(RowKeyOf(from), EndOf(until)) > (4 * liveBytes) + SparseBytes;
-    }
+    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long liveBytes) =>
+        Engine.ApproximateSize(RowKeyOf(from), EndOf(until)) > (4 * liveBytes) + SparseBytes;
 
     /// <summary>
     /// Rewrites the range's live entries and drops its older rows, which makes the engine rewrite only the tables that overlap the range.
     /// </summary>
-    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, KeyLifetime expired)
     {
         var engine = Engine;
         // The tables still include the rows of an earlier drop, so the range may only appear to be sparse.
         if (engine.Statistics.Tables.PendingRangeDrops > 0) return;
-        var live = Scan(from, until).Take(RewrittenKeysLimit).ToList();
+        var live = Scan(from, until).Where(entry => entry.Lifetime.Seconds > expired.Seconds).Take(RewrittenKeysLimit)
+            .Select(entry => entry with { Key = entry.Key.ToArray() }).ToList();
         if (live.Count == RewrittenKeysLimit) return;
         engine.FlushAsync().GetAwaiter().GetResult();
         var upTo = engine.SyncedSequence;
-        if (live.Count > 0) engine.CommitAsync(BatchOf(live.Select(key => new KeyChange(key, IsAdded: true)))).GetAwaiter().GetResult();
+        if (live.Count > 0) engine.CommitAsync(BatchOf(live)).GetAwaiter().GetResult();
         engine.DropRangeAsync(RowKeyOf(from.Span), EndOf(until.Span), upTo).GetAwaiter().GetResult();
     }
 
@@ -175,17 +169,22 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         var batch = _batch;
         batch.Clear();
         byte[] buffer = [];
-        foreach (var (key, isAdded) in changes)
+        Span<byte> expiry = stackalloc byte[sizeof(uint)];
+        foreach (var (key, lifetime) in changes)
         {
             if (buffer.Length <= key.Length) buffer = RowKeyOf(key.Span);
             else key.Span.CopyTo(buffer.AsSpan(1));
             var rowKey = buffer.AsSpan(0, 1 + key.Length);
-            if (isAdded) batch.Put(rowKey, []);
+            BinaryPrimitives.WriteUInt32LittleEndian(expiry, lifetime.Seconds);
+            if (lifetime.IsIndexed) batch.Put(rowKey, lifetime.Expires ? expiry : []);
             else batch.Delete(rowKey);
         }
 
         return batch;
     }
+
+    private static KeyLifetime Decode(ReadOnlySpan<byte> value) =>
+        value.IsEmpty ? KeyLifetime.Forever : new KeyLifetime(BinaryPrimitives.ReadUInt32LittleEndian(value));
 
     private static byte[] RowKeyOf(ReadOnlySpan<byte> key) => [EntryPrefix, .. key];
 

@@ -47,6 +47,9 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>True if the commit log may store only the new values of a record with siblings.</summary>
     public bool LogsDeltas { get; set; }
 
+    /// <summary>True if the changes to the key index may include expiry times.</summary>
+    public bool NotesExpiry { get; set; }
+
     /// <summary>The rows whose further writes are parked until this round has ended.</summary>
     public List<RowId> DeferredRows { get; } = [];
 
@@ -223,6 +226,6 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     private void NoteChange(RoundRow row, RowDigest before, RowDigest after)
     {
         _leaves?.Add(row.Key.Span, before.Hash, after.Hash);
-        if (before.IsIndexed != after.IsIndexed) _keys?.Add(row.Id.Key.Span, after.IsIndexed);
+        if (before.Lifetime != after.Lifetime) _keys?.Add(row.Id.Key.Span, NotesExpiry ? after.Lifetime : after.Lifetime.WithoutExpiry);
     }
 }

@@ -63,7 +63,8 @@ internal sealed class RoundWriter(
     {
         _now = Monotonic.Milliseconds(time);
         _committing = before;
-        round.LogsDeltas = fence.Ring is { } ring && GatedFeature.SiblingDeltas.IsEnabledIn(ring.Document);
+        round.LogsDeltas = IsEnabled(GatedFeature.SiblingDeltas);
+        round.NotesExpiry = IsEnabled(GatedFeature.IndexedExpiry);
         while (!round.IsFull && TakeGroup(round))
         {
             LookUpNew(round);
@@ -77,6 +78,8 @@ internal sealed class RoundWriter(
         // Discard rows that only rejected writes looked up.
         if (round.IsEmpty) round.Clear();
     }
+
+    private bool IsEnabled(GatedFeature feature) => fence.Ring is { } ring && feature.IsEnabledIn(ring.Document);
 
     /// <summary>Dequeues the next group of writes and pairs them with their rows; false if the queue is empty.</summary>
     private bool TakeGroup(CommitRound round)

@@ -99,7 +99,7 @@ internal sealed class RowCache
         if (_oldest == _tail || Find(_memory.Span, row, out var entry) < 0) return false;
         var header = MemoryMarshal.Read<Header>(entry);
         record = entry.Slice(HeaderBytes + header.KeyBytes, header.RecordBytes);
-        digest = new RowDigest(header.Hash, header.IsIndexed);
+        digest = new RowDigest(header.Hash, header.Lifetime);
         return true;
     }
 
@@ -125,7 +125,7 @@ internal sealed class RowCache
         var slot = Find(memory, row, out var entry);
         if (slot < 0 || (MemoryMarshal.Read<Header>(entry) is var old && bytes > SizeOf(old.KeyBytes, old.RecordBytes)))
             entry = Append(memory, row.Token, slot, bytes);
-        MemoryMarshal.Write(entry, new Header(row.Token, digest.Hash, (ushort)row.Key.Length, (ushort)record.Length, digest.IsIndexed));
+        MemoryMarshal.Write(entry, new Header(row.Token, digest.Hash, (ushort)row.Key.Length, (ushort)record.Length, digest.Lifetime));
         row.Key.Span.CopyTo(entry[HeaderBytes..]);
         record.CopyTo(entry[(HeaderBytes + row.Key.Length)..]);
     }
@@ -207,5 +207,5 @@ internal sealed class RowCache
     }
 
     [StructLayout(LayoutKind.Sequential, Size = HeaderBytes)]
-    private readonly record struct Header(Token Token, ulong Hash, ushort KeyBytes, ushort RecordBytes, bool IsIndexed);
+    private readonly record struct Header(Token Token, ulong Hash, ushort KeyBytes, ushort RecordBytes, KeyLifetime Lifetime);
 }

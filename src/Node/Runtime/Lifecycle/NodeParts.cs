@@ -131,7 +131,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             var ring = directory.ReadRing();
             if (ring is not null && NodeFeatures.Obstacle(ring, settings.Security) is { } obstacle)
                 throw new NodeStartException(obstacle);
-            disk = NodeDisk.Open(settings, directory, ring, new ExpiryFilter(clocks, meters), new RecordClassifier(clocks), files, time);
+            disk = NodeDisk.Open(context, directory, ring, files);
             var node = new NodeParts(context, disk, files, jobExchange);
             RequireDescriptors(node.Traffic.Descriptors);
             // Read the vote now, so that a corrupt one fails startup instead of crashing an actor later.

@@ -21,11 +21,18 @@ internal sealed class IndexedStore : IAsyncDisposable
     public LsmStore Store { get; }
 
     public static IndexedStore Open(
-        IFileSystem files, ulong storeId = 1, long backlogLimitBytes = 1 << 20, INoteKeeper? leaves = null, bool isSharded = false)
+        IFileSystem files, ulong storeId = 1, long backlogLimitBytes = 1 << 20, INoteKeeper? leaves = null, bool isSharded = false,
+        Func<long?>? time = null, bool storesExpiry = true)
     {
         var options = LsmKeyIndexStore.OptionsFrom(Options, Directory, memtableBytes: 8 << 10) with { BlockBytes = 256 };
         var entries = new LsmKeyIndexStore(files, IndexDirectory, options, TimeProvider.System) { SparseBytes = 1_024 };
-        var index = new KeyIndex(entries, storeId) { Steps = new KeyIndexSteps(rowLimit: 16), BacklogLimitBytes = backlogLimitBytes };
+        var index = new KeyIndex(entries, storeId)
+        {
+            Steps = new KeyIndexSteps(rowLimit: 16),
+            BacklogLimitBytes = backlogLimitBytes,
+            VerifiedTime = time ?? (() => null),
+            StoresExpiry = () => storesExpiry,
+        };
         try
         {
             var storeOptions = Options with { NoteKeeper = new StoreNotes(leaves, index), Sharding = isSharded ? new() : null };
@@ -51,12 +58,13 @@ internal sealed class IndexedStore : IAsyncDisposable
 
     public static string[] Keys(string prefix, int count) => [.. Enumerable.Range(0, count).Select(number => $"{prefix}{number:0000}")];
 
-    public static Record RecordOf(bool isTombstone) => Record.Write(null, VersionVector.Empty, new Sibling
+    public static Record RecordOf(bool isTombstone, long? expiresAt = null) => Record.Write(null, VersionVector.Empty, new Sibling
     {
         Dot = new Dot(new VersionActor(new ReplicaId(1), 1), isTombstone ? 2UL : 1),
         WriteId = new WriteId(Guid.Empty, 1),
         Timestamp = new HybridTimestamp(1),
         IsTombstone = isTombstone,
+        ExpiresAtUnixMilliseconds = expiresAt,
     });
 
     public static ReplicaKeyScan ScanOf(string from = "", string until = "", int limitKeys = 10_000, int limitBytes = 1 << 18) =>
@@ -66,6 +74,9 @@ internal sealed class IndexedStore : IAsyncDisposable
 
     public Task PutAsync(params IEnumerable<string> keys) => CommitAsync(Store, NewRound(), keys, RecordOf(isTombstone: false));
 
+    public Task PutExpiringAsync(long expiresAt, params IEnumerable<string> keys) =>
+        CommitAsync(Store, NewRound(), keys, RecordOf(isTombstone: false, expiresAt));
+
     public Task DeleteAsync(params IEnumerable<string> keys) => CommitAsync(Store, NewRound(), keys, RecordOf(isTombstone: true));
 
     public Task PurgeAsync(params IEnumerable<string> keys) => CommitAsync(Store, NewRound(), keys, record: null);
@@ -74,7 +85,7 @@ internal sealed class IndexedStore : IAsyncDisposable
     public IDisposable BeginLoad(params IEnumerable<string> keys)
     {
         var bulk = new BulkKeys();
-        foreach (var key in keys) bulk.Add(RowKeyOf(key));
+        foreach (var key in keys) bulk.Add(RowKeyOf(key), KeyLifetime.Forever);
         return Index.AddBulk(bulk);
     }
 
@@ -136,7 +147,7 @@ internal sealed class IndexedStore : IAsyncDisposable
         Index.Dispose();
     }
 
-    private static CommitRound NewRound() => new(keepsLeaves: true, keepsKeys: true);
+    private static CommitRound NewRound() => new(keepsLeaves: true, keepsKeys: true) { NotesExpiry = true };
 
     private static byte[] RowKeyOf(string key) => RowKey.Of(Encoding.UTF8.GetBytes(key));
 

@@ -374,8 +374,8 @@ public sealed class KeyIndexTests
     public void Note_and_state_should_keep_their_format()
     {
         var keys = new KeyChanges();
-        keys.Add("a"u8, isAdded: true);
-        keys.Add("bc"u8, isAdded: false);
+        keys.Add("a"u8, KeyLifetime.Forever);
+        keys.Add("bc"u8, KeyLifetime.None);
         var note = new System.Buffers.ArrayBufferWriter<byte>();
         StoreNote.Write(note, [9], keys.Encoded.Span);
         var state = new KeyIndexState(StoreId: 2, Sequence: 3) { BuildFrom = [4], Stale = TokenSet.Of([new TokenRange(new Token(5), new Token(6))]) };

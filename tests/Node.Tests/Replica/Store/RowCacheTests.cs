@@ -31,7 +31,7 @@ public sealed class RowCacheTests
                 case < 100:
                     var record = new byte[random.Next(20) == 0 ? random.Next(20_000) : random.Next(1, 100)];
                     random.NextBytes(record);
-                    model[row] = (record, new RowDigest((ulong)step, IsIndexed: step % 2 == 0));
+                    model[row] = (record, new RowDigest((ulong)step, new KeyLifetime((uint)step)));
                     cache.Put(row, record, model[row].Digest);
                     break;
                 default:

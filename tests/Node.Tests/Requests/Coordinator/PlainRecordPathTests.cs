@@ -27,7 +27,8 @@ public sealed class PlainRecordPathTests
             {
                 encoded++;
                 Assert.Equal(RecordCodec.Encode(expected), actual);
-                Assert.Equal(new RowDigest(expected.Hash(Key), expected.Siblings.Any(sibling => !sibling.IsTombstone)), RowDigest.Of(actual, Key));
+                Assert.Equal(new RowDigest(expected.Hash(Key), KeyLifetime.Of(RecordOutline.Of(actual))), RowDigest.Of(actual, Key));
+                Assert.Equal(expected.Siblings.Any(sibling => !sibling.IsTombstone), RowDigest.Of(actual, Key).Lifetime.IsIndexed);
             }
 
             stored = expected;

@@ -27,7 +27,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
 {
     private readonly long _ringEpoch = target.RingEpoch();
     private readonly TokenMap<PurgeState> _purgesAtStart = target.Merge.Purges.Current;
-    private readonly List<(byte[] RowKey, byte[] Record, ulong Hash, bool IsTombstone)> _buffered = [];
+    private readonly List<(byte[] RowKey, byte[] Record, ulong Hash, KeyLifetime Lifetime)> _buffered = [];
 
     /// <summary>The changes to the leaves. Rows arrive in token order, so there is about one entry per leaf.</summary>
     private readonly List<(int Leaf, ulong Delta)> _leafDeltas = [];
@@ -55,9 +55,9 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
         _tokens = new TokenRange(_rows++ == 0 ? token : _tokens.First, token);
         _purgeNumber = Math.Min(_purgeNumber, purgeNumber);
         _bytes += rowKey.Length + record.Length;
-        if (_ingestion is not null) return TryIngest(rowKey, record, hash, plain.IsTombstone);
+        if (_ingestion is not null) return TryIngest(rowKey, record, hash, KeyLifetime.Of(plain));
 
-        _buffered.Add((rowKey.ToArray(), record.ToArray(), hash, plain.IsTombstone));
+        _buffered.Add((rowKey.ToArray(), record.ToArray(), hash, KeyLifetime.Of(plain)));
         if (_bytes < limits.MinimumTableBytes) return true;
         _ingestion = target.TryBegin(_buffered[0].RowKey, RowKey.EndOf(range.Last));
         _isUnavailable = _ingestion is null;
@@ -85,20 +85,20 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
 
     private void DrainBuffer()
     {
-        foreach (var (rowKey, record, hash, isTombstone) in _buffered)
+        foreach (var (rowKey, record, hash, lifetime) in _buffered)
         {
-            if (_ingestion is null || !TryIngest(rowKey, record, hash, isTombstone)) merges.Add(rowKey, record, _purgeNumber);
+            if (_ingestion is null || !TryIngest(rowKey, record, hash, lifetime)) merges.Add(rowKey, record, _purgeNumber);
         }
 
         _buffered.Clear();
     }
 
-    private bool TryIngest(ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> record, ulong hash, bool isTombstone)
+    private bool TryIngest(ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> record, ulong hash, KeyLifetime lifetime)
     {
         var outcome = _ingestion!.Add(rowKey, record);
         if (outcome != IngestionOutcome.Added) return outcome == IngestionOutcome.Unchanged;
         _firstAddedKey ??= rowKey.ToArray();
-        if (!isTombstone) _keys.Add(rowKey);
+        if (lifetime.IsIndexed) _keys.Add(rowKey, lifetime);
         ToggleInLeaves(rowKey, hash);
         return true;
     }
