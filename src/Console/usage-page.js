@@ -1,4 +1,4 @@
-// The Usage page: the busiest clients, the slow log, and the sizes of prefixes.
+// The Usage page: the busiest clients and keys, the slow log, and the sizes of prefixes.
 
 import * as api from './api.js';
 import { announce, confirmed, h, patch } from './dom.js';
@@ -25,7 +25,7 @@ export class UsagePage {
       h('button', { type: 'button', onclick: () => this.#loadSizes() }, 'Sample again')));
 
   constructor(parameters) {
-    this.#prefix = parameters.prefix ?? '';
+    this.#prefix = parameters.prefix ?? firstPrefix();
     this.#loadSizes();
     this.update();
   }
@@ -49,7 +49,7 @@ export class UsagePage {
   async #loadSizes() {
     const prefix = this.#prefix;
     patch(this.#sizes, note('Sampling…'));
-    const content = await api.sizes(prefix).then(prefixSizes, failure);
+    const content = live.identity.canRead({ text: prefix }) ? await api.sizes(prefix).then(prefixSizes, failure) : grantsBelow(prefix);
     if (prefix === this.#prefix) patch(this.#sizes, prefix !== '' && parents(prefix), content);
   }
 }
@@ -77,13 +77,15 @@ const rate = value => number(value, value > 0 && value < 10 ? 1 : 0);
 const rates = usage =>
   [rate(usage.requests), bytes(usage.bytes), rate(usage.errors), rate(usage.throttled), rate(usage.inFlight)].map(figure);
 
-function clientTables({ tenants, connections, missingNodes }) {
+function clientTables({ tenants, connections, hotKeys, missingNodes }) {
   const tenantRow = ({ user, address, perSecond }) => [h('th', { scope: 'row' }, user ?? address), rates(perSecond)];
+  const keyRow = ({ key, key64, perSecond }) => [h('th', { scope: 'row', class: 'mono' }, nameOf(key, key64)), figure(rate(perSecond))];
   return [
     tenants.length === 0
       ? note('No requests in the last five seconds.')
       : table('Users', ['User or address'], RATES, tenants.slice(0, ROWS).map(tenantRow)),
     connections.length > 0 && table('Connections', ['Connection', 'Client'], RATES, connections.slice(0, ROWS).map(connectionRow)),
+    hotKeys.length > 0 && table('Hot keys', ['Hot key'], ['Requests/s'], hotKeys.slice(0, ROWS).map(keyRow)),
     missing(missingNodes),
   ];
 }
@@ -116,6 +118,12 @@ const slowRow = ({ at, user, address, operation, key, key64, error, causes, mill
   h('td', {}, causes.map(cause => [cause.kind, cause.node, `${number(cause.milliseconds)} ms`].filter(Boolean).join(' ')).join(', ')),
   figure(`${number(milliseconds)} ms`),
 ];
+
+const firstPrefix = () => live.identity.canRead({ text: '' }) ? '' : live.identity.prefixesBelow('')[0] ?? '';
+
+/** A node measures a prefix only if one grant covers all of it. */
+const grantsBelow = start => note('You can see the sizes of your own prefixes.',
+  live.identity.prefixesBelow(start).map(prefix => [' ', h('a', { class: 'mono', href: linkTo('usage', { prefix }) }, prefix)]));
 
 /** Links to the prefixes that contain one. */
 function parents(prefix) {

@@ -41,6 +41,9 @@ internal abstract class LaneConnection : IDisposable
     /// <summary>The address of the other end; null if it is unknown.</summary>
     public IPAddress? RemoteAddress { get; protected init; }
 
+    /// <summary>The port of the other end; 0 if it is unknown.</summary>
+    internal int RemotePort { get; private protected init; }
+
     /// <summary>Connects to a node and sends a hello.</summary>
     /// <param name="host">The node's host.</param>
     /// <param name="port">The node's lane port.</param>

@@ -39,6 +39,7 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
     private LoopConnection(Socket socket, TlsSession? tls, EventLoop loop)
     {
         (_pump, _tls, RemoteAddress) = (new SocketPump(socket, loop, this), tls, (socket.RemoteEndPoint as IPEndPoint)?.Address);
+        RemotePort = (socket.RemoteEndPoint as IPEndPoint)?.Port ?? 0;
         if (tls is not null) tls.Records.Output = _records = new ArrayBufferWriter<byte>();
     }
 

@@ -217,7 +217,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 
     private LaneRequests OpenRequests()
     {
-        var address = _login.Source is { } ip ? ClientRegistry.TextOf(ip) : _client.Path.Address.Host ?? ClientRegistry.LocalAddress;
+        var port = _connection?.RemotePort ?? _client.Path.Address.Port ?? 0;
+        var address = _login.Source is { } ip ? ClientRegistry.TextOf(ip, port) : _client.Path.Address.Host ?? ClientRegistry.LocalAddress;
         var connection = _traffic.Monitor.Clients.Open("lane", address, () => _self.Tell(PoisonPill.Instance, _self));
         return new LaneRequests(_traffic, connection, _self, this, _node.Settings.RequestTimeout);
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -52,7 +53,14 @@ internal static class SlowLogCommand
             RespValue.Integer(entry.At.ToUnixTimeSeconds()),
             RespValue.Integer((long)(entry.Milliseconds * 1000)),
             RespValue.Array([.. words]),
-            RespValue.Bulk(entry.Address),
+            RespValue.Bulk(EndPointOf(entry)),
             RespValue.Bulk(entry.ClientName ?? ""));
+    }
+
+    /// <summary>Client libraries parse the address as host:port, but the log has no port for the other protocols.</summary>
+    private static string EndPointOf(SlowRequestInfo entry)
+    {
+        if (entry.Protocol == "redis") return entry.Address;
+        return IPAddress.TryParse(entry.Address, out var ip) ? ClientRegistry.TextOf(ip, port: 0) : $"{entry.Address}:0";
     }
 }
