@@ -25,7 +25,7 @@ internal sealed class NodeTracer(string node) : IDisposable
     public Activity? Start(string name, TraceParent parent, TimeSpan ago = default)
     {
         var current = Activity.Current;
-        var context = new ActivityContext(parent.TraceId, parent.SpanId, ActivityTraceFlags.Recorded, isRemote: true);
+        var context = new ActivityContext(parent.TraceId, parent.SpanId, ActivityTraceFlags.Recorded, parent.State, isRemote: true);
         var span = Source.StartActivity(name, ActivityKind.Server, context, startTime: DateTimeOffset.UtcNow - ago);
         Activity.Current = current;
         return span?.SetTag("akkakv.node", node);

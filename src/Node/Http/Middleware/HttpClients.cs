@@ -26,7 +26,7 @@ internal sealed class HttpClients
         var clients = http.RequestServices.GetRequiredService<HttpClients>();
         var node = clients.Node.Context;
         var caller = node.Access.IsOff ? Caller.Anonymous : HttpLogin.CallerOf(http);
-        var trace = node.Meters.Tracer.IsOn ? TraceParent.Parse(http.Request.Headers.TraceParent) : null;
+        var trace = node.Meters.Tracer.IsOn ? TraceParent.Parse(http.Request.Headers.TraceParent, http.Request.Headers.TraceState) : null;
         return new HttpSender(clients, caller, clients.ConnectionOf(http).SourceOf(caller, ReverseProxy.ClientOf(http)), trace);
     }
 
