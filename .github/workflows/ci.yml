@@ -19,11 +19,11 @@ jobs:
     steps:
       - name: Install prerequisites
         run: apt-get update -qq && apt-get install -y -qq bzip2 ca-certificates curl git libicu72
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           # The upgrade tests build earlier releases from the history.
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - uses: mamba-org/setup-micromamba@v2

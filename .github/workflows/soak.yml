@@ -21,7 +21,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - id: list
         run: echo "names=$(grep -oE '^[a-z-]+' .ci/soak-parts | jq -cRn '[inputs]')" >>"$GITHUB_OUTPUT"
 
@@ -40,17 +40,17 @@ jobs:
     steps:
       - name: Install prerequisites
         run: apt-get update -qq && apt-get install -y -qq bzip2 ca-certificates curl git libicu72
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           # The upgrade tests build earlier releases from the history.
           fetch-depth: 0
       - name: Check out the Redis compatibility suite
-        uses: actions/checkout@v4
+        uses: actions/checkout@v5
         with:
           repository: tair-opensource/resp-compatibility
           ref: ed92742275c71141e554230e68b108ea4a91b805
           path: artifacts/resp-compatibility
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
       - uses: mamba-org/setup-micromamba@v2
@@ -63,7 +63,7 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           AKKAKV_REDIS_CTS="$PWD/artifacts/resp-compatibility/cts.json" bash .ci/soak "$SCALE" "$PART"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure()
         with:
           name: soak-${{ matrix.part }}
