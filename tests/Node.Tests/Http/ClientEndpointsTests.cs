@@ -278,6 +278,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
         Assert.Null(Assert.Single((await ReadAsync<SlowLogResponse>("slowlog?user=slow", "viewer")).Requests).Key);
         Assert.DoesNotMatch("secret|sésame", (await Cluster.Http.GetAsync("/cluster/slowlog", Login("root"))).Text);
         Assert.Matches("put.*app/slow.*disk n3", await own.TextAsync("SLOWLOG", "GET"));
+        Assert.Matches(@"127\.0\.0\.1:\d+", await own.TextAsync("SLOWLOG", "GET"));
         Assert.Equal(0, (await other.CallAsync("SLOWLOG", "LEN")).Number);
         Assert.StartsWith("Error NOPERM", await own.TextAsync("SLOWLOG", "RESET"), StringComparison.Ordinal);
     }

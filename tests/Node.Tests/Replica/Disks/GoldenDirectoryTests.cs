@@ -40,6 +40,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("7b832ec1")]
     [InlineData("9efd96b3")]
     [InlineData("5ec2adf9")]
+    [InlineData("d7a0e4b5")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -125,6 +126,12 @@ public sealed class GoldenDirectoryTests
                 await CheckCollectionsAsync(node, "paged", 800);
                 await CheckBufferedCollectionsAsync(node);
                 await CheckTransferAsync(kv);
+                break;
+            case "d7a0e4b5":
+                Assert.Equal("0.4.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
+                await CheckPatchedSiblingsAsync(kv);
+                var sessions = Assert.IsType<KeyPage>(await kv.SendAsync(new ListKeys { Prefix = "session/"u8.ToArray() }));
+                Assert.Equal("session/2", Encoding.UTF8.GetString(Assert.Single(sessions.Rows).Key.Span));
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
@@ -242,6 +249,15 @@ public sealed class GoldenDirectoryTests
         Assert.Equal(["one", "two"], found.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span)).Order());
         await kv.PutAsync("siblings", "merged", new AkkaKvWriteOptions { Context = (await kv.GetEntryAsync<string>("siblings")).Context });
         Assert.Equal("merged", await kv.GetAsync<string>("siblings"));
+    }
+
+    /// <summary>The last five siblings exist only as patches in the commit log.</summary>
+    private static async Task CheckPatchedSiblingsAsync(IAkkaKvClient kv)
+    {
+        var found = Assert.IsType<Found>(await kv.SendAsync(new Get("cart")));
+        Assert.Equal(
+            "abcdefgh".Select(letter => new string(letter, 8_000)),
+            found.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span)).Order());
     }
 
     /// <summary>The stored value was confirmed by a retry, so a late attempt of its write must not replace a newer value.</summary>
