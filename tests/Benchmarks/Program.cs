@@ -15,6 +15,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- transactions [--rounds N] [--seconds N] [--churn MINUTES] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- limits [--only A,B] [--percent N,M] [--program PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- fairness [--only INTERFACE] [--release PATH] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- latency [--events A,B] [--release PATH] [--etcd] [--plot FILE] [--json FILE]
 return args switch
 {
     [not "large", .., "--help"] => Usage(),
@@ -33,6 +34,9 @@ return args switch
     ["transactions", .. var rest] => await TransactionSuite.RunAsync(TransactionOptions.Parse(rest)),
     ["fairness", .. var rest] => await FairnessSuite.RunAsync(FairnessOptions.Parse(rest)),
     [QuietUser.Verb] => await QuietUser.RunChildAsync(),
+    ["latency", .. var rest] => await LatencySuite.RunAsync(LatencyOptions.Parse(rest)),
+    [LoadProcess.Verb] => await LoadGenerator.RunAsync(),
+    [LoadProcess.Verb, var clientFolder] => ClientLoadContext.RunMain(clientFolder, [LoadProcess.Verb]),
     ["limits", .. var rest] => await LimitSuite.RunAsync(LimitOptions.Parse(rest)),
     ["tables", var page, var results] => await TableWriter.RunAsync(page, results),
     _ => Usage(),
@@ -66,6 +70,7 @@ static int Usage()
     Console.Error.WriteLine(CollectionOptions.Usage);
     Console.Error.WriteLine(LimitOptions.Usage);
     Console.Error.WriteLine(FairnessOptions.Usage);
+    Console.Error.WriteLine(LatencyOptions.Usage);
     Console.Error.WriteLine(TableWriter.Usage);
     return 2;
 }

@@ -10,7 +10,7 @@ internal sealed record ServerKind(
     string Name, IReadOnlyList<string> Programs, Func<string, ClusterOptions, CancellationToken, Task<ServerGroup>> StartAsync)
 {
     /// <summary>Makes every key strong, because the benchmark's keys all start with a digit.</summary>
-    private const string StrongKeys = """cluster.consistency.strong = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"]""";
+    public const string StrongKeys = """cluster.consistency.strong = ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9"]""";
 
     public static ServerKind AkkaKv { get; } = Nodes("AkkaKv", "");
 

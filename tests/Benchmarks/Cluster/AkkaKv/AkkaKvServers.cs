@@ -189,9 +189,9 @@ internal sealed class AkkaKvServers : ServerGroup, IFaultTarget
     /// <summary>There is no leader. The first node is spared, because it receives the administrative requests.</summary>
     public Task<ServerProcess> ChooseVictimAsync(CancellationToken stop) => Task.FromResult(ProcessOf(_nodes[Replicas - 1]));
 
-    public async Task RestartAsync(ServerProcess killed)
+    public async Task RestartAsync(ServerProcess server)
     {
-        var node = _running.First(entry => entry.Value == killed).Key;
+        var node = _running.First(entry => entry.Value == server).Key;
         await StopAsync(node);
         Start(node);
     }

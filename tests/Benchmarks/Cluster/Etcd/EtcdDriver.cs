@@ -17,10 +17,15 @@ internal sealed class EtcdDriver : IClusterDriver
     private readonly TimeSpan _timeout;
 
     public EtcdDriver(EtcdServers servers, TimeSpan timeout)
+        : this(servers.Addresses, timeout)
+    {
+    }
+
+    public EtcdDriver(IEnumerable<string> addresses, TimeSpan timeout)
     {
         _timeout = timeout;
         var options = new GrpcChannelOptions { MaxReconnectBackoff = TimeSpan.FromSeconds(1) };
-        _channels = [.. servers.Addresses.Select(address => GrpcChannel.ForAddress(address, options))];
+        _channels = [.. addresses.Select(address => GrpcChannel.ForAddress(address, options))];
         _clients = [.. _channels.Select(channel => new KV.KVClient(channel))];
     }
 

@@ -26,6 +26,8 @@ internal sealed class EtcdServers : ServerGroup, IFaultTarget
 
     public IReadOnlyList<string> Addresses => [.. _clientPorts.Select(Url)];
 
+    public IEnumerable<ServerProcess> Running => _members;
+
     public static Task<ServerGroup> StartAsync(string folder, CancellationToken stop)
     {
         var group = new EtcdServers(folder);
@@ -58,10 +60,10 @@ internal sealed class EtcdServers : ServerGroup, IFaultTarget
         }
     }
 
-    public async Task RestartAsync(ServerProcess killed)
+    public async Task RestartAsync(ServerProcess server)
     {
-        await StopAsync(killed);
-        StartMember(Array.IndexOf(_members, killed));
+        await StopAsync(server);
+        StartMember(Array.IndexOf(_members, server));
     }
 
     public async Task WaitUntilHealthyAsync(CancellationToken stop)

@@ -19,9 +19,14 @@ internal sealed class FailoverEtcdDriver : IClusterDriver
     private volatile bool _isStopping;
 
     public FailoverEtcdDriver(EtcdServers servers)
+        : this(servers.Addresses)
     {
-        _members = new EtcdDriver(servers, AttemptTimeout);
-        _isDown = new bool[servers.Addresses.Count];
+    }
+
+    public FailoverEtcdDriver(IReadOnlyList<string> addresses)
+    {
+        _members = new EtcdDriver(addresses, AttemptTimeout);
+        _isDown = new bool[addresses.Count];
         _checks = Task.WhenAll(Enumerable.Range(0, _isDown.Length).Select(CheckHealthAsync));
     }
 

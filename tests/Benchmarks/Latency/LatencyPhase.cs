@@ -1,0 +1,26 @@
+namespace AkkaKv.Benchmarks;
+
+/// <summary>The time of one event, by <see cref="MonotonicClock"/>. A request belongs to the phase in which it was due.</summary>
+internal sealed record LatencyPhase(string Name, long From, long Until)
+{
+    public IEnumerable<Figure> FiguresOf(IEnumerable<LatencySample> all)
+    {
+        var samples = all.Where(sample => sample.DueAt >= From && sample.DueAt < Until).ToList();
+        foreach (var kind in samples.GroupBy(sample => sample.IsWrite ? "put" : "get", sample => sample.Milliseconds).OrderBy(kind => kind.Key))
+        {
+            yield return Percentile($"{kind.Key} p50", kind, perThousand: 500);
+            yield return Percentile($"{kind.Key} p99", kind, perThousand: 990);
+            yield return Percentile($"{kind.Key} p99.9", kind, perThousand: 999);
+        }
+
+        yield return Percentile("generator p99.9", samples.Select(sample => sample.LateMilliseconds), perThousand: 999);
+        yield return new Figure($"{Name}: duration", (Until - From) / 1e9, "s", MoreIsBetter: false);
+    }
+
+    /// <summary>Uses the nearest rank.</summary>
+    private Figure Percentile(string label, IEnumerable<float> milliseconds, long perThousand)
+    {
+        var sorted = milliseconds.Order().ToList();
+        return new Figure($"{Name}: {label}", sorted[(int)(((sorted.Count * perThousand) - 1) / 1_000)], "ms", MoreIsBetter: false);
+    }
+}
