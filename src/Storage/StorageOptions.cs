@@ -61,6 +61,18 @@ public sealed record StorageOptions
     public long CompactionBytesPerSecond { get; init; }
 
     /// <summary>
+    /// Favors steady latency. Flushes, automatic compactions and deletions rest between short slices for as long as they keep up with the
+    /// writes. A slowdown sets in gradually, and reaches <see cref="SlowedWriteBytesPerSecond"/> halfway to a stall. Default false.
+    /// </summary>
+    public bool IsPaced { get; init; }
+
+    /// <summary>
+    /// Seeds a random limit for each memtable, from 75 to 100% of <see cref="MemtableLimitBytes"/>. Replicas with different seeds flush and
+    /// compact at different times, although they receive the same writes. The default, null, always uses the full limit.
+    /// </summary>
+    public int? StaggerSeed { get; init; }
+
+    /// <summary>
     /// How long automatic compaction waits after the store opens, so that startup work has the disk first. It does not delay
     /// <see cref="LsmStore.CompactAsync"/>. From zero (the default) to one hour.
     /// </summary>

@@ -153,6 +153,8 @@ internal sealed class NodeDisk : IAsyncDisposable
             SlowdownTables = 20,
             StopTables = 32,
             CompactionDelay = CompactionDelay,
+            IsPaced = true,
+            StaggerSeed = (int)(directory.ReplicaId.Value + directory.Starts),
             CompactionFilter = new ExpiryFilter(node.Clocks, node.Meters),
             RowClassifier = new RecordClassifier(node.Clocks),
             FreeSpace = reserve,

@@ -55,6 +55,8 @@ internal sealed class CommitPipeline(
     /// <summary>Owned by the log thread.</summary>
     private readonly BatchOrder _order = new();
 
+    private readonly MemtableLimit _limit = new(options);
+
     /// <summary>The body of the log thread. Processes groups until the store is closed.</summary>
     public void Run()
     {
@@ -130,6 +132,7 @@ internal sealed class CommitPipeline(
         }
 
         versions.Publish(sequence);
+        versions.CommittedBytes += bytes;
         watchers.OnCommitted(group);
         foreach (var commit in group)
             commit.Succeed(commit.LastSequence);
@@ -138,8 +141,8 @@ internal sealed class CommitPipeline(
     private void EnsureCapacity(long bytes)
     {
         var memtable = versions.Current.Open;
-        throttle.SlowDown(bytes);
-        if (!memtable.IsEmpty && memtable.UsedBytes + bytes > options.MemtableLimitBytes)
+        throttle.SlowDown(bytes, fullness: (double)memtable.UsedBytes / _limit.Bytes);
+        if (!memtable.IsEmpty && memtable.UsedBytes + bytes > _limit.Bytes)
             BeginNextMemtable();
     }
 
@@ -149,6 +152,7 @@ internal sealed class CommitPipeline(
         var next = new Memtable(log.BeginNext(), options);
         versions.BeginMemtable(next);
         next.Release();
+        _limit.ChooseNext();
     }
 
     /// <summary>A separate method, so that the closure is allocated only on this path.</summary>

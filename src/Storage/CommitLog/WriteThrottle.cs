@@ -31,15 +31,27 @@ internal sealed class WriteThrottle(
 
     private bool IsFlushBehind => versions.Current.Immutable.Length >= options.ImmutableMemtableLimit;
 
-    /// <summary>Called before each group, with the group's size.</summary>
-    public void SlowDown(long bytes)
+    /// <summary>How close a store is to a stall, from 0 to 1.</summary>
+    /// <param name="options">Provides the limits of the backlog.</param>
+    /// <param name="lastMemtableFullness">The used share of the active memtable if no other can follow it yet; otherwise 0.</param>
+    /// <param name="backlog">The tables that wait for compaction.</param>
+    public static double PressureOf(StorageOptions options, double lastMemtableFullness, long backlog)
+    {
+        var flush = (2 * lastMemtableFullness) - 1;
+        var compaction = (backlog - options.SlowdownTables + 1.0) / (options.StopTables - options.SlowdownTables + 1.0);
+        return Math.Clamp(Math.Max(flush, compaction), 0, 1);
+    }
+
+    /// <summary>Called before each group, with the group's size and the used share of the active memtable.</summary>
+    public void SlowDown(long bytes, double fullness)
     {
         lock (_gate)
         {
             if (!IsFlushBehind && !IsCompactionBehind(options.SlowdownTables))
                 return;
 
-            var wait = _slowedRate.Take(bytes);
+            var pressure = PressureOf(options, IsFlushBehind ? fullness : 0, compactions.MayHelp ? compactions.Backlog : 0);
+            var wait = _slowedRate.Take(options.IsPaced ? (long)(2 * pressure * bytes) : bytes);
             if (wait < ShortestWait)
                 return;
 

@@ -26,6 +26,9 @@ namespace AkkaKv.Storage;
 internal sealed class CompactionScheduler(
     StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, Flusher flusher, TimeProvider time)
 {
+    /// <summary>Well above the write amplification of sharded compaction.</summary>
+    private const int BytesPerCommittedByte = 16;
+
     private readonly object _gate = health.Gate;
 
     /// <summary>Owned by the compaction thread.</summary>
@@ -175,7 +178,7 @@ internal sealed class CompactionScheduler(
     {
         while (WaitForWork(out var levels))
         {
-            versions.DeleteObsoleteTables();
+            DeleteObsoleteTables();
             if (levels is null)
                 continue;
 
@@ -317,10 +320,15 @@ internal sealed class CompactionScheduler(
 
     private void Merge(CompactionPick pick, StoreVersion levels)
     {
+        var pacer = new WorkPacer(BytesPerCommittedByte, () => versions.CommittedBytes, TimeProvider.System);
         using var compactor = new Compactor(directory.Files, directory.Location, options, pick, levels)
         {
             NextOutput = versions.NextTable,
-            Throttle = Throttle,
+            Throttle = bytes =>
+            {
+                pacer.Rest(bytes, IsUrgent);
+                Throttle(bytes);
+            },
         };
         var outputs = new List<(int Level, Table Table)>();
         var isDone = false;
@@ -349,6 +357,21 @@ internal sealed class CompactionScheduler(
         _merges++;
         _readBytes += compactor.InputBytes;
         _writtenBytes += outputs.Sum(output => output.Table.Info.FileBytes);
+    }
+
+    /// <summary>Freeing a large file keeps the file system's journal busy, so a paced store frees one at a time.</summary>
+    private void DeleteObsoleteTables()
+    {
+        var pacer = new WorkPacer(bytesPerCommittedByte: 0, () => 0, TimeProvider.System);
+        versions.DeleteObsoleteTables(limit: IsUrgent() ? int.MaxValue : 1);
+        if (versions.HasObsoleteTables)
+            pacer.Rest(bytes: 0, IsUrgent);
+    }
+
+    private bool IsUrgent()
+    {
+        lock (_gate)
+            return !options.IsPaced || _requests.Count > 0 || IsSpaceLow || Backlog > options.LevelZeroTables + 1L;
     }
 
     private void Move(CompactionPick pick)

@@ -119,7 +119,11 @@ public sealed class LocalFileSystem : IFileSystem
 
     private sealed class WritableFile(SafeFileHandle handle, string path) : IWritableFile, IDirectWrites
     {
+        private readonly Writeback _writeback = new(handle, path);
         private DirectAppender? _direct;
+
+        /// <summary>A file that grows after a sync is a log, whose own syncs write it out.</summary>
+        private bool _hasSynced;
 
         public long Length { get; private set; }
 
@@ -136,6 +140,8 @@ public sealed class LocalFileSystem : IFileSystem
                 _direct?.Dispose();
                 _direct = null;
                 RandomAccess.Write(handle, bytes, Length);
+                if (!_hasSynced)
+                    _writeback.Advance(Length + bytes.Length);
             }
 
             Length += bytes.Length;
@@ -153,7 +159,12 @@ public sealed class LocalFileSystem : IFileSystem
 
         public void Truncate() => RandomAccess.SetLength(handle, Length);
 
-        public void Sync() => DiskSync.FileData(handle, path);
+        public void Sync()
+        {
+            _hasSynced = true;
+            _writeback.ThrowIfFailed();
+            DiskSync.FileData(handle, path);
+        }
 
         public void Dispose()
         {

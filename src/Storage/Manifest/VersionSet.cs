@@ -80,6 +80,9 @@ internal sealed class VersionSet : IDisposable
 
     public bool HasObsoleteTables => !_obsoleteTables.IsEmpty;
 
+    /// <summary>The size of all batches since the store was opened. Written by the log thread, read by any.</summary>
+    public long CommittedBytes { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public TableStatistics Statistics
     {
         get
@@ -249,10 +252,11 @@ internal sealed class VersionSet : IDisposable
     }
 
     /// <summary>Runs on the compaction thread, so that commits and reads never wait for large files to be deleted.</summary>
-    public void DeleteObsoleteTables()
+    /// <param name="limit">The maximum number of files.</param>
+    public void DeleteObsoleteTables(int limit)
     {
         var numbers = new List<ulong>();
-        while (_obsoleteTables.TryDequeue(out var number))
+        while (numbers.Count < limit && _obsoleteTables.TryDequeue(out var number))
             numbers.Add(number);
         _directory.Delete(FileKind.Table, numbers);
     }

@@ -20,6 +20,11 @@ namespace AkkaKv.Storage;
 /// </remarks>
 internal sealed class Flusher(StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, LogRecycler logs)
 {
+    /// <summary>A paced flush ends by the time that the next memtable is a quarter full.</summary>
+    private const int BytesPerCommittedByte = 4;
+
+    private const int ProgressBytes = 64 << 10;
+
     private readonly object _gate = health.Gate;
 
     /// <summary>Pending flush requests, each with the newest log that it covers. Guarded by the gate.</summary>
@@ -102,6 +107,7 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
     /// <param name="drops">The range drops with numbers below <paramref name="number"/>.</param>
     /// <param name="options">Block, filter and compression options.</param>
     /// <param name="lastSequence">Newer rows are skipped.</param>
+    /// <param name="progress">Periodically receives the row bytes written since its last call.</param>
     /// <returns>Null if no rows remain, in which case no file is written.</returns>
     public static TableInfo? WriteTable(
         IFileSystem files,
@@ -110,9 +116,11 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
         Memtable memtable,
         RangeDrops drops,
         StorageOptions options,
-        ulong lastSequence = ulong.MaxValue)
+        ulong lastSequence = ulong.MaxValue,
+        Action<long>? progress = null)
     {
         TableWriter? writer = null;
+        var unreportedBytes = 0L;
         try
         {
             var rows = memtable.Iterate();
@@ -126,6 +134,12 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
 
                 writer ??= new TableWriter(files, directory, number, memtable.FirstSequence, options);
                 writer.Add(rows.Key, rows.Sequence, rows.Kind, rows.Value);
+                unreportedBytes += rows.Key.Length + rows.Value.Length;
+                if (unreportedBytes < ProgressBytes)
+                    continue;
+
+                progress?.Invoke(unreportedBytes);
+                unreportedBytes = 0;
             }
 
             return writer?.Finish();
@@ -149,7 +163,9 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
     private void Flush(Memtable memtable)
     {
         var (number, drops) = versions.NextTable();
-        var info = WriteTable(directory.Files, directory.Location, number, memtable, drops, options);
+        var pacer = new WorkPacer(BytesPerCommittedByte, () => versions.CommittedBytes, TimeProvider.System);
+        var info = WriteTable(
+            directory.Files, directory.Location, number, memtable, drops, options, progress: bytes => pacer.Rest(bytes, IsUrgent));
         Debug.Assert(info is null || info.LargestSequence <= memtable.LastSequence);
         directory.SyncNames();
         var table = info is null ? null : directory.OpenTable(info);
@@ -174,6 +190,12 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
         options.FreeSpace?.Measure();
         foreach (var request in TakeRequests(memtable.LogNumber))
             request.Succeed(versions.VisibleSequence);
+    }
+
+    private bool IsUrgent()
+    {
+        lock (_gate)
+            return !options.IsPaced || _isStopping || _requests.Count > 0 || versions.Current.Immutable.Length > 1;
     }
 
     private Commit[] TakeRequests(ulong upToLog)

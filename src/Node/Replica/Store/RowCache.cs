@@ -31,6 +31,9 @@ internal sealed class RowCache
     private const int PositionBits = 48;
     private const ulong PositionMask = (1UL << PositionBits) - 1;
 
+    /// <summary>Ranges are removed in whole slices of the token space, which this many leading bits select.</summary>
+    private const int SliceBits = 12;
+
     private readonly Memory<byte> _memory;
     private readonly int _indexBytes;
     private readonly int _logBytes;
@@ -41,6 +44,9 @@ internal sealed class RowCache
 
     /// <summary>Entries before this position have been overwritten or cleared.</summary>
     private long _oldest;
+
+    /// <summary>For each slice, the position before which its entries have been removed. Null until a range is removed.</summary>
+    private long[]? _removedBefore;
 
     /// <summary>Creates an empty cache.</summary>
     /// <param name="memory">Zeroed memory for the index and the log. If it is empty, nothing is cached.</param>
@@ -63,6 +69,19 @@ internal sealed class RowCache
         {
             field = value;
             if (value) Clear();
+        }
+    }
+
+    /// <summary>While this is set, the cache has no rows of the range.</summary>
+    public TokenRange? SuspendedRange
+    {
+        get;
+        set
+        {
+            field = value;
+            if (value is not var (first, last) || first.Value > last.Value) return;
+            _removedBefore ??= new long[1 << SliceBits];
+            _removedBefore.AsSpan(SliceOf(first)..(SliceOf(last) + 1)).Fill(_tail);
         }
     }
 
@@ -115,7 +134,7 @@ internal sealed class RowCache
     public void Put(RowId row, ReadOnlySpan<byte> record, RowDigest digest)
     {
         var bytes = SizeOf(row.Key.Length, record.Length);
-        if (IsSuspended || bytes > Math.Min(EntryLimitBytes, _logBytes))
+        if (IsSuspended || SuspendedRange?.Contains(row.Token) == true || bytes > Math.Min(EntryLimitBytes, _logBytes))
         {
             Remove(row);
             return;
@@ -140,6 +159,8 @@ internal sealed class RowCache
     /// <summary>The low bits of a token select its store and the high bits its partition, so the index uses those in between.</summary>
     private static ulong TagOf(Token token) => token.Value >> 32 << PositionBits;
 
+    private static int SliceOf(Token token) => (int)(token.Value >> (64 - SliceBits));
+
     private static long PositionOf(ulong slot) => (long)(slot & PositionMask) << 3;
 
     private static unsafe void Prefetch<T>(ref T location)
@@ -150,7 +171,8 @@ internal sealed class RowCache
     private Span<ulong> BucketOf(Span<byte> memory, Token token) =>
         MemoryMarshal.Cast<byte, ulong>(memory.Slice((int)(token.Value >> 2) & (_indexBytes - BucketBytes), BucketBytes));
 
-    private bool MayHold(ulong slot, Token token) => (slot & ~PositionMask) == TagOf(token) && PositionOf(slot) >= _oldest;
+    private bool MayHold(ulong slot, Token token) => (slot & ~PositionMask) == TagOf(token) && PositionOf(slot) >= _oldest
+        && (_removedBefore is null || PositionOf(slot) >= _removedBefore[SliceOf(token)]);
 
     /// <summary>The log from a valid slot's entry to the end.</summary>
     private Span<byte> EntryAt(Span<byte> memory, ulong slot)
@@ -182,6 +204,7 @@ internal sealed class RowCache
         if ((_tail + (2L * _logBytes)) >> 3 > (long)PositionMask)
         {
             memory[.._indexBytes].Clear();
+            _removedBefore = null;
             _tail = _oldest = _logBytes;
         }
 

@@ -217,6 +217,7 @@ internal sealed class StoreReplica
     public void OnCommitCompleted(Exception? failure)
     {
         _isCommitting = _isExclusive = false;
+        _cache.SuspendedRange = null;
         if (failure is not null)
         {
             _failure = failure;
@@ -293,7 +294,7 @@ internal sealed class StoreReplica
             _cache.Clear();
         }
 
-        _cache.IsSuspended = _isExclusive || _failure is not null || Gate is { HasLosses: true };
+        _cache.IsSuspended = _failure is not null || Gate is { HasLosses: true };
     }
 
     private void Begin(object caller, in ReplicaWork work, long now)
@@ -525,7 +526,8 @@ internal sealed class StoreReplica
         _watch.Note(ingest.Tokens);
         // A write that has already read its row would replace the ingested record instead of merging with it.
         _pending.DiscardFetchedRows(ingest.Tokens);
-        _isCommitting = _isExclusive = _cache.IsSuspended = true;
+        _isCommitting = _isExclusive = true;
+        _cache.SuspendedRange = ingest.Tokens;
         _ingesting = (caller, work.Number, ingest);
         _port.Ingest(ingest.Ingestion);
     }
@@ -550,7 +552,8 @@ internal sealed class StoreReplica
             Invariant.Assert(_current.IsEmpty);
             var tokens = new TokenRange(RowKey.TokenOf(drop.From.Span), LastTokenOf(drop));
             _pending.DiscardFetchedRows(tokens);
-            _isCommitting = _isExclusive = _cache.IsSuspended = true;
+            _isCommitting = _isExclusive = true;
+            _cache.SuspendedRange = tokens;
             // Close the dot epochs durably before the drop, so that no dot of a dropped record is assigned again.
             _port.WriteMetadata(() => _merge.BeforeRemovingRange(tokens), failure =>
             {
