@@ -15,6 +15,7 @@ namespace AkkaKv.Protocol;
 /// next node in the same way, and new requests avoid the node. The caller gets the hedge's response even if the first one arrives sooner,
 /// because a retry that is still in flight could overwrite the caller's next write. If the hedge is rejected, the request goes back to
 /// waiting for the silent node.</para>
+/// <para>A read is hedged much sooner (<see cref="ReadHedging"/>), also over HTTP, and the first result wins.</para>
 /// <para>A large transaction can run for much longer than its timeout. It is resent only after a rejection or the loss of its link.</para>
 /// <para>Only a tick or the loss of a link iterates over all requests. If sending or receiving did, a client that falls behind would never
 /// catch up.</para>
@@ -48,6 +49,8 @@ internal sealed class ClientDispatcher
     /// <summary>The requests that have a <see cref="PendingRequest.Hedged"/> attempt, by that attempt's number.</summary>
     private readonly Dictionary<ulong, PendingRequest> _hedged = [];
     private readonly SilenceDetector<LaneLink> _silence;
+    private readonly ReadHedging _hedging;
+    private readonly SlowReads _slowReads;
     private readonly long _responseLimit;
 
     /// <summary>No request reaches its deadline or its response limit before this time.</summary>
@@ -64,6 +67,8 @@ internal sealed class ClientDispatcher
         _responseLimit = (long)settings.AnswerLimit.TotalMilliseconds;
         Links = new ClusterLinks(contacts, settings, port, random, Requeue);
         Watches = new ClientWatches(Links);
+        _hedging = new ReadHedging((long)settings.HedgeFloor.TotalMilliseconds);
+        _slowReads = new SlowReads(_hedging, _pending);
         _silence = new SilenceDetector<LaneLink>(
             (long)settings.FailoverAfter.TotalMilliseconds, () => Links.OpenLanes, lane => lane.Probe(), OnSilenceChanged);
     }
@@ -71,6 +76,8 @@ internal sealed class ClientDispatcher
     public ClusterLinks Links { get; }
 
     public ClientWatches Watches { get; }
+
+    public bool HasRequestsInFlight => _inFlight > 0;
 
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => (long)(_settings.Time.GetTimestamp() * (1000.0 / _settings.Time.TimestampFrequency));
@@ -103,7 +110,8 @@ internal sealed class ClientDispatcher
             SendFrom(link.Waiting, link, now);
         }
 
-        while (HasCapacity(_waiting, out var request) && Links.Choose(request.Token, request.Link, now) is { } link)
+        while (HasCapacity(_waiting, out var request)
+            && Links.Choose(request.Token, request.Link, now, isRead: request.Kind == MessageKind.Get) is { } link)
         {
             _waiting.Dequeue();
             if (link.Waiting.Count > 0 || !TrySend(request, link, now)) link.Waiting.Enqueue(request);
@@ -117,7 +125,7 @@ internal sealed class ClientDispatcher
     public void Received(LaneFrame frame)
     {
         if (Links.LaneOf(frame.Session) is not { } link || !link.Inbox.TryAccept(frame, out var messages)) return;
-        link.LastReceivedAt = Now;
+        link.OnReceived(Now);
         _silence.Heard(link);
         if (frame.NeedsAck) _port.Send(link, new LaneAck(frame.Session, frame.Sequence));
         if (frame.RingEpoch > Links.RingEpoch) Links.QueryRing(link, Now);
@@ -127,7 +135,7 @@ internal sealed class ClientDispatcher
     /// <summary>A response has arrived over HTTP.</summary>
     public void Received(HttpLink link, LaneItem item)
     {
-        link.LastReceivedAt = Now;
+        link.OnReceived(Now);
         HandleResponse(link, item);
     }
 
@@ -135,7 +143,8 @@ internal sealed class ClientDispatcher
     public void Acknowledged(LaneAck ack)
     {
         if (Links.LaneOf(ack.Session) is not { } link) return;
-        link.LastReceivedAt = Now;
+        link.OnReceived(Now);
+        link.SlowStart.Update(ack.PrefersOthers, Now);
         link.Outbox.Acknowledge(ack.Session, ack.Through);
         if (link.TryEndProbe(ack)) _silence.ProbeAnswered(link, link.LastReceivedAt);
         else _silence.Heard(link);
@@ -148,6 +157,7 @@ internal sealed class ClientDispatcher
         Links.BatchEnded(link, batch, result, now);
         foreach (var item in batch)
         {
+            if (_hedged.TryGetValue(item.Number, out var hedged) && hedged.Hedged!.Reply is null) ForgetHedged(hedged);
             if (!_pending.TryGetValue(item.Number, out var request)) continue;
             switch (result)
             {
@@ -184,9 +194,22 @@ internal sealed class ClientDispatcher
         Links.Tick(now, hasWaitingRequests: _waiting.Count > 0);
         Watches.Tick(now);
         if (now >= _nextCheckAt) CheckDeadlines(now);
+        CheckSlowNodes();
+    }
+
+    /// <summary>The part of a tick that hedges requests. Called more often while there are requests in flight.</summary>
+    public void CheckSlowNodes()
+    {
+        var now = Now;
+        while (_slowReads.Take(now) is { } read)
+        {
+            if (Links.CanHedge(read, now) && _hedging.TryHedge(now - read.SentAt)) Hedge(read);
+        }
+
         foreach (var link in Links.All)
         {
-            if (link is LaneLink { RequestsInFlight: > 0 } lane && _endedCount >= SilenceDetector<LaneLink>.WarmUpRequests)
+            var isExpected = link.RequestsInFlight > 0 || now < link.LagsUntil;
+            if (isExpected && link is LaneLink { IsOpen: true } lane && _endedCount >= SilenceDetector<LaneLink>.WarmUpRequests)
                 _silence.Expect(lane);
         }
 
@@ -241,11 +264,41 @@ internal sealed class ClientDispatcher
         if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
         else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
         else if (ClientWatches.IsWatchNumber(item.Number)) Watches.Received(link, item.Number, reply);
-        else if (_hedged.TryGetValue(item.Number, out request)) request.Hedged!.Reply = reply;
+        else if (_hedged.TryGetValue(item.Number, out request)) HandleHedgedReply(request, reply);
+    }
+
+    /// <summary>A sloppy response does not win a race, because the other node may reach more of the key's owners.</summary>
+    private static bool IsReadResult(ClientReply reply) => reply is Found { IsSloppy: false } or NotFound { IsSloppy: false };
+
+    private void HandleHedgedReply(PendingRequest request, ClientReply reply)
+    {
+        request.Hedged!.Reply = reply;
+        if (request.Kind == MessageKind.Get && IsReadResult(reply)) WithdrawHedge(request);
+    }
+
+    /// <summary>Returns false if the reply is no result, and the read has gone back to an attempt that may still bring one.</summary>
+    private bool AcceptReadReply(PendingRequest read, ClientReply reply)
+    {
+        if (read.Hedged is not { Reply: null } first)
+        {
+            if (reply is not RequestFailure) _hedging.RecordLatency(read.Link!.LastReceivedAt - read.SentAt);
+            return true;
+        }
+
+        if (!IsReadResult(reply) && !first.Link.IsSilent)
+        {
+            WithdrawHedge(read);
+            return false;
+        }
+
+        if (first.Link.LastReceivedAt < read.SentAt) first.Link.LagsUntil = Now + (long)_settings.SilenceLimit.TotalMilliseconds;
+        return true;
     }
 
     private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
     {
+        if (reply is Overloaded or RateLimited) _hedging.OnOverloaded();
+        if (request.Kind == MessageKind.Get && !AcceptReadReply(request, reply)) return;
         if (reply is RateLimited limited && link.IsOpen)
         {
             link.RateBackoff.OnRejected(limited, Now);
@@ -294,7 +347,9 @@ internal sealed class ClientDispatcher
         if (reply is NotReady) link.AvoidUntil = now + AvoidMilliseconds;
         if (reply is Overloaded overloaded) link.AvoidUntil = now + (long)Math.Clamp(overloaded.RetryAfter.TotalMilliseconds, 1, 1000);
         if (reply is StaleRing) Links.QueryRing(link, now);
-        RetryAt(request, now + wait);
+        // A node that has sent its clients away is no sign of trouble at the others.
+        if (reply is NotReady && link.SlowStart.IsSuspended && request.Attempts == 1) SendAgain(request, isCertain: true);
+        else RetryAt(request, now + wait);
     }
 
     private long BackOffOf(PendingRequest request) => RetryBackoff.Milliseconds(request.BackoffCount, _random.NextDouble());
@@ -391,19 +446,19 @@ internal sealed class ClientDispatcher
         if (!isSilent) return;
         foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == lane && request.CanBeHedged).ToList())
         {
-            if (TryWithdraw(request))
-            {
-                SendAgain(request, isCertain: true);
-                continue;
-            }
-
-            var attempt = new HedgedRequest(request.Number, request.Body, lane, request.SentAt);
-            SendAgain(request, isCertain: false);
-            request.Hedged = attempt;
-            _hedged.Add(attempt.Number, request);
+            if (TryWithdraw(request)) SendAgain(request, isCertain: true);
+            else Hedge(request);
         }
 
         TakeBackWaiting(lane);
+    }
+
+    private void Hedge(PendingRequest request)
+    {
+        var attempt = new HedgedRequest(request.Number, request.Body, request.Link!, request.SentAt);
+        SendAgain(request, isCertain: false);
+        request.Hedged = attempt;
+        _hedged.Add(attempt.Number, request);
     }
 
     /// <summary>No attempt since the hedge has had any effect, so the hedged attempt alone decides the outcome.</summary>
@@ -450,6 +505,7 @@ internal sealed class ClientDispatcher
         if (!link.TryEnqueue(request.Number, request.Kind, body, request.DeadlineOfAttempt(now), now)) return false;
         request.Attempts++;
         MarkSent(request, link, now);
+        _slowReads.OnSent(request);
         return true;
     }
 

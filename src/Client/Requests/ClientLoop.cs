@@ -19,12 +19,14 @@ namespace AkkaKv.Protocol;
 internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 {
     private const int TickMilliseconds = 20;
+    private const int SlowCheckMilliseconds = 5;
 
     /// <summary>A continuation that blocks delays the rest of its <see cref="CompletionBatch"/> by one or two of these periods.</summary>
     private const int SpreadMilliseconds = 2;
 
     private static readonly TimeSpan DialLimit = TimeSpan.FromSeconds(2);
     private static readonly Action<object> _tick = static client => ((ClientLoop)client).Tick();
+    private static readonly Action<object> _checkSlowNodes = static client => ((ClientLoop)client).CheckSlowNodes();
     private static readonly Action<object> _pump = static client => ((ClientLoop)client).Pump();
     private static readonly Action<object> _completeFinished = static client => ((ClientLoop)client).CompleteFinished();
     private static readonly Action<object> _takeSubmitted = static client => ((ClientLoop)client).TakeSubmitted();
@@ -55,6 +57,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private int _requests;
     private int _blockingRequests;
     private bool _isPumpDue;
+    private bool _isSlowCheckDue;
     private volatile bool _isClosed;
     private volatile bool _hasOpenLane;
 
@@ -250,7 +253,19 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     private void Pump()
     {
         _isPumpDue = false;
-        if (!_isClosed) _dispatcher.Pump();
+        if (_isClosed) return;
+        _dispatcher.Pump();
+        if (_isSlowCheckDue || !_dispatcher.HasRequestsInFlight) return;
+        _isSlowCheckDue = true;
+        _loop.PostAfter(SlowCheckMilliseconds, _checkSlowNodes, this);
+    }
+
+    private void CheckSlowNodes()
+    {
+        _isSlowCheckDue = false;
+        if (_isClosed) return;
+        _dispatcher.CheckSlowNodes();
+        PumpSoon();
     }
 
     /// <summary>Passes the iteration's finished requests to the thread pool.</summary>

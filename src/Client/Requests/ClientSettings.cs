@@ -24,6 +24,9 @@ internal sealed record ClientSettings
     /// <summary>How long a node may be silent, while others respond, before its requests are hedged.</summary>
     public TimeSpan FailoverAfter => SilenceLimit / 10;
 
+    /// <summary>The floor of <see cref="ReadHedging"/>.</summary>
+    public TimeSpan HedgeFloor => FailoverAfter / 40;
+
     /// <summary>The bounds of each lane.</summary>
     public required LaneSettings Lane { get; init; }
 

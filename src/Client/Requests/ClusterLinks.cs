@@ -81,7 +81,8 @@ internal sealed class ClusterLinks
     /// <summary>
     /// The first available owner, else any lane, else an endpoint. The link of the previous attempt and silent links are the last choices.
     /// </summary>
-    public NodeLink? Choose(Token token, NodeLink? previous, long now)
+    /// <remarks>A write does not avoid a lagging lane, because another node would forward it to the same owner.</remarks>
+    public NodeLink? Choose(Token token, NodeLink? previous, long now, bool isRead = false)
     {
         NodeLink? fallback = null;
         foreach (var link in _owners is null ? [] : _owners.Of(token))
@@ -106,9 +107,14 @@ internal sealed class ClusterLinks
         {
             if (!link.IsOpen) return false;
             if (fallback is null || (fallback.IsSilent && !link.IsSilent)) fallback = link;
-            return link.AvoidUntil <= now && previous != link && !link.IsSilent;
+            var isLagging = now < link.LagsUntil && (isRead || link is HttpLink);
+            return link.AvoidUntil <= now && previous != link && !link.IsSilent && !isLagging && link.SlowStart.Admits(token, now);
         }
     }
+
+    /// <summary>True if a hedge of a read may reach another node. A single endpoint may be a load balancer.</summary>
+    public bool CanHedge(PendingRequest read, long now) => Choose(read.Token, read.Link, now, isRead: true) is { Waiting.Count: 0 } next
+        && (read.Link is HttpLink || (next is LaneLink && next != read.Link));
 
     /// <summary>
     /// Like <see cref="Choose"/>, but prefers any lane to an endpoint, where each watch needs its own connection. Returns null while lanes

@@ -14,12 +14,17 @@ internal abstract class NodeLink(string address)
 
     public RateBackoff RateBackoff { get; } = new();
 
+    public SlowStart SlowStart { get; } = new();
+
     public int RequestsInFlight { get; set; }
 
     public long LastReceivedAt { get; set; }
 
     /// <summary>After a rejection or failure, other links are preferred until this time.</summary>
     public long AvoidUntil { get; set; }
+
+    /// <summary>After a hedge has overtaken a read, reads prefer other links until this time, or until anything arrives.</summary>
+    public long LagsUntil { get; set; }
 
     /// <summary>True while the node has stopped responding and others have not (<see cref="SilenceDetector{TNode}"/>).</summary>
     public bool IsSilent { get; set; }
@@ -30,6 +35,8 @@ internal abstract class NodeLink(string address)
     public abstract bool IsOpen { get; }
 
     public static bool IsUrl(string address) => address.Contains("://", StringComparison.Ordinal);
+
+    public void OnReceived(long now) => (LastReceivedAt, LagsUntil) = (now, 0);
 
     /// <summary>Queues a request for the next <see cref="Flush"/>; false if the link is closed or full.</summary>
     public abstract bool TryEnqueue(ulong number, MessageKind kind, byte[] body, long deadline, long now);

@@ -171,7 +171,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     protected abstract void Cancel(CancellationToken cancelled);
 }
 
-/// <summary>An attempt at a silent node. The request returns to it if the hedge is rejected.</summary>
+/// <summary>An attempt at a slow or silent node. The request returns to it if the hedge is rejected.</summary>
 internal sealed record HedgedRequest(ulong Number, byte[] Body, NodeLink Link, long SentAt)
 {
     /// <summary>The node's response, if it arrived while the hedge was in flight.</summary>

@@ -100,11 +100,12 @@ internal static class LaneWire
     {
         writer.Fixed64(Wire.LaneAck.SessionFieldNumber, ack.Session);
         writer.Number(Wire.LaneAck.ThroughFieldNumber, ack.Through);
+        writer.Number(Wire.LaneAck.PrefersOthersFieldNumber, ack.PrefersOthers ? 1UL : 0);
     }
 
     public static LaneAck ReadAck(WireReader reader)
     {
-        var (session, through) = (0UL, 0UL);
+        var (session, through, prefersOthers) = (0UL, 0UL, false);
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -115,13 +116,16 @@ internal static class LaneWire
                 case (Wire.LaneAck.ThroughFieldNumber, WireType.Varint):
                     through = reader.Varint();
                     break;
+                case (Wire.LaneAck.PrefersOthersFieldNumber, WireType.Varint):
+                    prefersOthers = reader.Varint() != 0;
+                    break;
                 default:
                     reader.Skip();
                     break;
             }
         }
 
-        return new LaneAck(session, through);
+        return new LaneAck(session, through) { PrefersOthers = prefersOthers };
     }
 
     private static void Write(ref WireWriter writer, scoped in LaneItem item)

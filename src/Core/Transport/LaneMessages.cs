@@ -169,4 +169,8 @@ public sealed record LaneFrame(
 /// <param name="Session">The session of the frames.</param>
 /// <param name="Through">All frames up to this sequence number have arrived, or were permanently lost.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-public sealed record LaneAck(ulong Session, ulong Through) : IProtocolMessage;
+public sealed record LaneAck(ulong Session, ulong Through) : IProtocolMessage
+{
+    /// <summary>True if a client should use other nodes while it can, because this one is starting or stopping.</summary>
+    internal bool PrefersOthers { get; init; }
+}

@@ -26,6 +26,9 @@ internal sealed class SimClient
         _writeIds = new WriteIdSource(simulation.Chance.Guid());
     }
 
+    /// <summary>Chooses the nodes and retries instead, if it is set.</summary>
+    public ShippedClient? Library { get; init; }
+
     public bool IsDone { get; private set; }
 
     private Chance Chance => _simulation.Chance;
@@ -45,6 +48,16 @@ internal sealed class SimClient
 
     private void Send(Call call, SimNode node, int retries)
     {
+        if (Library is not null)
+        {
+            Library.Send(call.Request, reply =>
+            {
+                if (reply is RequestTimeout) Next();
+                else Take(call, reply);
+            });
+            return;
+        }
+
         var isOver = false;
         _simulation.Submit(node, call, reply =>
         {

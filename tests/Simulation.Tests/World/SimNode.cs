@@ -130,6 +130,8 @@ internal sealed class SimNode : ICoordinatorPort
                 HintAfterMilliseconds = 300,
                 HasSloppyReads = Simulation.HasSloppyReads,
                 Overdue = Overdue,
+                QuietAfterMilliseconds = SimRouterPort.FailoverMilliseconds / 5,
+                PeerQuiet = OnPeerQuiet,
                 Space = Space,
                 MinimumDeltaBytes = 0,
                 IsBehind = replica => Replica.Hints.HoldsFor(replica),
@@ -280,6 +282,12 @@ internal sealed class SimNode : ICoordinatorPort
         if (!Simulation.TellsHints || !other.IsUp) return;
         other.CatchUp.Opened(Id);
         _handoff!.Opened(other.Id);
+    }
+
+    /// <summary>The probes would change the recorded seeds of the planted bugs.</summary>
+    private void OnPeerQuiet(ReplicaId peer)
+    {
+        if (Simulation.Bug == PlantedBug.None) Later(10, () => Router.OnPeerQuiet(peer));
     }
 
     private bool IsBehind(Token token)
@@ -480,7 +488,7 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Checks deadlines periodically while requests are in flight.</summary>
     public void Sweep()
     {
-        if (_isSweeping || (Router.Count + Coordinator.Count + Coordinator.BackgroundCount == 0 && Coordinator.IsIdle)) return;
+        if (_isSweeping || (Router.IsIdle && Coordinator.IsIdle)) return;
         _isSweeping = true;
         Later(SweepMicroseconds, () =>
         {

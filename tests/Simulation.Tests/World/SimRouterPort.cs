@@ -10,6 +10,8 @@ internal readonly record struct SimCaller(Call Call, Action<ClientReply> Reply);
 /// </summary>
 internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
 {
+    public const int FailoverMilliseconds = 60;
+
     private readonly SimNode _node;
     private readonly WriteIdSource _writeIds;
     private RequestRouter<SimCaller> _router = null!;
@@ -26,23 +28,20 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
     public static RequestRouter<SimCaller> RouterOf(SimNode node)
     {
         var port = new SimRouterPort(node);
-        return port._router = new RequestRouter<SimCaller>(
-            new RequestRouterEnvironment(
-                node.Id, node.IsReachable, node.IsReachable, node.Replica.Hints.HoldsFor, () => node.Ring.MemberOf(node.Id) is null ? new NotReady("it is in no ring") : null,
-                node.Time, ValueBytesLimit: 1 << 20, Timeout: TimeSpan.FromMilliseconds(250), new Admission(1_000, TimeSpan.FromSeconds(1), node.Time))
-            {
-                WriteIds = port._writeIds,
-                HasSloppyReads = node.Simulation.HasSloppyReads,
-                Down = () => node.Down,
-                FailoverAfterMilliseconds = 60,
-                IsWarm = () => node.Simulation.Hedges,
-                SilenceChanged = (_, isSilent) => node.Simulation.Checker.Cover(isSilent ? "coordinator silent" : "silence ended"),
-            },
-            port)
-        {
-            Ring = node.Ring,
-        };
+        return port._router = new RequestRouter<SimCaller>(EnvironmentOf(node) with { WriteIds = port._writeIds }, port) { Ring = node.Ring };
     }
+
+    public static RequestRouterEnvironment EnvironmentOf(SimNode node) => new(
+        node.Id, node.IsReachable, node.IsReachable, node.Replica.Hints.HoldsFor, () => node.Ring.MemberOf(node.Id) is null ? new NotReady("it is in no ring") : null,
+        node.Time, ValueBytesLimit: 1 << 20, Timeout: TimeSpan.FromMilliseconds(250), new Admission(1_000, TimeSpan.FromSeconds(1), node.Time))
+    {
+        HasSloppyReads = node.Simulation.HasSloppyReads,
+        Down = () => node.Down,
+        FailoverAfterMilliseconds = FailoverMilliseconds,
+        Overdue = SimNode.Overdue,
+        IsWarm = () => node.Simulation.Hedges,
+        SilenceChanged = (_, isSilent) => node.Simulation.Checker.Cover(isSilent ? "coordinator silent" : "silence ended"),
+    };
 
     public bool TrySend(RoutedRequest<SimCaller> routed)
     {

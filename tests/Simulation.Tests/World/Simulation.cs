@@ -55,6 +55,7 @@ internal sealed class Simulation
     private int _lastWrite;
     private int _requests;
     private bool _isListing;
+    private bool _usesShippedClient;
 
     private Simulation(
         int seed, Faults? faults, IReadOnlyList<string> names, int replicas, int writeQuorum, int readQuorum,
@@ -240,6 +241,21 @@ internal sealed class Simulation
         var simulation = new Simulation(
             seed, faults, nodes, replicas, majority, majority, bug, trace is not null, isScripted: false, isModelled: isModelled);
         simulation.HasShortHistories = true;
+        return Run(simulation, trace);
+    }
+
+    /// <summary>Runs a seed whose requests go through a <see cref="ShippedClient"/>. Only what clients observe is checked.</summary>
+    public static IReadOnlyDictionary<string, int> RunShippedClient(int seed, Action<string>? trace)
+    {
+        var shape = new Chance(seed ^ 0x5eed);
+        var faults = (shape.Of(0.4) ? Faults.None : Faults.Draw(new Chance(seed))) with
+        {
+            PauseEveryMilliseconds = shape.Between(150, 600),
+            ArePausesShort = true,
+        };
+        var simulation = With(faults, seed, shape.Between(3, 5), isTraced: trace is not null, isModelled: false);
+        simulation.HasShortHistories = true;
+        simulation._usesShippedClient = true;
         return Run(simulation, trace);
     }
 
@@ -455,13 +471,17 @@ internal sealed class Simulation
             ? [.. Enumerable.Range(0, 12).Select(number => $"{Chance.OneOf(["key", "key", "key", "key", "each", "last"])}{number}")]
             : [.. Enumerable.Range(0, _isListing ? 12 : Chance.Between(1, 4)).Select(number => Chance.Of(0.35) ? $"last{number}" : number % 2 == 1 ? $"each{number}" : $"key{number}")];
         var count = HasShortHistories ? Chance.Between(2, 3) : Chance.Between(2, 6);
+        var library = _usesShippedClient ? new ShippedClient(this) : null;
+        library?.WarmUp(reads: 80 * Nodes.Length);
         var clients = Enumerable.Range(0, count)
-            .Select(_ => new SimClient(this, HasShortHistories ? Keys.Length * RequestsPerKey / count : Chance.Between(10, 40))).ToList();
+            .Select(_ => new SimClient(this, HasShortHistories ? Keys.Length * RequestsPerKey / count : Chance.Between(10, 40)) { Library = library })
+            .ToList();
         var faults = new FaultSchedule(this);
         faults.Begin();
         foreach (var client in clients) client.Next();
         if (_isListing) new SimLister(this).Next();
         RunUntil(() => clients.TrueForAll(client => client.IsDone), "all clients were done");
+        library?.Close();
 
         var drawn = Faults;
         Faults = Faults.None;

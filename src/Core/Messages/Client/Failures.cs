@@ -120,7 +120,28 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
 
     /// <inheritdoc/>
     public override string Message =>
-        ClientMessage ?? Text($"The node is overloaded. Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node.");
+        ClientMessage ?? Text($"The node is overloaded. {Cause}Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node.");
+
+    internal OverloadReason Reason { get; init; }
+
+    private string Cause => Reason switch
+    {
+        OverloadReason.Requests => "It has too many requests in flight. ",
+        OverloadReason.LargeValues => "It has too many large values in flight. ",
+        OverloadReason.FairShare => "This client has used up its share of the node. ",
+        OverloadReason.Reads => "Too many reads are waiting. ",
+        OverloadReason.StoreQueue => "A store has too many queued writes. ",
+        OverloadReason.Expired => "The request expired before it could start. ",
+        OverloadReason.UnreadResponses => "Too many responses are waiting to be sent. ",
+        OverloadReason.Memory => "Its memory for requests is in use. ",
+        OverloadReason.Transactions => "Too many transactions are running. ",
+        OverloadReason.Backups => "Too many backup requests are running. ",
+        OverloadReason.Watches => "A watch has fallen behind. ",
+        _ => "",
+    };
+
+    internal static Overloaded Of(OverloadReason reason, int retryAfterMilliseconds = 100) =>
+        new(TimeSpan.FromMilliseconds(retryAfterMilliseconds)) { Reason = reason };
 }
 
 /// <summary>Too few of the key's replicas have disk space for the write. Nothing was written. Reads and deletes still work.</summary>

@@ -10,8 +10,7 @@ namespace AkkaKv.Node;
 /// ring. It stops when the client has been silent for <c>akkakv.lanes.silence-limit</c>.
 /// </summary>
 /// <remarks>
-/// <para>A request that this node coordinates goes directly to the coordinator. The router would add two messages, and its job is to retry
-/// at another owner after a failure, which these clients do themselves.</para>
+/// <para>A request that this node coordinates skips the router (<see cref="RequestEntry"/>).</para>
 /// <code>
 /// LaneFrame            the client's requests     -> coordinators, the router; LaneAck
 /// WorkResponse         a response                -> the client
@@ -31,16 +30,13 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 {
     private const long WarningMilliseconds = 10_000;
 
-    private static readonly MessageBody Refusal = MessageBody.Of(new Overloaded(TimeSpan.FromMilliseconds(100)));
-
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
     private readonly Traffic _traffic;
     private readonly NodeLifecycle _life;
     private readonly RequestPath _path;
-    private readonly Func<ReplicaId, bool> _isReachable;
-    private readonly Func<ReplicaId, bool> _isBehind;
+    private readonly RequestEntry _entry;
     private readonly IActorRef _client;
     private readonly ulong _session;
     private readonly LaneOutbox _outbox;
@@ -56,6 +52,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     private LaneLogin _login;
     private LaneConnection? _connection;
     private bool _hasReceivedFrame;
+
+    /// <summary>What the client was last told; see <see cref="LaneAck.PrefersOthers"/>.</summary>
+    private bool _prefersOthers;
     private long _lastReceivedAt;
 
     /// <summary>The delay of the latest frame in milliseconds; null for a client that does not resend overdue writes.</summary>
@@ -105,8 +104,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _traffic = traffic;
         _life = life;
         _path = path;
-        _isReachable = peers.IsReachable;
-        _isBehind = disk.Hints.HoldsFor;
+        _entry = new RequestEntry(RouterEnvironments.Of(node, disk, peers, traffic, () => RouterEnvironments.WhyNotReady(node.Ring, life)));
         _client = client;
         _session = hello.Session;
         _outbox = new LaneOutbox(node.Settings.Lanes);
@@ -239,6 +237,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         login.Begin(hello);
         ConnectionEnded.Listen(connection, Self);
         if (_client.IsNobody()) connection.Send(Welcome);
+        Acknowledge();
     }
 
     private void Tell(IProtocolMessage message)
@@ -286,8 +285,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
                 if (!_traffic.Admission.TryTake(item.Body.Length))
                 {
                     Requests.Connection.SourceOf(_login.Caller, _login.Source).Count(new Usage(1, item.Body.Length, Errors: 1, 0));
-                    _node.Meters.Overloads.Add(1);
-                    SendResponse(item.Number, Refusal);
+                    Refuse(item.Number, Overloaded.Of(OverloadReason.LargeValues));
                     continue;
                 }
 
@@ -318,8 +316,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     private bool TryBeginUpload(LaneItem firstChunk)
     {
         if (_uploads.TryBegin(firstChunk.Number, firstChunk.TotalBytes, Now)) return true;
-        _node.Meters.Overloads.Add(1);
-        SendResponse(firstChunk.Number, TransactMemory.Scarce);
+        Refuse(firstChunk.Number, TransactMemory.Scarce);
         return false;
     }
 
@@ -358,8 +355,14 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 
     private void Acknowledge()
     {
+        if (_prefersOthers != _life.PrefersOthers && (_connection is not null || _hasReceivedFrame))
+        {
+            _prefersOthers = !_prefersOthers;
+            Tell(new LaneAck(_session, Through: 0) { PrefersOthers = _prefersOthers });
+        }
+
         if (_heldAck is null || _traffic.Admission.IsFull || _requests?.IsBackedUp == true) return;
-        Tell(_heldAck);
+        Tell(_prefersOthers ? _heldAck with { PrefersOthers = true } : _heldAck);
         _heldAck = null;
     }
 
@@ -370,75 +373,31 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
             (write.ReceivedAt, write.DelayMilliseconds) = (_lastReceivedAt, delay);
         var ticket = Requests.Arrive(message, _login.Caller, _login.Source);
         if (_traffic.Monitor.CheckRate(ticket) is { } limited) Reject(request.Number, limited);
-        else if (Requests.MustWait(ticket) && CanWait(message)) Requests.Hold(request, ticket);
+        else if (Requests.MustWait(ticket) && _entry.CanWait(message, _node.Ring!)) Requests.Hold(request, ticket);
         else Requests.Start(request, ticket);
     }
-
-    /// <summary>False for an ordinary write that must be forwarded. After a wait it would be overdue, and so would each retry.</summary>
-    private bool CanWait(IProtocolMessage request) => !IsOrdinaryWrite(request) || CoordinatorHere(request) is not null;
-
-    private bool IsOrdinaryWrite(IProtocolMessage request) =>
-        request is WriteRequest write && !_node.Ring!.Conflicts.IsStrong(write.Key.Span);
 
     public void Reject(ulong number, RequestFailure failure) => SendResponse(number, failure);
 
     public void Run(in LaneRequest request)
     {
-        if (CoordinatorHere(request.Message) is not { } coordinator)
-        {
-            Route(request);
-        }
-        else if (_traffic.Admission.TryEnter())
-        {
-            _inFlight++;
-            if (_sample.Number == 0) _sample = (request.Number, Now);
-            var time = request.Remaining ?? _node.Settings.RequestTimeout;
-            _toCoordinators.Add(coordinator, new CoordinatorWork(request.Number, request.Message, Now + (long)time.TotalMilliseconds));
-        }
+        var (message, ring) = (request.Message, _node.Ring!);
+        var direct = _entry.DirectTokenOf(message, ring);
+        if ((direct is null ? _entry.PrepareForRouter(message, ring) : _entry.Admit(message)) is { } failure)
+            Reject(request.Number, failure);
+        else if (direct is { } token)
+            Coordinate(request, token);
         else
-        {
-            _node.Meters.Overloads.Add(1);
-            Reject(request.Number, MessageGate.Rejection);
-        }
+            _toRouter.Add(_path.Routers.Of(message), new RouterRequest(request.Number, message, request.Remaining));
     }
 
-    private void Route(in LaneRequest request)
+    private void Coordinate(in LaneRequest request, Token token)
     {
-        if (request.Message is WriteRequest { ReceivedAt: < long.MaxValue } write)
-        {
-            // The router would forward the write as if it were new.
-            var age = Now - write.ReceivedAt + write.DelayMilliseconds;
-            if (age >= OverdueWrites.Default.FirstAttemptMilliseconds && IsOrdinaryWrite(write))
-            {
-                _node.Meters.WritesOverdue.Add(1);
-                Reject(request.Number, OverdueWrites.Rejection);
-                return;
-            }
-
-            // The router resends an overdue write itself, and its copy must not keep this age.
-            (write.ReceivedAt, write.DelayMilliseconds) = (long.MaxValue, 0);
-        }
-
-        _toRouter.Add(_path.Routers.Of(request.Message), new RouterRequest(request.Number, request.Message, request.Remaining));
+        _inFlight++;
+        if (_sample.Number == 0) _sample = (request.Number, Now);
+        var deadline = Now + (long)(request.Remaining ?? _node.Settings.RequestTimeout).TotalMilliseconds;
+        _toCoordinators.Add(_path.CoordinatorOf(token), new CoordinatorWork(request.Number, request.Message, deadline));
     }
-
-    /// <summary>
-    /// The coordinator for a valid request that this node coordinates, as the client expected. Null for any other request, which the router
-    /// validates and handles.
-    /// </summary>
-    private IActorRef? CoordinatorHere(IProtocolMessage request) =>
-        request is Get or Put { WriteId: not null } or Delete { WriteId: not null }
-        && _node.Ring is { } ring && _life.Phase != NodePhase.Stopping
-        && RequestCheck.Validate(request, _node.Settings.ValueBytesLimit) is null
-        && RequestCheck.ValidateQuorum(request, ring, ring.DataCenterOf(_node.Self)) is null
-        // The router assigns a different write ID to writes of strong keys.
-        && !(request is WriteRequest write && ring.Conflicts.IsStrong(write.Key.Span))
-        && Routing.TokenOf(request) is { } token
-        // The router looks for a coordinator that reaches more owners.
-        && (request is not Get || SloppyReads.HasOwnerQuorum(ring, token, _node.Self, _isReachable))
-        && Routing.SelectCoordinator(ring, token, request, _node.Self, _isReachable, _isBehind) == _node.Self
-            ? _path.CoordinatorOf(token)
-            : null;
 
     private void OnAck(LaneAck ack)
     {
@@ -450,19 +409,15 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     private void OnResponses(ReadOnlySpan<WorkResponse> responses)
     {
         var isFromCoordinator = _path.Coordinators.Contains(Sender);
-        foreach (var response in responses)
-        {
-            if (isFromCoordinator) OnCoordinated(response.Number);
-            if (isFromCoordinator && SloppyReads.IsSloppy(response.Message)) _node.Meters.SloppyReads.Add(1);
-            SendResponse(response.Number, response.Message);
-        }
+        foreach (var (number, message) in responses)
+            SendResponse(number, isFromCoordinator ? Complete(number, (ClientReply)message) : message);
     }
 
     /// <summary>A coordinator has responded to a request that this lane admitted.</summary>
-    private void OnCoordinated(ulong number)
+    private ClientReply Complete(ulong number, ClientReply reply)
     {
         _inFlight--;
-        _traffic.Admission.Leave();
+        reply = _entry.Complete(reply is RequestFailure ? Requests.RequestOf(number) : null, reply, _node.Ring!);
         if (number == _sample.Number)
         {
             _traffic.Admission.RecordLatency(Now - _sample.AdmittedAt);
@@ -470,7 +425,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         }
 
         Acknowledge();
+        return reply;
     }
+
+    private void Refuse(ulong number, Overloaded rejection) => SendResponse(number, MessageBody.Of(_node.Meters.Refuse(rejection)));
 
     private void SendResponse(ulong number, IProtocolMessage reply)
     {
@@ -509,7 +467,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         else if (!isFull && reply.Kind is MessageKind.Found or MessageKind.ScanPage or MessageKind.KeyPage)
         {
             // A burst of large reads has filled the queue. The client retries a rejection much sooner than a missing response.
-            SendResponse(number, Refusal);
+            Refuse(number, Overloaded.Of(OverloadReason.UnreadResponses));
         }
         else if (Now - _lastWarning > WarningMilliseconds)
         {

@@ -19,7 +19,7 @@ namespace AkkaKv.Node;
 /// ReadRegister      from backups
 /// RingChanged       applies to new requests, and to those whose owners have changed
 /// PeerLost          fails the requests in flight to that peer
-/// Sweep             checks deadlines and slow replicas, every 10 ms while there are requests
+/// Sweep             checks deadlines and slow replicas, every 5 ms while there are requests
 /// </code>
 /// </remarks>
 internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
@@ -41,7 +41,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly IActorRef _self;
     private readonly ReplicaSender _replicas;
     private readonly Outgoing<WorkResponse> _toClients = new();
-    private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(10));
+    private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(5));
     private Task _adoption = Task.CompletedTask;
     private ulong _lastTicket;
 
@@ -95,6 +95,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 ReadThroughRouter = (read, then) => path.Transactions.Read(read, reply => _self.Tell(new RoutedRead(reply, then), _self)),
                 PresentCollection = (head, timeout, then) =>
                     path.Transactions.Present(head, timeout, reply => _self.Tell(new RoutedRead(reply, then), _self)),
+                QuietAfterMilliseconds = (long)node.Settings.FailoverAfter.TotalMilliseconds / 5,
+                PeerQuiet = peer => path.Routers.OnLoop(sender - 1).Tell(new RequestRouterActor.PeerQuiet(peer), _self),
                 SpeedChanged = slow => peers.NoteSlow(sender, slow),
             },
             this)
@@ -223,7 +225,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         if (bytes < Admission.LargeBytes)
             _coordinator.Start(ticket, work.Request, work.Deadline);
         else if (!_largeReads.TryEnqueue(new LargeRead(ticket, work.Request, work.Deadline, bytes)))
-            Reply(ticket, new Overloaded(TimeSpan.FromMilliseconds(100)));
+            Reply(ticket, Overloaded.Of(OverloadReason.Reads));
     }
 
     /// <summary>Only the row cache tells a size without copying the row. An outdated size does no harm.</summary>

@@ -30,8 +30,6 @@ internal sealed class MultiRequestActor : ReceiveActor
     /// <summary>How many waiting keys <see cref="Retry"/> sends.</summary>
     private const int RetryBatchSize = 64;
 
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
-
     private readonly IActorRef _router;
     private readonly NodeContext _node;
     private readonly Traffic _traffic;
@@ -108,8 +106,7 @@ internal sealed class MultiRequestActor : ReceiveActor
 
         if (_traffic.Admission.IsFull || _waiting.Count >= WaitingLimit)
         {
-            _node.Meters.Overloads.Add(1);
-            Reply(pending, new Overloaded(RetryAfter));
+            Reply(pending, _node.Meters.Refuse(Overloaded.Of(OverloadReason.Requests)));
             return;
         }
 
@@ -203,7 +200,7 @@ internal sealed class MultiRequestActor : ReceiveActor
             _waiting.Dequeue();
             if (now >= key.Deadline)
             {
-                Answered(key, new Overloaded(RetryAfter));
+                Answered(key, _node.Meters.Refuse(Overloaded.Of(OverloadReason.Expired)));
                 continue;
             }
 

@@ -23,16 +23,16 @@ namespace AkkaKv.Node;
 /// WorkResponse             from a coordinator    -> the client, or a retry at the next owner
 /// Batch                    of RouterRequest or WorkResponse
 /// BacklogTurn              starts actors' requests that have waited for fair admission
+/// PeerQuiet                checks whether that peer is silent
 /// PeerLost                 retries that peer's requests at the next owner
 /// RingChanged              applies to new requests, and to those waiting for a newer ring
-/// Sweep                    checks deadlines and silent coordinators, every 10 ms while there are requests
+/// Sweep                    checks deadlines and silent coordinators, every 5 ms while there are requests
 /// </code>
 /// </remarks>
 internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<RequestRouterActor.Client>
 {
     private readonly int _loop;
     private readonly NodeContext _node;
-    private readonly NodeDisk _disk;
     private readonly Traffic _traffic;
     private readonly NodeLifecycle _life;
     private readonly RequestPath _path;
@@ -44,7 +44,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
 
     /// <summary>Null except on the first loop.</summary>
     private readonly IActorRef? _multi;
-    private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(10));
+    private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(5));
     private readonly PeerTable _peers;
     private readonly ActorRequests _actors;
     private long _sentCount;
@@ -54,24 +54,15 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     {
         _loop = loop;
         _node = node;
-        _disk = disk;
         _peers = peers;
         _traffic = traffic;
         _life = life;
         _path = path;
         _mark = traffic.NewMark(sender);
         _router = new RequestRouter<Client>(
-            new RequestRouterEnvironment(
-                node.Self, peers.IsReachable, peers.IsReadable, disk.Hints.HoldsFor, WhyNotReady, node.Time, node.Settings.ValueBytesLimit,
-                node.Settings.RequestTimeout, traffic.Admission)
+            RouterEnvironments.Of(node, disk, peers, traffic, WhyNotReady) with
             {
-                HasSloppyReads = node.Settings.HasSloppyReads,
-                AllNodesSupport = peers.Features.AllKnow,
-                Down = () => peers.Liveness.Down,
-                FailoverAfterMilliseconds = (long)node.Settings.FailoverAfter.TotalMilliseconds,
                 IsWarm = () => Math.Max(_sentCount, traffic.Load.Total) >= SilenceDetector<ReplicaId>.WarmUpRequests,
-                SilenceChanged = peers.SetSilent,
-                Meters = node.Meters,
             },
             this)
         {
@@ -100,6 +91,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
             batch.Dispose();
         });
         Receive<BacklogTurn>(turn => turn.Take());
+        Receive<PeerQuiet>(quiet => _router.OnPeerQuiet(quiet.Peer));
         Receive<PeerLost>(lost => _router.OnPeerLost(lost.Replica));
         Receive<RingChanged>(changed => _router.Ring = changed.Ring);
         Receive<IWatchCommand>(command => path.Subscriptions.Forward(command));
@@ -114,6 +106,8 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     }
 
     private sealed class Sweep : IDeadLetterSuppression;
+
+    internal sealed record PeerQuiet(ReplicaId Peer) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     /// <summary>The destination of a response.</summary>
     /// <param name="Actor">The actor that sent the request.</param>
@@ -157,10 +151,6 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     public void Reply(Client client, ClientReply reply)
     {
         reply = DeferredReply.Expand(reply);
-
-        // A read-only local store may be the cause, so tell the client about it.
-        if (reply is NotEnoughReplicas { Cause: "" } tooFew && _disk.WhyReadOnly is { } outage)
-            reply = tooFew with { Cause = $"On {_node.Settings.Name}, {outage}." };
         if (client.Number is { } number) _toListeners.Add(client.Actor, new WorkResponse(number, reply));
         else client.Actor.Tell(reply);
     }
@@ -174,7 +164,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         _toCoordinators.Flush(Self);
         _toLanes.Flush(Self);
         _toListeners.Flush(Self);
-        if (_router.Count > 0) _sweeper.Begin(Context);
+        if (!_router.IsIdle) _sweeper.Begin(Context);
         return isHandled;
     }
 
@@ -215,7 +205,12 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         if (WhyNotReady() is { } notReady) Reply(client, notReady);
         else _path.Transactions.Run(request, remaining, Respond);
 
-        void Respond(ClientReply reply) => client.Actor.Tell(client.Number is { } number ? new WorkResponse(number, reply) : reply, self);
+        void Respond(ClientReply reply)
+        {
+            // The steps of a transaction count their own rejections.
+            if (reply is Overloaded { Reason: OverloadReason.Memory or OverloadReason.Transactions } full) _node.Meters.Refuse(full);
+            client.Actor.Tell(client.Number is { } number ? new WorkResponse(number, reply) : reply, self);
+        }
     }
 
     /// <summary>Forwards a multi-key request. If the node is not ready, the client gets one rejection instead of one per key.</summary>
@@ -226,10 +221,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         else _multi.Forward(request);
     }
 
-    private NotReady? WhyNotReady() =>
-        _router.Ring is null ? new NotReady($"it is waiting for {_life.WaitingFor}")
-        : _life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
-        : null;
+    private NotReady? WhyNotReady() => RouterEnvironments.WhyNotReady(_router.Ring, _life);
 
     private void OnResponse(WorkResponse response)
     {

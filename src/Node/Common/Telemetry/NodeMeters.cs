@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using System.Text.Json;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -8,6 +10,9 @@ namespace AkkaKv.Node;
 internal sealed class NodeMeters : IDisposable
 {
     public const string Name = "AkkaKv.Node";
+
+    private static readonly Dictionary<OverloadReason, string> ReasonNames =
+        Enum.GetValues<OverloadReason>().ToDictionary(reason => reason, reason => JsonNamingPolicy.KebabCaseLower.ConvertName($"{reason}"));
 
     private readonly Meter _meter;
 
@@ -72,14 +77,14 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> SiblingRefusals => field ??= _meter.CreateCounter<long>(
         "akkakv.siblings.refusals", "{write}", "Writes rejected because the key is at its sibling count or size limit");
 
-    public Counter<long> Overloads => field ??= _meter.CreateCounter<long>(
+    private Counter<long> Overloads => field ??= _meter.CreateCounter<long>(
         "akkakv.requests.refused", "{request}", "Client requests rejected because the node was overloaded");
 
     public Counter<long> SlowRequests => field ??= _meter.CreateCounter<long>(
         "akkakv.requests.slow", "{request}", "Client requests that took longer than the threshold of the slow log");
 
     public Counter<long> Hedges => field ??= _meter.CreateCounter<long>(
-        "akkakv.requests.hedged", "{request}", "Client requests sent to another owner because their coordinator was silent");
+        "akkakv.requests.hedged", "{request}", "Client requests sent to another owner because their coordinator was slow or silent");
 
     public Counter<long> ValuesDropped => field ??= _meter.CreateCounter<long>(
         "akkakv.expiry.values_dropped", "{value}", "Expired values dropped by compaction");
@@ -187,6 +192,13 @@ internal sealed class NodeMeters : IDisposable
 
     public Counter<long> AuditSuppressed => field ??= _meter.CreateCounter<long>(
         "akkakv.access.audit_suppressed", "{event}", "Audit events that were not logged because of the rate limit");
+
+    /// <summary>Counts a rejection under its reason, and returns it.</summary>
+    public Overloaded Refuse(Overloaded rejection)
+    {
+        Overloads.Add(1, new KeyValuePair<string, object?>("reason", ReasonNames.GetValueOrDefault(rejection.Reason, "unknown")));
+        return rejection;
+    }
 
     /// <inheritdoc/>
     public void Dispose()

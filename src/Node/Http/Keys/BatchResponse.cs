@@ -29,7 +29,7 @@ internal sealed class BatchResponse : IDisposable
         var isLarge = isRead && length >= Admission.LargeBytes;
         using var reservation = isLarge ? _unread.TryBegin(_http.Connection.Id, length, why => ResponseBody.CutOff(_http, why)) : null;
         if (length > LaneInbox.MaximumMergedBytes) reply = new AnswerTooLarge(length, LaneInbox.MaximumMergedBytes);
-        else if (isLarge && reservation is null) reply = new Overloaded(TimeSpan.FromMilliseconds(100));
+        else if (isLarge && reservation is null) reply = ResponseBody.Refuse(_http, retryAfterMilliseconds: 100);
 
         await _writer.WaitAsync(_http.RequestAborted).ConfigureAwait(false);
         try

@@ -46,8 +46,7 @@ internal static class RequestBody
         }
 
         if (memory.TryCover(bytes, entries)) return memory;
-        node.Context.Meters.Overloads.Add(1);
-        throw new BadHttpInput(TransactMemory.Scarce);
+        throw new BadHttpInput(node.Context.Meters.Refuse(TransactMemory.Scarce));
     }
 
     /// <summary>Reads a body of known length. The server delivers exactly as many bytes as <c>Content-Length</c> announces.</summary>
@@ -88,10 +87,7 @@ internal static class RequestBody
         public void Take(long bytes)
         {
             if (!node.Traffic.Admission.TryTake(bytes))
-            {
-                node.Context.Meters.Overloads.Add(1);
-                throw new BadHttpInput(new Overloaded(TimeSpan.FromSeconds(1)));
-            }
+                throw new BadHttpInput(node.Context.Meters.Refuse(Overloaded.Of(OverloadReason.LargeValues, 1_000)));
 
             Bytes += bytes;
         }

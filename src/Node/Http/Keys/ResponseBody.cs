@@ -9,6 +9,10 @@ internal static class ResponseBody
     /// <summary>A large body is sent in parts of this size.</summary>
     public const int PartBytes = 64 * 1024;
 
+    /// <summary>Counts and returns the rejection that replaces a response for which there is no room.</summary>
+    public static Overloaded Refuse(HttpContext http, int retryAfterMilliseconds) => http.RequestServices.GetRequiredService<NodeParts>()
+        .Context.Meters.Refuse(Overloaded.Of(OverloadReason.UnreadResponses, retryAfterMilliseconds));
+
     /// <summary>
     /// Sends a body, or only its length for HEAD. A large body is sent in parts as the client reads it. If too many response bytes are
     /// already waiting to be read, the client gets <see cref="Overloaded"/> instead. After a write, that would claim that nothing was
@@ -29,7 +33,7 @@ internal static class ResponseBody
         if (reservation is null)
         {
             http.Response.Clear();
-            RequestFailure failure = followsWrite ? new RequestTimeout(0, 0) : new Overloaded(TimeSpan.FromSeconds(1));
+            RequestFailure failure = followsWrite ? new RequestTimeout(0, 0) : Refuse(http, retryAfterMilliseconds: 1_000);
             await HttpDoor.FailAsync(http, failure).ConfigureAwait(false);
             return;
         }

@@ -23,6 +23,8 @@ internal sealed class RegisterBroadcaster
     private readonly RegisterHints _hints;
     private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner, long SentAt)> _inFlight = [];
     private readonly Dictionary<ReplicaId, long> _avoidedUntil = [];
+    private readonly AwaitedResponses _overtaken = new();
+    private readonly ReadHedging _hedging;
     private readonly Stack<RegisterBroadcast> _idle = new();
     private Ring _ring;
     private ulong _lastNumber;
@@ -35,6 +37,7 @@ internal sealed class RegisterBroadcaster
         _environment = environment;
         _port = port;
         _hints = new RegisterHints(StoreHint);
+        _hedging = new ReadHedging(environment.HedgeAfterMilliseconds / 10 ?? 0);
         _ring = ring;
     }
 
@@ -91,7 +94,9 @@ internal sealed class RegisterBroadcaster
             if (TryChoose(group.Owners.AsSpan(), chosen, now))
             {
                 broadcast.FirstAttempts = chosen.Length;
-                Send(broadcast, chosen, now + Math.Min(delay, (deadline - now) / 2));
+                broadcast.SentAt = now;
+                broadcast.HedgeAt = now + Math.Min(delay, (deadline - now) / 2);
+                Send(broadcast, chosen, Math.Min(broadcast.HedgeAt, _hedging.HasBudget ? now + _hedging.DelayMilliseconds : deadline));
                 return;
             }
         }
@@ -104,6 +109,7 @@ internal sealed class RegisterBroadcaster
     {
         if (!_inFlight.Remove(number, out var sent))
         {
+            _overtaken.TryRemove(number, out _);
             _hints.OnResponse(number, reply);
             return;
         }
@@ -117,6 +123,8 @@ internal sealed class RegisterBroadcaster
         {
             if (TryWaitForOthers(broadcast)) return;
             if (broadcast.Request is RegisterAccept accept) TrackLaggingOwners(broadcast, accept.Key);
+            if (broadcast.FirstAttempts > 0 && number <= broadcast.Attempts[broadcast.FirstAttempts - 1].Number)
+                _hedging.RecordLatency(Now - sentAt);
             if (broadcast.FirstAttempts > 0 && !broadcast.CanHedge) AvoidLaggingOwners(broadcast);
             End(broadcast, hasMajority: true);
         }
@@ -145,6 +153,7 @@ internal sealed class RegisterBroadcaster
     public void Sweep(long now)
     {
         _hints.Sweep(now);
+        _overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds);
         if (now < _firstDueAt) return;
         _firstDueAt = _inFlight.Values.Select(sent => sent.Broadcast.DueAt).Where(time => time > now).Append(long.MaxValue).Min();
         foreach (var broadcast in Open(broadcast => broadcast.DueAt <= now))
@@ -154,14 +163,15 @@ internal sealed class RegisterBroadcaster
             if (broadcast.Tally.IsEnough) End(broadcast, hasMajority: true);
             // After a rejection, a higher ballot may succeed without the silent replicas.
             else if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, hasMajority: false);
-            else if (broadcast.CanHedge) Hedge(broadcast);
-            else Resend(broadcast, now);
+            else if (!broadcast.CanHedge) Resend(broadcast, now);
+            else if (now >= broadcast.HedgeAt || _hedging.TryHedge(now - broadcast.SentAt)) Hedge(broadcast);
+            else Schedule(broadcast, broadcast.HedgeAt);
         }
     }
 
     /// <summary>True if a replica is a good choice for a read: it is reachable, up to date, and has not been slow recently.</summary>
     public bool IsResponsive(ReplicaId owner, long now) =>
-        _environment.IsReachable(owner) && !_environment.IsBehind(owner)
+        _environment.IsReachable(owner) && !_environment.IsBehind(owner) && !_overtaken.Contains(owner)
         && !(_avoidedUntil.TryGetValue(owner, out var until) && now < until);
 
     /// <summary>Makes reads prefer other replicas for a while.</summary>
@@ -243,8 +253,10 @@ internal sealed class RegisterBroadcaster
     {
         for (var i = 0; i < broadcast.FirstAttempts; i++)
         {
-            var owner = broadcast.Attempts[i].Owner;
-            if (!broadcast.Tally.IsGrantedBy(owner)) Avoid(owner);
+            var (number, owner) = broadcast.Attempts[i];
+            if (broadcast.Tally.IsGrantedBy(owner)) continue;
+            if (Now < broadcast.HedgeAt && _inFlight.TryGetValue(number, out var sent)) _overtaken.TryAdd(owner, number, sent.SentAt);
+            else Avoid(owner);
         }
     }
 

@@ -169,7 +169,7 @@ internal sealed class CollectionAccess(TransactionEngine engine)
         return await engine.RunAsync(transaction, timeout).ConfigureAwait(false) switch
         {
             // Released clients do not know this failure.
-            TransactionAborted => new Overloaded(TimeSpan.FromMilliseconds(100)),
+            TransactionAborted => Overloaded.Of(OverloadReason.Transactions),
             var failure => failure ?? reply!,
         };
     }

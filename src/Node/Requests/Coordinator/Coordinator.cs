@@ -26,6 +26,9 @@ internal sealed class Coordinator : IRegisterPort
     /// </summary>
     private readonly Dictionary<ulong, (Token Token, long Deadline)> _repairs = [];
 
+    /// <summary>A sample of the requests to each peer, which shows when the peer stops responding.</summary>
+    private readonly AwaitedResponses _samples = new();
+
     private readonly List<Operation> _due = [];
     private readonly RecentLatencies _readLatencies = new();
     private RegisterCoordinator? _registers;
@@ -37,6 +40,7 @@ internal sealed class Coordinator : IRegisterPort
     {
         Environment = environment;
         _port = port;
+        Hedging = new ReadHedging(environment.HedgeAfterMilliseconds / 10);
         Operations = new ActiveOperations(this, poolLimit: environment.RequestLimit);
         Spans = new CoordinatorSpans(environment.Meters.Tracer);
     }
@@ -98,6 +102,9 @@ internal sealed class Coordinator : IRegisterPort
         ? long.MaxValue
         : Math.Max(Environment.HedgeAfterMilliseconds, _readLatencies.P95);
 
+    /// <summary>Hedges a few reads sooner than <see cref="HedgeAfterMilliseconds"/>.</summary>
+    public ReadHedging Hedging { get; }
+
     public ReplicaSpeeds Speeds { get; } = new();
 
     /// <summary>Monotonic milliseconds.</summary>
@@ -119,7 +126,7 @@ internal sealed class Coordinator : IRegisterPort
         // written.
         if ((Count >= Environment.RequestLimit && !Admission.IsExempt(request)) || Now >= deadline)
         {
-            _port.Reply(ticket, new Overloaded(TimeSpan.FromMilliseconds(100)));
+            _port.Reply(ticket, Overloaded.Of(Now >= deadline ? OverloadReason.Expired : OverloadReason.Requests));
             return;
         }
 
@@ -181,6 +188,7 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Handles a replica's response to the request with that number, or a local failure to deliver the request.</summary>
     public void OnResponse(ulong number, ReplicaReply reply)
     {
+        _samples.TryRemove(number, out _);
         if (number % 2 != 0) Registers.OnResponse(number / 2, reply);
         else Deliver(number, reply);
         Operations.Recycle();
@@ -201,6 +209,8 @@ internal sealed class Coordinator : IRegisterPort
     {
         var now = Now;
         _registers?.Sweep();
+        foreach (var sample in _samples.Expire(now - Environment.QuietAfterMilliseconds)) Environment.PeerQuiet(sample.Replica);
+        foreach (var read in Speeds.Overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds)) RecordLatency(read.Replica, read.SentAt);
         Operations.FindDue(now, _due);
         foreach (var operation in _due)
         {
@@ -246,6 +256,7 @@ internal sealed class Coordinator : IRegisterPort
     private void OnBackgroundResponse(ulong number, ReplicaReply reply)
     {
         if (_probes.Remove(number, out var probe) && reply is ReplicaRecord) RecordLatency(probe.Replica, probe.SentAt);
+        if (Speeds.Overtaken.TryRemove(number, out var read) && reply is ReplicaRecord) RecordLatency(read.Replica, read.SentAt);
         if (_repairs.Remove(number, out var repair) && reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale)
             Environment.AdoptPurge(repair.Token, stale.PurgeNumber);
     }
@@ -270,13 +281,19 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Ticks twice per hedging delay, so that a slow response is noticed at most half a delay late.</summary>
     private void ScheduleCheck(Operation operation, long now) => operation.CheckAt = operation.HasResponded
         ? operation.Deadline
-        : Math.Min(operation.Deadline, now + Math.Max(1, Environment.HedgeAfterMilliseconds / 2));
+        : Math.Min(operation.Deadline, now + Math.Max(1, Environment.HedgeAfterMilliseconds / (operation is ReadOperation ? 20 : 2)));
 
     private ulong NewNumber() => _lastNumber += 2;
 
     /// <summary>Requests for strong keys have odd numbers, and all others even numbers.</summary>
     void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
-        _port.Send(replica, number * 2 + 1, Spans.AttachToRound(request), deadline, ringEpoch);
+        SendSampled(replica, number * 2 + 1, Spans.AttachToRound(request), deadline, ringEpoch);
+
+    private void SendSampled(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
+    {
+        if (replica != Environment.Self && !_samples.Contains(replica)) _samples.TryAdd(replica, number, Now);
+        _port.Send(replica, number, request, deadline, ringEpoch);
+    }
 
     /// <summary>The quorums of a listing. The latest are cached, because computing them visits every partition.</summary>
     internal IndexQuorums IndexQuorumsOf(Ring ring, Consistency level) =>
@@ -301,7 +318,7 @@ internal sealed class Coordinator : IRegisterPort
         var number = NewNumber();
         _pending.Add(number, new PendingReplicaRequest(operation, replica, request, deadline, Now, operation.RingEpoch));
         operation.PendingRequests.Add(number);
-        _port.Send(replica, number, Spans.Attach(operation.Ticket, request), deadline, operation.RingEpoch);
+        SendSampled(replica, number, Spans.Attach(operation.Ticket, request), deadline, operation.RingEpoch);
         return number;
     }
 
@@ -335,6 +352,16 @@ internal sealed class Coordinator : IRegisterPort
         if (Speeds.RecordLatency(replica, Now - sentAt)) Environment.SpeedChanged(Speeds.Slow);
     }
 
+    /// <summary>A read has ended without this request. It must still be measured, or a slow replica would never be detected.</summary>
+    private void OnOvertaken(ulong number, in PendingReplicaRequest pending)
+    {
+        var age = Now - pending.SentAt;
+        if (age >= Environment.HedgeAfterMilliseconds && age >= ReplicaSpeeds.MinimumSlowMilliseconds)
+            RecordLatency(pending.Replica, pending.SentAt);
+        else if (age >= Hedging.DelayMilliseconds)
+            Speeds.Overtaken.TryAdd(pending.Replica, number, pending.SentAt);
+    }
+
     /// <summary>Forgets an operation's pending requests, so that their responses are ignored. The replicas still execute them.</summary>
     internal void CancelRequests(Operation operation)
     {
@@ -342,9 +369,7 @@ internal sealed class Coordinator : IRegisterPort
         {
             if (!_pending.Remove(number, out var pending)) continue;
             RecordDelay(pending);
-            // A hedged read lost the race. Count its age as the latency, or a slow replica would never be detected.
-            if (operation is ReadOperation && Now - pending.SentAt >= ReplicaSpeeds.MinimumSlowMilliseconds)
-                RecordLatency(pending.Replica, pending.SentAt);
+            if (operation is ReadOperation) OnOvertaken(number, pending);
         }
 
         operation.PendingRequests.Clear();

@@ -10,7 +10,8 @@ namespace AkkaKv.Node;
 /// <param name="ValueBytesLimit">The maximum size of a value.</param>
 /// <param name="RequestLimit">The maximum number of client requests in flight.</param>
 /// <param name="HedgeAfterMilliseconds">
-/// A read is also sent to another replica when a response takes longer than both this and the p95 of recent reads. At least 1.
+/// A read is also sent to another replica when a response takes longer than both this and the p95 of recent reads. At least 1. A tenth
+/// of it is the floor of <see cref="ReadHedging"/>.
 /// </param>
 internal sealed record CoordinatorEnvironment(
     ReplicaId Self,
@@ -62,6 +63,12 @@ internal sealed record CoordinatorEnvironment(
 
     /// <summary>Called with all slow replicas whenever a replica becomes slow or recovers.</summary>
     public Action<IEnumerable<(ReplicaId Replica, long Milliseconds)>> SpeedChanged { get; init; } = _ => { };
+
+    /// <summary>How long a peer may leave a request unanswered before <see cref="PeerQuiet"/> is called.</summary>
+    public long QuietAfterMilliseconds { get; init; } = 40;
+
+    /// <summary>Calls <see cref="RequestRouter{TClient}.OnPeerQuiet"/> later.</summary>
+    public Action<ReplicaId> PeerQuiet { get; init; } = _ => { };
 
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 

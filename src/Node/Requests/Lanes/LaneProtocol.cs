@@ -141,7 +141,7 @@ internal sealed class LaneProtocol
             ReplicaReply => refusal,
             Found or ScanPage when refusal.Reason == RefusalReason.Unreadable =>
                 new AnswerTooLarge(ProtocolCodec.Encode(response.Message).Length, Outbox.MessageLimitBytes),
-            Found or ScanPage => new Overloaded(TimeSpan.FromMilliseconds(100)),
+            Found or ScanPage => Overloaded.Of(OverloadReason.UnreadResponses),
             // A write may have taken effect, so it must not be reported as rejected. The peer learns the outcome by retrying.
             _ => null,
         };

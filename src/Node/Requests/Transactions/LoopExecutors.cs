@@ -38,7 +38,7 @@ internal sealed class LoopExecutors(TransactionEngine engine, CommitServices ser
     public Task<RequestFailure?> SubmitAsync(SubmittedTransaction member, TransactionExecutor? writer)
     {
         Invariant.Assert(writer is null || writer.Loop == services.Loop);
-        if (!_admission.Allows(Count)) return Task.FromResult<RequestFailure?>(new Overloaded(TimeSpan.FromMilliseconds(100)));
+        if (!_admission.Allows(Count)) return Task.FromResult<RequestFailure?>(Overloaded.Of(OverloadReason.Transactions));
         var running = writer ?? FindExecutorToShare(member.Transaction);
         var executor = running ?? new TransactionExecutor(services);
         executor.Enqueue(member);

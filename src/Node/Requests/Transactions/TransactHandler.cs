@@ -42,7 +42,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
     private async Task<ClientReply> RunSmallAsync(Transact request, TimeSpan timeout)
     {
         var bytes = TransactionLimits.BytesOf(request);
-        if (!_memory.TryTake(bytes)) return new Overloaded(TimeSpan.FromMilliseconds(100));
+        if (!_memory.TryTake(bytes)) return Overloaded.Of(OverloadReason.Memory);
         try
         {
             var body = new ClientTransaction(request, engine);

@@ -19,7 +19,7 @@ internal sealed class TransactMemory(MemoryAccountant accountant) : IDisposable
     private int _references = 1;
     private long _bytes;
 
-    public static Overloaded Scarce { get; } = new(TimeSpan.FromSeconds(1));
+    public static Overloaded Scarce { get; } = Overloaded.Of(OverloadReason.Memory, 1_000);
 
     /// <summary>Grows the reservation to cover a request of this size. Returns false if the node has no room.</summary>
     public bool TryCover(long requestBytes, int entries = 0)

@@ -59,6 +59,9 @@ internal sealed class LaneRequests : IBacklogPort<ulong>
     public void Hold(in LaneRequest request, in RequestTicket ticket) =>
         _backlog.Hold(new HeldRequest<ulong>(request.Number, request.Message, request.Remaining ?? _defaultTimeout, ticket));
 
+    /// <summary>Null unless a request with that number is running.</summary>
+    public IProtocolMessage? RequestOf(ulong number) => _started.TryGetValue(number, out var started) ? started.Request : null;
+
     /// <summary>Does nothing unless a request with that number has started.</summary>
     public void Finish(ulong number, IProtocolMessage response)
     {

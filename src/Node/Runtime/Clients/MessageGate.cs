@@ -22,7 +22,7 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
     private double _tracesFullAt;
 
     /// <summary>The response to a request that cannot wait any longer for its turn.</summary>
-    public static Overloaded Rejection { get; } = new(TimeSpan.FromMilliseconds(100));
+    public static Overloaded Rejection { get; } = Overloaded.Of(OverloadReason.FairShare);
 
     /// <summary>True for requests that the node makes for itself through a client's interface.</summary>
     public static bool IsInternal(IProtocolMessage request) =>
@@ -75,13 +75,13 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
     /// <summary>Ends a request that has not started, because it was denied or has waited in vain.</summary>
     public RequestFailure Reject(in RequestTicket ticket, IProtocolMessage request, RequestFailure failure)
     {
-        if (failure is not Overloaded)
+        if (failure is not Overloaded overloaded)
         {
             monitor.Finish(ticket, response: default, isError: true, ticket.ArrivedAt);
             return failure;
         }
 
-        node.Meters.Overloads.Add(1);
+        node.Meters.Refuse(overloaded);
         Finish(new StartedMessage(ticket with { StartedAt = node.Time.GetTimestamp() }, request, null), failure);
         return failure;
     }

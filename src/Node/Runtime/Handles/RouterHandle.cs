@@ -21,6 +21,11 @@ internal sealed class RouterHandle
     /// <param name="reads">Limits concurrent reads from HTTP clients.</param>
     public RouterHandle(TimeSpan grace, ReadLimiter reads) => (_grace, Reads) = (grace, reads);
 
+    public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
+
+    /// <summary>Counts and returns the rejection of a request that has waited in vain before it reached a router.</summary>
+    public Overloaded Refuse(OverloadReason reason) => Meters.Refuse(Overloaded.Of(reason, 1_000));
+
     public ReadLimiter Reads { get; }
 
     /// <summary>The period during which one actor system's routers receive the requests.</summary>
@@ -80,7 +85,7 @@ internal sealed class RouterHandle
     public async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, EventLoop? resumeOn = null)
     {
         var reads = IsWrite(request) ? null : Reads;
-        if (reads is not null && !await reads.TryEnterAsync(timeout).ConfigureAwait(false)) return new Overloaded(TimeSpan.FromSeconds(1));
+        if (reads is not null && !await reads.TryEnterAsync(timeout).ConfigureAwait(false)) return Refuse(OverloadReason.Reads);
         try
         {
             var deadline = Environment.TickCount64 + (long)(timeout + _grace).TotalMilliseconds;

@@ -105,7 +105,7 @@ internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<Wi
             _waitingCount--;
             if (isExpired)
             {
-                call.Complete(new Overloaded(TimeSpan.FromSeconds(1)));
+                call.Complete(traffic.Router.Refuse(OverloadReason.Expired));
                 continue;
             }
 

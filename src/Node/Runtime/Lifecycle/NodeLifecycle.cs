@@ -92,6 +92,9 @@ internal sealed class NodeLifecycle
     /// <summary>True once shutdown has been requested. The node still serves, but <c>/health/ready</c> reports not ready.</summary>
     public bool IsDraining => _isDraining;
 
+    /// <summary>True until a restarted node is ready, and again once it is about to stop. It then sends clients to other nodes.</summary>
+    public bool PrefersOthers => _isDraining || _isStopping || (!_readiness.WasReady && _disk.Directory.Starts > 1);
+
     /// <summary>
     /// Describes why the node is not ready; null once it is safe to stop the next node. Poll it regularly: readiness latches at the first
     /// null, regardless of what happens to other members later (<see cref="Readiness"/>).

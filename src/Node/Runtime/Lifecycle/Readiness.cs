@@ -37,6 +37,8 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
     private long? _servesSince;
     private long? _apartSince;
 
+    public bool WasReady => _wasReady;
+
     public void Use(AkkaView akka) => _akka = akka;
 
     /// <summary>Describes why the node is not ready; null once it is.</summary>

@@ -28,7 +28,7 @@ internal sealed class Traffic : IEventLoops, IDisposable
         _loops = new(() => [.. Enumerable.Range(0, LoopCount).Select(loop => new EventLoop($"akkakv-loop-{loop}"))]);
         Admission = new Admission(settings.RequestsInFlight, settings.QueueTime, time, settings.BytesInFlight);
         Unread = new UnreadResponses(memory.Open("unread-responses", settings.UntakenBytes, settings.IsUntakenAutomatic), time);
-        Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadLimiter(Unread.Memory.ReadWindowBytes));
+        Router = new RouterHandle(TimeSpan.FromSeconds(2), new ReadLimiter(Unread.Memory.ReadWindowBytes)) { Meters = context.Meters };
         Memory = memory;
         Load = new RecentLoad(time);
         HotKeys = new HotKeys(time);

@@ -12,6 +12,8 @@ internal sealed class Routers(ImmutableArray<IActorRef> byLoop, int stores)
     /// <summary><c>/user/kv</c>, the only router that splits multi-key requests.</summary>
     public IActorRef First => byLoop[0];
 
+    public IActorRef OnLoop(int loop) => byLoop[loop];
+
     /// <summary>The router on the loop of a request's key, beside that key's coordinator and store.</summary>
     public IActorRef Of(IProtocolMessage request) =>
         byLoop.Length > 1 && Routing.TokenOf(request) is { } token ? byLoop[StoreIndex.LoopOf(token, stores, byLoop.Length)] : First;

@@ -23,7 +23,7 @@ internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, l
     /// <summary>No watch starts while this many replies are waiting.</summary>
     private const int BacklogLimit = 4096;
 
-    private static readonly Overloaded TooMuchUnread = new(TimeSpan.FromSeconds(1));
+    private static readonly Overloaded TooMuchUnread = Overloaded.Of(OverloadReason.UnreadResponses, 1_000);
 
     private readonly Dictionary<ulong, Entry> _entries = [];
     private readonly Queue<(Entry Entry, ClientReply Reply, long Bytes)> _waiting = new();

@@ -25,6 +25,9 @@ internal sealed class QuorumRead
     private long _beganAt;
     private long _sentAt;
 
+    /// <summary>The last request number before the first hedge; null until then.</summary>
+    private ulong? _hedgedAfter;
+
     /// <summary>Creates an object that can run one read after another for an operation.</summary>
     public QuorumRead(Coordinator coordinator, Operation operation)
     {
@@ -75,6 +78,7 @@ internal sealed class QuorumRead
         (_ring, _row, _selfIfFirst) = (ring, row, owners[0] == self ? self : null);
         (_waitingForHash, _localRecord, _localHash) = (null, default, 0);
         _beganAt = _sentAt = _coordinator.Now;
+        _hedgedAfter = null;
 
         if (_selfIfFirst is null)
         {
@@ -112,9 +116,11 @@ internal sealed class QuorumRead
     public void HedgeIfSlow()
     {
         var waited = _coordinator.Now - _sentAt;
-        if (waited < _coordinator.Environment.HedgeAfterMilliseconds) return;
+        var isEarly = _hedgedAfter is null && !_coordinator.IsBusy && _coordinator.Hedging.TryHedge(waited);
+        if (!isEarly && waited < _coordinator.Environment.HedgeAfterMilliseconds) return;
         SendWithHash();
-        if (waited < _coordinator.HedgeAfterMilliseconds) return;
+        if (!isEarly && waited < _coordinator.HedgeAfterMilliseconds) return;
+        _hedgedAfter ??= _operation.PendingRequests.DefaultIfEmpty().Max();
         _tally.Hedge();
         SendNext();
     }
@@ -127,7 +133,13 @@ internal sealed class QuorumRead
     }
 
     /// <summary>Records this read's latency, which feeds the hedging delay.</summary>
-    public void RecordLatency() => _coordinator.RecordReadLatency(_coordinator.Now - _beganAt);
+    public void RecordLatency()
+    {
+        var latency = _coordinator.Now - _beganAt;
+        _coordinator.RecordReadLatency(latency);
+        var hasHedgeWon = _hedgedAfter is not null && _operation.PendingRequests.Any(number => number <= _hedgedAfter);
+        if (!hasHedgeWon) _coordinator.Hedging.RecordLatency(latency);
+    }
 
     /// <summary>
     /// Read repair: sends the merged record to the owners that are missing part of it. During a purge, a tombstone is not sent to an owner
@@ -151,7 +163,7 @@ internal sealed class QuorumRead
 
     /// <summary>
     /// Orders the owners: the local replica, the local data center, other data centers, slow replicas, unreachable replicas. Within a data
-    /// center, replicas that are catching up come last.
+    /// center, replicas that are catching up or owe an overtaken response come last.
     /// </summary>
     public static void OrderOwners(
         Ring ring, int partition, string localDataCenter, CoordinatorEnvironment environment, ReplicaSpeeds speeds, Span<ReplicaId> order)
@@ -171,6 +183,7 @@ internal sealed class QuorumRead
             }
 
             if (speeds.IsSlow(id)) rank += 4;
+            else if (speeds.Overtaken.Contains(id)) rank = Math.Max(rank, 2) | 1;
             var at = slot;
             for (; at > 0 && ranks[at - 1] > rank; at--) (order[at], ranks[at]) = (order[at - 1], ranks[at - 1]);
             (order[at], ranks[at]) = (id, rank);
@@ -197,6 +210,7 @@ internal sealed class QuorumRead
 
     private void OnFailure(ReplicaId from, bool isBusy)
     {
+        if (isBusy) _coordinator.Hedging.OnOverloaded();
         _tally.Failed(from, isBusy);
         SendWithHash();
         SendNext();

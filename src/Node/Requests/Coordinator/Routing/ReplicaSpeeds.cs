@@ -26,6 +26,9 @@ internal sealed class ReplicaSpeeds
     private long _fastest = 1;
     private int _slowCount;
 
+    /// <summary>The reads that a hedge has overtaken. Further reads prefer other replicas until these are answered.</summary>
+    public AwaitedResponses Overtaken { get; } = new();
+
     /// <summary>The slow replicas and their median latencies.</summary>
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow =>
         _replicas.Where(replica => replica.Value.IsSlow).Select(replica => (replica.Key, replica.Value.Median));

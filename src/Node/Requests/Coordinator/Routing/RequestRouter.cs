@@ -24,50 +24,6 @@ internal interface IRequestRouterPort<TClient>
     void Reply(TClient client, ClientReply reply);
 }
 
-/// <summary>The settings and node state that a router depends on.</summary>
-/// <param name="Self">The local replica.</param>
-/// <param name="IsReachable">Whether writes can currently be sent to a replica.</param>
-/// <param name="IsReadable">Whether reads can currently be sent to a replica.</param>
-/// <param name="IsBehind">Whether this node still holds hints for a replica.</param>
-/// <param name="CheckReadiness">Why the node cannot serve requests; null if it can. A node without a ring is not ready.</param>
-/// <param name="Time">The clock for deadlines.</param>
-/// <param name="ValueBytesLimit">The maximum size of a value.</param>
-/// <param name="Timeout">The default request timeout.</param>
-/// <param name="Admission">Limits the requests in flight.</param>
-internal sealed record RequestRouterEnvironment(
-    ReplicaId Self,
-    Func<ReplicaId, bool> IsReachable,
-    Func<ReplicaId, bool> IsReadable,
-    Func<ReplicaId, bool> IsBehind,
-    Func<NotReady?> CheckReadiness,
-    TimeProvider Time,
-    int ValueBytesLimit,
-    TimeSpan Timeout,
-    Admission Admission)
-{
-    /// <summary>Assigns IDs to writes that arrive without one.</summary>
-    public WriteIdSource WriteIds { get; init; } = new();
-
-    /// <summary>Whether every member of the ring supports a feature.</summary>
-    public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
-
-    /// <summary>Whether default reads may be degraded (<see cref="SloppyReads"/>).</summary>
-    public bool HasSloppyReads { get; init; } = true;
-
-    public Func<DownMembers> Down { get; init; } = () => DownMembers.None;
-
-    /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests are hedged.</summary>
-    public long FailoverAfterMilliseconds { get; init; } = 200;
-
-    /// <summary>Whether the node has served <see cref="SilenceDetector{TNode}.WarmUpRequests"/>.</summary>
-    public Func<bool> IsWarm { get; init; } = () => true;
-
-    /// <summary>Called with true when a peer becomes silent, and with false when it no longer is.</summary>
-    public Action<ReplicaId, bool> SilenceChanged { get; init; } = (_, _) => { };
-
-    public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
-}
-
 /// <summary>
 /// Validates a client request, forwards it to the owner that should coordinate it, and fails over to the next owner if that one is
 /// unreachable, silent or cannot serve it.
@@ -82,6 +38,7 @@ internal sealed record RequestRouterEnvironment(
 /// because an ordinary key remembers retries but not first attempts. So a retry must never be left behind: the client gets the
 /// hedge's response rather than the faster one, a retry on an ordinary key is not hedged, and a write that arrives as a retry is forwarded
 /// only to an owner that has just answered a probe. If the hedge is rejected, the request goes back to waiting for the silent owner.</para>
+/// <para>A forwarded read of an ordinary key is hedged much sooner (<see cref="ReadHedging"/>), and the first result wins.</para>
 /// <para>A coordinator that answers a default read with a sloppy quorum may be the only node that cannot reach the other owners, as just
 /// after its start. Unless those are known to be down, the router keeps that response while it briefly tries other coordinators.</para>
 /// <para>A <see cref="StepVector"/> has one attempt, at the first owner. Its steps have different owners after that one, so its sender
@@ -101,6 +58,7 @@ internal sealed class RequestRouter<TClient>
     private static readonly ReplicaRead _probe = new("\0probe"u8.ToArray());
 
     private readonly RequestRouterEnvironment _environment;
+    private readonly RequestEntry _entry;
     private readonly IRequestRouterPort<TClient> _port;
     private readonly Dictionary<ulong, RoutedRequest<TClient>> _inFlight = [];
     private readonly List<RoutedRequest<TClient>> _expired = [];
@@ -110,6 +68,14 @@ internal sealed class RequestRouter<TClient>
 
     /// <summary>The number of each peer's outstanding probe.</summary>
     private readonly Dictionary<ReplicaId, ulong> _probes = [];
+
+    /// <summary>The peers that have not answered a probe since <see cref="OnPeerQuiet"/>.</summary>
+    private readonly HashSet<ReplicaId> _quiet = [];
+
+    /// <summary>The reads that a hedge has overtaken. Further reads prefer other coordinators until these are answered.</summary>
+    private readonly AwaitedResponses _overtaken = new();
+    private readonly List<RoutedRequest<TClient>> _slowReads = [];
+    private readonly ReadHedging _hedging;
     private readonly SilenceDetector<ReplicaId> _silence;
     private readonly Func<ReplicaId, bool> _isEligible;
     private readonly Func<ReplicaId, bool> _isResponsive;
@@ -124,14 +90,19 @@ internal sealed class RequestRouter<TClient>
     {
         _environment = environment;
         _port = port;
+        _entry = new RequestEntry(environment);
         _isEligible = IsEligible;
-        _isResponsive = replica => IsEligible(replica) && !_silence!.IsSilent(replica);
+        _isResponsive = replica => IsEligible(replica) && !IsAvoided(replica, _routing!);
+        _hedging = new ReadHedging(environment.HedgeFloorMilliseconds);
         _silence = new SilenceDetector<ReplicaId>(environment.FailoverAfterMilliseconds, ConnectedPeers, SendProbe, OnSilenceChanged);
         _writers = new RegisterWriters(environment.Time);
     }
 
     /// <summary>Requests in flight.</summary>
     public int Count => _inFlight.Count;
+
+    /// <summary>True if <see cref="Sweep"/> has nothing to do.</summary>
+    public bool IsIdle => _inFlight.Count == 0 && _quiet.Count == 0;
 
     /// <summary>The current ring; null until the cluster has formed. Setting it reroutes requests that were waiting for it.</summary>
     public Ring? Ring
@@ -163,20 +134,8 @@ internal sealed class RequestRouter<TClient>
     /// <param name="remaining">The client's remaining timeout; null for the node's default.</param>
     public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining)
     {
-        var failure = RequestCheck.Validate(request, _environment.ValueBytesLimit)
-            ?? _environment.CheckReadiness()
-            ?? RequestCheck.ValidateQuorum(request, _ring!, LocalDataCenter)
-            ?? RequestCheck.ValidateRule(request, _ring!)
-            ?? RequestCheck.ValidateFeatures(request, _environment.AllNodesSupport)
-            ?? RequestCheck.ValidateRetry(request, _ring!)
-            ?? _writers.Validate(request, _ring!);
+        var failure = _entry.Validate(request, _ring) ?? _writers.Validate(request, _ring!) ?? _entry.Admit(request);
         _environment.Meters.Limits.ReportIfValueTooLarge(failure);
-        if (failure is null && !_environment.Admission.TryEnter(isExempt: Admission.IsExempt(request)))
-        {
-            _environment.Meters.Overloads.Add(1);
-            failure = new Overloaded(TimeSpan.FromMilliseconds(100));
-        }
-
         if (failure is not null)
         {
             _port.Reply(client, failure);
@@ -203,8 +162,17 @@ internal sealed class RequestRouter<TClient>
     public void OnResponse(ulong number, IProtocolMessage response)
     {
         if (_inFlight.TryGetValue(number, out var routed)) HandleResponse(routed, response);
-        else if (_hedged.TryGetValue(number, out routed)) routed.Hedged!.Response = response;
-        else if (response is ReplicaReply reply) OnProbeResponse(number, reply);
+        else if (_hedged.TryGetValue(number, out routed)) OnHedgedResponse(routed, response);
+        else if (!_overtaken.TryRemove(number, out _) && response is ReplicaReply reply) OnProbeResponse(number, reply);
+    }
+
+    /// <summary>
+    /// Probes a peer that has left a coordinator's request unanswered. If it hangs, the router then knows by the time that the clients'
+    /// hedges arrive, and they need not wait for a second verdict.
+    /// </summary>
+    public void OnPeerQuiet(ReplicaId peer)
+    {
+        if (_ring is not null && _environment.IsWarm() && _environment.IsReachable(peer) && _quiet.Add(peer)) _silence.ProbeNow(peer, Now);
     }
 
     /// <summary>Fails over all requests that were sent to a replica whose connection was lost.</summary>
@@ -229,17 +197,57 @@ internal sealed class RequestRouter<TClient>
             if (routed.Deadline < now - GraceMilliseconds || routed.Sloppy?.DueAt <= now) _expired.Add(routed);
             else if (routed.IsAwaitingProbe || (isWarm && routed.IsPending && routed.Target != _environment.Self))
                 _silence.Expect(routed.Target);
+            if (now - routed.ReceivedAt >= _hedging.DelayMilliseconds && IsFirstForwardedRead(routed)) _slowReads.Add(routed);
         }
 
         foreach (var routed in _expired) Finish(routed, DeadlineExceeded(routed));
         _expired.Clear();
+        HedgeSlowReads(now);
+        _quiet.RemoveWhere(peer => !_environment.IsReachable(peer) || _silence.IsSilent(peer));
+        foreach (var peer in _quiet) _silence.Expect(peer);
         _silence.Tick(now);
+    }
+
+    private static bool IsReadResult(IProtocolMessage response) =>
+        response is ClientReply and not (RequestFailure or ContendedRead) && !SloppyReads.IsSloppy(response);
+
+    /// <summary>A second coordinator of a strong key could start a competing Paxos round.</summary>
+    private bool IsOrdinaryRead(RoutedRequest<TClient> routed) => routed.Request is Get get && !_ring!.Conflicts.IsStrong(get.Key.Span);
+
+    private bool IsFirstForwardedRead(RoutedRequest<TClient> routed) =>
+        routed.Tried is null && routed.Target != _environment.Self && IsOrdinaryRead(routed);
+
+    private bool IsAvoided(ReplicaId replica, RoutedRequest<TClient> routed) =>
+        _silence.IsSilent(replica) || (_overtaken.Contains(replica) && IsOrdinaryRead(routed));
+
+    private void HedgeSlowReads(long now)
+    {
+        _overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds);
+        foreach (var routed in _slowReads)
+        {
+            if (CanHedge(routed) && _hedging.TryHedge(now - routed.ReceivedAt)) Hedge(routed);
+        }
+
+        _slowReads.Clear();
+    }
+
+    private void OnHedgedResponse(RoutedRequest<TClient> routed, IProtocolMessage response)
+    {
+        routed.Hedged!.Response = response;
+        if (routed.Request is not Get || !IsReadResult(response)) return;
+        _hedging.RecordLatency(Now - routed.ReceivedAt);
+        Finish(routed, (ClientReply)response);
     }
 
     private void HandleResponse(RoutedRequest<TClient> routed, IProtocolMessage response)
     {
         if (response is ClientReply && routed.Target != _environment.Self) _silence.Heard(routed.Target);
-        if (response is Overloaded) _silence.Overloaded(Now);
+        if (response is Overloaded)
+        {
+            _silence.Overloaded(Now);
+            _hedging.OnOverloaded();
+        }
+
         routed.IsPending = false;
         switch (response)
         {
@@ -284,6 +292,8 @@ internal sealed class RequestRouter<TClient>
                 TryNext(routed);
                 break;
             case ClientReply reply:
+                if (IsFirstForwardedRead(routed)) _hedging.RecordLatency(Now - routed.ReceivedAt);
+                if (routed is { Request: Get, Hedged: { Response: null } lost }) _overtaken.TryAdd(lost.Target, lost.Number, Now);
                 Finish(routed, reply);
                 break;
         }
@@ -376,7 +386,7 @@ internal sealed class RequestRouter<TClient>
             // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries
             // all owners, so after a few have failed the next would fail too.
             isOwnersOnly: routed.Failure is Overloaded || routed.Tried?.Count > 2 * _ring!.Document.Replicas);
-        return selected is { } replica && _silence.IsSilent(replica) ? SelectResponsiveOwner(routed) ?? selected : selected;
+        return selected is { } replica && IsAvoided(replica, routed) ? SelectResponsiveOwner(routed) ?? selected : selected;
     }
 
     private ReplicaId? SelectResponsiveOwner(RoutedRequest<TClient> routed)
@@ -466,6 +476,7 @@ internal sealed class RequestRouter<TClient>
         var (peer, probe) = _probes.FirstOrDefault(probe => probe.Value == number);
         if (probe != number) return;
         _probes.Remove(peer);
+        _quiet.Remove(peer);
         _silence.ProbeAnswered(peer, Now);
         foreach (var routed in _inFlight.Values.Where(routed => routed.IsAwaitingProbe && routed.Target == peer).ToList()) Route(routed);
     }
@@ -553,11 +564,9 @@ internal sealed class RequestRouter<TClient>
         _inFlight.Remove(routed.Number);
         ForgetHedged(routed);
         if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
-        _environment.Admission.Leave();
-        _environment.Admission.RecordLatency(Now - routed.ReceivedAt);
         if (reply is RequestFailure && routed.Sloppy is { } sloppy) reply = sloppy.Reply;
-        if (SloppyReads.IsSloppy(reply)) _environment.Meters.SloppyReads.Add(1);
-        if (reply is NotEnoughReplicas few) reply = _environment.Down().Explain(few, _ring!, routed.Request);
+        reply = _entry.Complete(routed.Request, reply, _ring!);
+        _environment.Admission.RecordLatency(Now - routed.ReceivedAt);
         _port.Reply(routed.Client, reply);
     }
 }

@@ -36,7 +36,7 @@ internal static class WriteResponses
         return refusal.Reason switch
         {
             RefusalReason.Overdue => OverdueWrites.Rejection,
-            RefusalReason.Overloaded => new Overloaded(TimeSpan.FromMilliseconds(100)),
+            RefusalReason.Overloaded => Overloaded.Of(OverloadReason.StoreQueue),
             RefusalReason.TooManySiblings => new TooManySiblings(int.Parse(refusal.Detail, CultureInfo.InvariantCulture)),
             _ => new NotReady(refusal.Detail),
         };

@@ -16,7 +16,7 @@ internal sealed class ValueMemory(MemoryAccount account, IClusterClient cluster)
     /// <summary>The part of <see cref="HeldBytes"/> that no value uses yet.</summary>
     private long _reservedBytes;
 
-    public static Overloaded Scarce { get; } = new(TimeSpan.FromMilliseconds(100));
+    public static Overloaded Scarce { get; } = Overloaded.Of(OverloadReason.Memory);
 
     /// <summary>The bytes that the attempt's owner must return to the account.</summary>
     public long HeldBytes { get; private set; }

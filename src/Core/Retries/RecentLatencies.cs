@@ -1,6 +1,6 @@
-namespace AkkaKv.Node;
+namespace AkkaKv.Protocol;
 
-/// <summary>The 95th percentile of recent latencies. Not thread-safe.</summary>
+/// <summary>High percentiles of recent latencies. Not thread-safe.</summary>
 internal sealed class RecentLatencies
 {
     private const int Kept = 512;
@@ -13,14 +13,20 @@ internal sealed class RecentLatencies
     /// <summary>Recomputed periodically; 0 until there are enough samples.</summary>
     public long P95 { get; private set; }
 
+    /// <inheritdoc cref="P95"/>
+    public long P99 { get; private set; }
+
+    public bool HasEnoughSamples => _count >= CountedEvery;
+
     public void Add(long latency)
     {
         _latest[_count++ % Kept] = latency;
-        if (_count % CountedEvery != 0) return;
+        if (_count % (_count < Kept ? CountedEvery : Kept / 2) != 0) return;
 
         var known = (int)Math.Min(_count, Kept);
         _latest.AsSpan(0, known).CopyTo(_sorted);
         _sorted.AsSpan(0, known).Sort();
-        P95 = _sorted[(known * 19 / 20)];
+        P95 = _sorted[known * 19 / 20];
+        P99 = _sorted[known * 99 / 100];
     }
 }

@@ -1,4 +1,4 @@
-namespace AkkaKv.Simulation.Tests;
+namespace AkkaKv.Protocol.Tests;
 
 public sealed class RecentLatenciesTests
 {

@@ -1,0 +1,88 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Validates and admits the requests of all interfaces, decides if they need a router, and completes the responses.</summary>
+/// <remarks>
+/// <code>
+/// HTTP, actors, Redis   ->  RequestRouter: Validate, Admit       ->  a coordinator on any node  ->  Complete
+/// a client's lane       ->  DirectTokenOf, Admit                 ->  the local coordinator      ->  Complete
+///                           otherwise PrepareForRouter, and as above
+/// </code>
+/// <para>A router's job is to retry at another owner, which a client with lanes does itself. Pure, and without state of its own.</para>
+/// </remarks>
+internal sealed class RequestEntry(RequestRouterEnvironment environment)
+{
+    /// <param name="request">The request.</param>
+    /// <param name="ring">Null only while the node is not ready.</param>
+    public RequestFailure? Validate(IProtocolMessage request, Ring? ring) =>
+        RequestCheck.Validate(request, environment.ValueBytesLimit)
+        ?? environment.CheckReadiness()
+        ?? RequestCheck.ValidateQuorum(request, ring!, ring!.DataCenterOf(environment.Self))
+        ?? RequestCheck.ValidateRule(request, ring)
+        ?? RequestCheck.ValidateFeatures(request, environment.AllNodesSupport)
+        ?? RequestCheck.ValidateRetry(request, ring);
+
+    /// <summary>Counts a valid request as in flight until <see cref="Complete"/>, or returns its rejection.</summary>
+    public Overloaded? Admit(IProtocolMessage request) => environment.Admission.TryEnter(Admission.IsExempt(request))
+        ? null
+        : environment.Meters.Refuse(Overloaded.Of(OverloadReason.Requests));
+
+    /// <summary>The token of a valid request that this node coordinates. Null for any other request, which a router must handle.</summary>
+    public Token? DirectTokenOf(IProtocolMessage request, Ring ring)
+    {
+        // The router assigns the missing write IDs, and those of strong keys.
+        var isComplete = request is Get
+            || (request is Put { WriteId: not null } or Delete { WriteId: not null } && IsOrdinaryWrite(request, ring));
+        if (!isComplete || Validate(request, ring) is not null) return null;
+
+        // The router looks for a coordinator that reaches more owners.
+        var (token, self) = (Routing.TokenOf(request)!.Value, environment.Self);
+        if (request is Get && !SloppyReads.HasOwnerQuorum(ring, token, self, environment.IsReachable)) return null;
+        return Routing.SelectCoordinator(ring, token, request, self, environment.IsReachable, environment.IsBehind) == self ? token : null;
+    }
+
+    /// <summary>False for an ordinary write that must be forwarded. After a wait it would be overdue, and so would each retry.</summary>
+    public bool CanWait(IProtocolMessage request, Ring ring) => !IsOrdinaryWrite(request, ring) || DirectTokenOf(request, ring) is not null;
+
+    /// <summary>Rejects an overdue write, which a router would forward as if it were new.</summary>
+    public RequestFailure? PrepareForRouter(IProtocolMessage request, Ring ring)
+    {
+        if (request is not WriteRequest { ReceivedAt: < long.MaxValue } write) return null;
+        var age = Monotonic.Milliseconds(environment.Time) - write.ReceivedAt + write.DelayMilliseconds;
+        if (age >= environment.Overdue.FirstAttemptMilliseconds && IsOrdinaryWrite(write, ring))
+        {
+            environment.Meters.WritesOverdue.Add(1);
+            return OverdueWrites.Rejection;
+        }
+
+        // The router resends an overdue write itself, and its copy must not keep this age.
+        (write.ReceivedAt, write.DelayMilliseconds) = (long.MaxValue, 0);
+        return null;
+    }
+
+    /// <summary>Ends an admitted request, and returns the response for its client.</summary>
+    /// <param name="request">Needed only to explain a failure.</param>
+    /// <param name="reply">The coordinator's or the router's response.</param>
+    /// <param name="ring">The current ring.</param>
+    public ClientReply Complete(IProtocolMessage? request, ClientReply reply, Ring ring)
+    {
+        environment.Admission.Leave();
+        if (SloppyReads.IsSloppy(reply)) environment.Meters.SloppyReads.Add(1);
+        return reply switch
+        {
+            Overloaded overloaded => environment.Meters.Refuse(overloaded),
+            NotEnoughReplicas tooFew when request is not null => Explain(tooFew, request, ring),
+            _ => reply,
+        };
+    }
+
+    private static bool IsOrdinaryWrite(IProtocolMessage request, Ring ring) =>
+        request is WriteRequest write && !ring.Conflicts.IsStrong(write.Key.Span);
+
+    private NotEnoughReplicas Explain(NotEnoughReplicas failure, IProtocolMessage request, Ring ring)
+    {
+        var explained = environment.Down().Explain(failure, ring, request);
+        return explained.Cause.Length == 0 && environment.WhyReadOnly() is { } outage ? explained with { Cause = outage } : explained;
+    }
+}

@@ -1,0 +1,92 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>The real <see cref="ClientDispatcher"/>, with its routing, retries and hedges, on simulated lanes.</summary>
+internal sealed class ShippedClient : IClientPort
+{
+    private const int TickMicroseconds = 5_000;
+
+    private static readonly TimeSpan SilenceLimit = TimeSpan.FromMilliseconds(10 * SimRouterPort.FailoverMilliseconds);
+
+    private readonly Simulation _simulation;
+    private readonly ClientDispatcher _dispatcher;
+    private readonly WriteIdSource _writeIds;
+    private readonly Dictionary<string, SimClientLane> _lanes = [];
+    private readonly Dictionary<PendingRequest, Action<ClientReply>> _callers = [];
+    private bool _isClosed;
+
+    public ShippedClient(Simulation simulation)
+    {
+        _simulation = simulation;
+        _writeIds = new WriteIdSource(simulation.Chance.Guid());
+        var settings = ClientSettings.Of(new AkkaKvOptions()) with
+        {
+            AnswerLimit = SilenceLimit,
+            SilenceLimit = SilenceLimit,
+            Time = new NodeClock(simulation.Events),
+        };
+        var random = new Random(simulation.Chance.Between(0, 1_000_000));
+        _dispatcher = new ClientDispatcher([.. simulation.Members.Select(node => $"{node.Name}:1")], settings, this, random);
+        simulation.Events.After(TickMicroseconds, Tick);
+    }
+
+    public void Send(ClientRequest request, Action<ClientReply> reply)
+    {
+        if (request is WriteRequest { WriteId: null } write) request = write with { WriteId = _writeIds.Next() };
+        var pending = new PendingRequest<ClientReply>(
+            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), _dispatcher.Now + 1_500, throws: false);
+        _callers.Add(pending, reply);
+        _dispatcher.Accept(pending, _dispatcher.Now);
+        _dispatcher.Pump();
+    }
+
+    /// <summary>Reads missing keys, which gives the client and the coordinators a budget for hedges.</summary>
+    public void WarmUp(int reads)
+    {
+        for (var read = 0; read < reads; read++)
+        {
+            Send(new Get($"missing{read}"), _ => { });
+            _simulation.RunUntil(() => _callers.Count == 0, "a read was answered");
+        }
+    }
+
+    public void Close() => _isClosed = true;
+
+    string IClientPort.AddressOf(ClientRingMember member) => $"{member.Host}:1";
+
+    void IClientPort.Hello(string address, LaneHello hello)
+    {
+        if (_simulation.NodeOf(address.Split(':')[0]) is { IsUp: true } node) _lanes[address] = new SimClientLane(node, hello, Receive);
+    }
+
+    void IClientPort.Send(LaneLink link, IProtocolMessage message) => _lanes[link.Address].Send(message);
+
+    void IClientPort.Probe(HttpLink link) => throw new SimulationFault("A client without endpoints used HTTP.");
+
+    void IClientPort.Post(HttpLink link, IReadOnlyList<LaneItem> batch) => throw new SimulationFault("A client without endpoints used HTTP.");
+
+    void IClientPort.Complete(PendingRequest request, ClientReply reply)
+    {
+        if (!_callers.Remove(request, out var caller)) throw new SimulationFault("The client completed a request twice.");
+        if (request is { Kind: MessageKind.Get, Attempts: > 1, BackoffCount: 0 }) _simulation.Checker.Cover("client hedged a read");
+        _simulation.Events.After(0, () => caller(reply));
+    }
+
+    private void Receive(IProtocolMessage message)
+    {
+        if (message is LaneFrame frame) _dispatcher.Received(frame);
+        else if (message is LaneAck ack) _dispatcher.Acknowledged(ack);
+        else if (message is LaneWelcome welcome) _dispatcher.Links.Welcomed(welcome, connection: null, _dispatcher.Now);
+        else _dispatcher.Links.Refused((LaneRefused)message, _dispatcher.Now);
+        _dispatcher.Pump();
+    }
+
+    private void Tick()
+    {
+        if (_isClosed) return;
+        _dispatcher.Tick();
+        _dispatcher.Pump();
+        _simulation.Events.After(TickMicroseconds, Tick);
+    }
+}
