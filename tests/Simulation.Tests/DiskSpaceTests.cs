@@ -47,6 +47,30 @@ public sealed class DiskSpaceTests(ITestOutputHelper output)
         Assert.Equal(["A", "B", "C"], _cluster.HoldersOf(key));
     }
 
+    [Fact]
+    public void Fullest_owner_should_leave_an_overwrite_to_the_others()
+    {
+        var key = _cluster.KeyOf("A", "B", "C");
+        _cluster.Send<Written>("A", _cluster.Put(key, new string('a', 1_000), w: 3));
+        SetLevel(SpaceLevel.Critical, "A");
+        SetLevel(SpaceLevel.Low, "B", "C");
+
+        _cluster.Send<Written>("A", _cluster.Put(key, new string('b', 1_000)));
+        _cluster.Send<DiskFull>("A", _cluster.Put(key, new string('c', 1_001)));
+    }
+
+    [Fact]
+    public void Unreachable_owner_should_not_count_as_having_space_for_a_strong_key()
+    {
+        var (space, majority) = (_cluster["A"].Space, _cluster.Simulation.Ring.MajorityOf(0));
+        SetLevel(SpaceLevel.Critical, "A");
+        Assert.Equal(SpaceLevel.Normal, space.LevelOfReachable(majority));
+
+        _cluster["A"].Believe(_cluster["B"], isReachable: false);
+
+        Assert.Equal(SpaceLevel.Critical, space.LevelOfReachable(majority));
+    }
+
     private void SetLevel(SpaceLevel level, params string[] names)
     {
         foreach (var node in _cluster.Simulation.Nodes)

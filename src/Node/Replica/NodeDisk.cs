@@ -133,7 +133,8 @@ internal sealed class NodeDisk : IAsyncDisposable
         var settings = node.Settings;
         var time = node.Time;
         var leaves = new LeafTable[settings.Repair.IsEnabled ? directory.Stores : 0];
-        var budget = new MemoryBudget(settings, directory.Stores);
+        var diskBytes = DiskSpace.Of(settings.DataDirectory) is { Size: > 0 } volume ? volume.Size : long.MaxValue;
+        var budget = new MemoryBudget(settings, directory.Stores, DiskReserve.MemtableLimitOf(diskBytes, directory.Stores));
         var cache = budget.CreateCache(Descriptors.OfThisProcess().Limit);
         var members = new MemberSpace(directory.ReplicaId);
         var reserve = new DiskReserve(budget.MemtableBytes, directory.Stores, settings.Disks.ReserveBytes, members)

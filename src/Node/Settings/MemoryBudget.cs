@@ -25,7 +25,8 @@ internal sealed record MemoryBudget
 
     /// <param name="node">The total, the overrides, and the settings of the consumers.</param>
     /// <param name="stores">The number of stores.</param>
-    public MemoryBudget(NodeSettings node, int stores)
+    /// <param name="diskLimitBytes">The largest automatic memtable that suits the size of the disk.</param>
+    public MemoryBudget(NodeSettings node, int stores, long diskLimitBytes = long.MaxValue)
     {
         var (settings, repair) = (node.Memory, node.Repair);
         Settings = settings;
@@ -37,7 +38,8 @@ internal sealed record MemoryBudget
         var storage = TotalBytes - RuntimeBytes - HeapBytes - LeafBytes;
         var perStore = storage * 2 / 3 / stores;
         MemtablesPerStore = perStore >= 3 * (settings.MemtableBytes ?? FullMemtableBytes) ? 3 : 2;
-        MemtableBytes = settings.MemtableBytes ?? (int)Math.Clamp((perStore / MemtablesPerStore) & -MiB, 4 * MiB, FullMemtableBytes);
+        var automatic = Math.Min(perStore / MemtablesPerStore, diskLimitBytes);
+        MemtableBytes = settings.MemtableBytes ?? (int)Math.Clamp(automatic & -MiB, 4 * MiB, FullMemtableBytes);
         KeyIndexMemtableBytes = (int)Math.Min(Math.Clamp(TotalBytes / 128 / stores, MiB, 16 * MiB), MemtableBytes / 4);
         AllMemtableBytes = (long)stores * MemtablesPerStore * (MemtableBytes + KeyIndexMemtableBytes);
 

@@ -1,4 +1,5 @@
 using AkkaKv.Protocol;
+using Newtonsoft.Json;
 
 namespace AkkaKv.Hosting;
 
@@ -37,12 +38,15 @@ public sealed record GetValue<T>(string Key) : ValueRequest(Key)
 /// <typeparam name="T">The type of the value.</typeparam>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value.</param>
-public sealed record PutValue<T>(string Key, T Value) : ValueRequest(Key)
+public sealed record PutValue<T>(string Key, [property: JsonIgnore] T Value) : ValueRequest(Key)
 {
     /// <summary>The options; null for the defaults.</summary>
     public AkkaKvWriteOptions? Options { get; init; }
 
     internal override TimeSpan? Timeout => Options?.Timeout;
+
+    [JsonProperty]
+    internal byte[]? EncodedValue { get => RemoteValue.Encode(Value); init => Value = RemoteValue.Decode<T>(value)!; }
 
     internal override async Task<object> RunAsync(IAkkaKvClient client) =>
         ReplyAnnotations.WithKey(await client.PutAsync(Key, Value, Options).ConfigureAwait(false), KeyText.ToBytes(Key));
@@ -74,7 +78,7 @@ public abstract record UpdateValue<T>(string Key) : ValueRequest(Key)
 /// <param name="Key">The key.</param>
 /// <param name="Exists">True if the key has a value.</param>
 /// <param name="Value">The value, or the default if there is none. Siblings are merged as in <see cref="AkkaKvEntry{T}.Value"/>.</param>
-public sealed record ValueRead<T>(string Key, bool Exists, T? Value)
+public sealed record ValueRead<T>(string Key, bool Exists, [property: JsonIgnore] T? Value)
 {
     /// <inheritdoc cref="AkkaKvEntry{T}.ETag"/>
     public string ETag { get; init; } = "";
@@ -84,10 +88,17 @@ public sealed record ValueRead<T>(string Key, bool Exists, T? Value)
 
     /// <inheritdoc cref="AkkaKvEntry{T}.IsSloppy"/>
     public bool IsSloppy { get; init; }
+
+    [JsonProperty]
+    internal byte[]? EncodedValue { get => RemoteValue.Encode(Value); init => Value = RemoteValue.Decode<T>(value); }
 }
 
 /// <summary>An <see cref="UpdateValue{T}"/> has been stored.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value after the update.</param>
-public sealed record ValueUpdated<T>(string Key, T Value);
+public sealed record ValueUpdated<T>(string Key, [property: JsonIgnore] T Value)
+{
+    [JsonProperty]
+    internal byte[]? EncodedValue { get => RemoteValue.Encode(Value); init => Value = RemoteValue.Decode<T>(value)!; }
+}

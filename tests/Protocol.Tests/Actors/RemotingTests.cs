@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.Serialization;
+using System.Text.Json;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Serialization;
@@ -115,6 +116,18 @@ public sealed class RemotingTests(RemotingTests.Members members) : IClassFixture
         }));
     }
 
+    [Fact]
+    public async Task Typed_values_should_arrive_as_the_client_would_store_them()
+    {
+        var ticket = new Ticket();
+
+        Assert.Equal([1, 2], (await EchoAsync(new PutValue<Memory<byte>>("k", new byte[] { 1, 2 }))).Value.ToArray());
+        Assert.Equal(ticket.Id, (await EchoAsync(new ValueUpdated<Ticket>("k", ticket))).Value.Id);
+        Assert.Equal("[1]", (await EchoAsync(new ValueRead<JsonElement>("k", true, JsonElement.Parse("[1]")))).Value.GetRawText());
+        Assert.False((await EchoAsync(new ValueRead<JsonElement>("k", false, default))).Exists);
+        Assert.Equal("", (await EchoAsync(new PutValue<string>("k", ""))).Value);
+    }
+
     private static object MessageOf(Type type, Random random)
     {
         var put = (Put)RandomMessages.Of(typeof(Put), random);
@@ -142,6 +155,11 @@ public sealed class RemotingTests(RemotingTests.Members members) : IClassFixture
     }
 
     private sealed record Holder<T>(T Content);
+
+    private sealed class Ticket
+    {
+        public Guid Id { get; } = Guid.NewGuid();
+    }
 
     private sealed class EchoActor : ReceiveActor
     {

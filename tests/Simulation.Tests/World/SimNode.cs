@@ -40,7 +40,7 @@ internal sealed class SimNode : ICoordinatorPort
         Id = id;
         Time = new NodeClock(simulation.Events);
         Clocks = new ClockMonitor(Time);
-        Space = new MemberSpace(id);
+        Space = new MemberSpace(id) { IsReachable = IsReachable };
         Replica = null!;
         Coordinator = null!;
         Router = null!;

@@ -25,6 +25,7 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly long _startedAt;
+    private Task _measurement = Task.CompletedTask;
     private long _rangesLogged;
     private bool _isChecking;
     private bool _hasLoggedReservedKeys;
@@ -69,6 +70,8 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
     {
         LogOutage();
         LogSpace();
+        // A check can take as long as a rebuild.
+        if (_measurement.IsCompleted) _measurement = Task.Run(_disk.Reserve.Measure);
         if (_isChecking) return;
         _isChecking = true;
         var (self, stopping) = (Self, _stopping.Token);
@@ -77,7 +80,6 @@ internal sealed class DiskActor : ReceiveActor, IWithTimers, IDisposable
             string? waitingFor = null;
             try
             {
-                _disk.Reserve.Measure();
                 RestartIfRecovered();
                 _disk.Directory.Purges.TryRecover();
                 waitingFor = await _rebuild.RunAsync(stopping).ConfigureAwait(false);

@@ -295,7 +295,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
         var space = coordinator.Environment.Space;
         if (!space.IsAnyShort) return null;
         var majority = _ring!.MajorityOf(_partition);
-        return SpaceRules.Allows(space.LevelOf(majority), call, held) ? null : space.Rejection(_ring, majority);
+        return SpaceRules.Allows(space.LevelOfReachable(majority), call, held) ? null : space.Rejection(_ring, majority);
     }
 
     /// <summary>Reads the register again, because the cached one does not show what other proposers have done.</summary>

@@ -18,6 +18,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         {
             QueueMemory = Memory.Open("peer-queues", long.MaxValue),
         };
+        Peers.Space.IsReachable = Peers.IsReachable;
         Redis = new RedisLink(context, Peers);
         Traffic = new Traffic(context, disk, Memory);
         Lifecycle = new NodeLifecycle(context, disk, Peers);

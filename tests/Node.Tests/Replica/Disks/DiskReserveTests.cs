@@ -13,12 +13,14 @@ public sealed class DiskReserveTests
     [InlineData(1_000_000, 900_000, 9_600, "Normal")]
     [InlineData(1_000_000, 900_000, 9_500, "Low")]
     [InlineData(1_000_000, 900_000, 250, "Critical")]
-    [InlineData(450, 120, 150, "Normal")]
-    [InlineData(450, 120, 149, "Critical")]
+    [InlineData(450, 280, 120, "Normal")]
+    [InlineData(450, 280, 110, "Low")]
+    [InlineData(450, 280, 65, "Critical")]
     public void Level_should_follow_the_amount_of_data(long diskMebibytes, long tableMebibytes, long freeMebibytes, string level)
     {
         var members = new MemberSpace(new ReplicaId(1));
-        var reserve = new DiskReserve(64 * MiB, stores: 1, configuredBytes: null, members)
+        var memtableBytes = Math.Min(64 * MiB, DiskReserve.MemtableLimitOf(diskMebibytes * MiB, stores: 1));
+        var reserve = new DiskReserve(memtableBytes, stores: 1, configuredBytes: null, members)
         {
             Volume = () => (freeMebibytes * MiB, diskMebibytes * MiB),
             TableBytes = () => tableMebibytes * MiB,
@@ -56,6 +58,21 @@ public sealed class DiskReserveTests
 
         Assert.IsType<Written>(await client.SendAsync(new Put("new", "value")));
         Assert.IsType<Written>(await client.SendAsync(new Put("strong/new", "value")));
+    }
+
+    [Theory]
+    [InlineData(1, 1_000, true)]
+    [InlineData(3, 1, false)]
+    public void Collection_should_be_judged_by_its_entries_and_not_by_the_size_of_its_head(int entries, int entryBytes, bool isAllowed)
+    {
+        const string type = "application/vnd.akkakv.collection.list.head";
+        var held = new Register { Value = HeadOf(2, 200), ContentType = type, IsDeleted = false };
+        var call = new RegisterCall(new Put("list"u8.ToArray(), HeadOf(entries, entryBytes)) { ContentType = type }, _ => { }, _ => default);
+
+        Assert.Equal(isAllowed, SpaceRules.Allows(SpaceLevel.Low, call, held));
+
+        static byte[] HeadOf(int count, int bytes) =>
+            (CollectionHead.Empty with { Root = TreePage.Of(0, [.. Enumerable.Repeat(new TreeEntry(default, new byte[bytes]), count)]) }).Encode();
     }
 
     private static async Task SetFreeSpaceAsync(TestCluster cluster, long bytes, SpaceLevel expected)

@@ -34,6 +34,9 @@ internal sealed class DiskReserve(long memtableBytes, int stores, long? configur
     /// <inheritdoc/>
     public bool IsLow => members.Own != SpaceLevel.Normal;
 
+    /// <summary>The largest memtable with which the whole reserve takes only about a quarter of a disk.</summary>
+    public static long MemtableLimitOf(long diskBytes, int stores) => diskBytes / 32 / stores;
+
     /// <summary>Updates this node's level, and returns the space for one store's compaction.</summary>
     public long Measure()
     {
@@ -56,7 +59,7 @@ internal sealed class DiskReserve(long memtableBytes, int stores, long? configur
     private SpaceLevel LevelAt(long freeBytes, long tableBytes)
     {
         if (freeBytes >= Bytes) return SpaceLevel.Normal;
-        var compactionBytes = Math.Min(tableBytes, FlushBytes);
+        var compactionBytes = Math.Min(tableBytes, 3 * FlushBytes / 2);
         return freeBytes >= FlushBytes + compactionBytes ? SpaceLevel.Low : SpaceLevel.Critical;
     }
 }

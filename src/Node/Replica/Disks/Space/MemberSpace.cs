@@ -9,6 +9,8 @@ internal sealed class MemberSpace(ReplicaId self)
 {
     private ImmutableDictionary<ReplicaId, SpaceLevel> _short = [];
 
+    public Func<ReplicaId, bool> IsReachable { get; set; } = _ => true;
+
     public bool IsAnyShort => !Volatile.Read(ref _short).IsEmpty;
 
     /// <summary>The level of this node.</summary>
@@ -34,6 +36,10 @@ internal sealed class MemberSpace(ReplicaId self)
     /// <remarks>Fallback nodes do not count, because the full owners would keep answering reads without the write.</remarks>
     public SpaceLevel LevelOf(QuorumRequirement requirement) => IsAnyShort ? requirement.Groups.Max(LevelOf) : SpaceLevel.Normal;
 
+    /// <summary>The same for a strong key, whose majority must come from the reachable owners.</summary>
+    public SpaceLevel LevelOfReachable(QuorumRequirement majority) =>
+        majority.Groups.Max(group => LevelOf(group.Owners.Where(IsReachable), group.Required));
+
     /// <summary>The response to a write for which the owners have no space.</summary>
     public DiskFull Rejection(Ring ring, QuorumRequirement requirement)
     {
@@ -41,5 +47,7 @@ internal sealed class MemberSpace(ReplicaId self)
         return new DiskFull(string.Join(", ", owners.Select(ring.NameOf).Order(StringComparer.Ordinal).DefaultIfEmpty("the replicas")));
     }
 
-    private SpaceLevel LevelOf(QuorumGroup group) => group.Owners.Select(LevelOf).Order().ElementAtOrDefault(group.Required - 1);
+    private SpaceLevel LevelOf(QuorumGroup group) => LevelOf(group.Owners, group.Required);
+
+    private SpaceLevel LevelOf(IEnumerable<ReplicaId> owners, int count) => owners.Select(LevelOf).Order().ElementAtOrDefault(count - 1);
 }

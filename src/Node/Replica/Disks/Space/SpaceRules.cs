@@ -22,6 +22,7 @@ internal static class SpaceRules
     public static bool Allows(SpaceLevel level, RegisterCall call, Register held)
     {
         if (level == SpaceLevel.Normal || call.IsRepeated) return true;
+        if (level == SpaceLevel.Low && AllowsCollectionChange(call.Request, held) is { } isAllowed) return isAllowed;
         int? after = call.Request switch
         {
             Put put => put.Value.Length,
@@ -46,8 +47,38 @@ internal static class SpaceRules
         return !Allows(SpaceLevel.Critical, row.Id.Key.Span, row.Span, record.Span);
     }
 
+    /// <summary>
+    /// Removing an element can enlarge a collection's head or create a page, so the number of entries decides for the whole transaction.
+    /// Null if the request does not change that number.
+    /// </summary>
+    private static bool? AllowsCollectionChange(ClientRequest request, Register held)
+    {
+        if (request is StageIntent && request.Key.Span.StartsWith(CollectionKeys.PagePrefix)) return true;
+        var before = EntriesOf(held.Value, held.ContentType);
+        var after = request switch
+        {
+            Put put => EntriesOf(put.Value, put.ContentType),
+            StageIntent { Intent.Value: { } value } => EntriesOf(value.Bytes, value.ContentType),
+            _ => null,
+        };
+        return before is null || after is null || before == after ? null : after < before;
+    }
+
+    private static long? EntriesOf(ReadOnlyMemory<byte> value, string contentType)
+    {
+        if (CollectionTypes.Of(contentType, CollectionForm.Head) is null) return null;
+        try
+        {
+            return CollectionHead.Decode(value).Root.Measure().Entries;
+        }
+        catch (Exception e) when (e is CollectionException or ArgumentOutOfRangeException)
+        {
+            return null;
+        }
+    }
+
     private static bool HasMajorityWithSpace(MemberSpace space, Ring? ring, Token token) =>
-        ring is not null && space.LevelOf(ring.MajorityOf(ring.PartitionOf(token))) != SpaceLevel.Critical;
+        ring is not null && space.LevelOfReachable(ring.MajorityOf(ring.PartitionOf(token))) != SpaceLevel.Critical;
 
     /// <summary>Compares the sizes of a key's values, which are null if it has none.</summary>
     private static bool Allows(SpaceLevel level, ReadOnlySpan<byte> key, int? before, int? after)

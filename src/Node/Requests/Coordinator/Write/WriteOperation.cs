@@ -358,8 +358,9 @@ internal sealed class WriteOperation : Operation
                 Read();
                 break;
 
-            // If only this node is short of space, another owner can coordinate the write.
-            case ReplicaRefusal { Reason: RefusalReason.NoSpace } when QuorumSpace != SpaceLevel.Normal:
+            // If this node has less space than a quorum, another owner can coordinate the write.
+            case ReplicaRefusal { Reason: RefusalReason.NoSpace }
+                when QuorumSpace != SpaceLevel.Normal && QuorumSpace >= Environment.Space.Own:
                 Fail(Environment.Space.Rejection(Ring, _replication.Requirement));
                 break;
 
