@@ -84,7 +84,7 @@ internal sealed class ClusterLinks
     /// <remarks>A write does not avoid a lagging lane, because another node would forward it to the same owner.</remarks>
     public NodeLink? Choose(Token token, NodeLink? previous, long now, bool isRead = false)
     {
-        NodeLink? fallback = null;
+        NodeLink? fallback = null, slow = null;
         foreach (var link in _owners is null ? [] : _owners.Of(token))
         {
             if (IsPreferred(link)) return link;
@@ -95,20 +95,24 @@ internal sealed class ClusterLinks
             if (IsPreferred(link)) return link;
         }
 
+        // The endpoints lead to the same nodes as the lanes.
+        if (slow is not null) return slow;
         for (var step = 0; step < _endpoints.Length; step++)
         {
             var link = _endpoints[((ushort)token.Value + step) % _endpoints.Length];
             if (IsPreferred(link)) return link;
         }
 
-        return fallback;
+        return slow ?? fallback;
 
         bool IsPreferred(NodeLink link)
         {
             if (!link.IsOpen) return false;
             if (fallback is null || (fallback.IsSilent && !link.IsSilent)) fallback = link;
+            if (now < link.AvoidUntil || previous == link || link.IsSilent) return false;
+            slow ??= link;
             var isLagging = now < link.LagsUntil && (isRead || link is HttpLink);
-            return link.AvoidUntil <= now && previous != link && !link.IsSilent && !isLagging && link.SlowStart.Admits(token, now);
+            return !isLagging && link.SlowStart.Admits(token, now);
         }
     }
 

@@ -111,7 +111,11 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var clients = Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients");
         OpenListener(clients, streams, Context.GetLogger());
         var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, parts.RingChanges), "ring");
-        _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper) { Redis = parts.Redis };
+        _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper)
+        {
+            Redis = parts.Redis,
+            IsStopping = () => parts.Lifecycle.Phase == NodePhase.Stopping,
+        };
         parts.Redis.Lanes.Attach(replicaClient.Within(RedisLink.Timeout));
         LivenessActor.Start(Context, node, peers, life, path);
         Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");

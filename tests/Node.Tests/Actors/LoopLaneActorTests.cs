@@ -20,7 +20,10 @@ public sealed class LoopLaneActorTests : TestKit
         _store = CreateTestProbe();
         _node.Path.Stores = [_store];
         var (context, peers, member) = (_node.Parts.Context, _node.Parts.Peers, _node.Ring.MemberOf(LoneNode.Second)!);
-        var receivers = new LaneReceivers(_node.Path, Repair: ActorRefs.Nobody, Handoff: ActorRefs.Nobody, RingKeeper: ActorRefs.Nobody);
+        var receivers = new LaneReceivers(_node.Path, Repair: ActorRefs.Nobody, Handoff: ActorRefs.Nobody, RingKeeper: ActorRefs.Nobody)
+        {
+            IsStopping = () => _node.Parts.Lifecycle.Phase == NodePhase.Stopping,
+        };
         var address = new PeerAddress(Sys, context, peers.Addresses, new LanePeer(member));
         _lane = Sys.ActorOf(LoopLaneActor.Props(1, context, peers, receivers, member, address, new FrameDelay()));
         _lane.Tell(new LoopLaneRoute(TestActor));
@@ -35,6 +38,19 @@ public sealed class LoopLaneActorTests : TestKit
         _store.Reply(new WorkResponse(work.Number, new ReplicaStored()));
 
         Assert.Equal(5UL, ExpectMsg<WorkResponse>(Eventually.Limit).Number);
+    }
+
+    [Fact]
+    public void Stopping_node_should_return_forwarded_writes_but_still_serve_as_a_replica()
+    {
+        _node.Parts.Lifecycle.BeginStop();
+        var put = new LaneItem(1, MessageKind.Put, TimeSpan.FromSeconds(60), ProtocolCodec.Encode(new Put("key", "value")));
+
+        _lane.Tell(FrameOf(PeerSession, ringEpoch: 1, firstNumber: 1) with { Items = [put] });
+        _lane.Tell(FrameOf(PeerSession, ringEpoch: 1, firstNumber: 2) with { Sequence = 2 });
+
+        Assert.IsType<NotReady>(ExpectMsg<WorkResponse>(Eventually.Limit).Message);
+        Assert.Equal(2UL, _store.ExpectMsg<ReplicaWork>(Eventually.Limit).Number);
     }
 
     [Fact]

@@ -168,7 +168,8 @@ internal sealed class FakeNodes : IClientPort
     }
 
     /// <summary>Acknowledges all frames sent to a node.</summary>
-    public void AcknowledgeFrames(string node) => Do(() => Dispatcher.Acknowledged(new LaneAck(_lanes[node].Session, ulong.MaxValue)));
+    public void AcknowledgeFrames(string node, bool prefersOthers = false) =>
+        Do(() => Dispatcher.Acknowledged(new LaneAck(_lanes[node].Session, ulong.MaxValue) { PrefersOthers = prefersOthers }));
 
     /// <summary>Simulates a node restart, which loses the client's session.</summary>
     public void Lose(string node) =>

@@ -145,6 +145,7 @@ internal static class Samples
         ["scan-page-v1"] = new ScanPage([new ScanRow(Bytes("name"), Found())], Bytes("cursor")),
         ["failure-not-enough-replicas-v1"] = new NotEnoughReplicas(2, 1),
         ["failure-request-timeout-v1"] = new RequestTimeout(1, 2),
+        ["failure-overloaded-reason-v1"] = Overloaded.Of(OverloadReason.Requests),
         ["failure-overloaded-v1"] = new Overloaded(TimeSpan.FromMilliseconds(250)),
         ["failure-key-too-large-v1"] = new KeyTooLarge(1025, 1024),
         ["failure-value-too-large-v1"] = new ValueTooLarge(1048577, 1048576),
@@ -242,6 +243,7 @@ internal static class Samples
             3, HybridTimestamp.Of(1_700_000_000_000, 7)),
         ["lane-hello-clock-v1"] = Hello with { PhysicalMilliseconds = 1_700_000_000_000 },
         ["lane-frame-clock-v1"] = new LaneFrame(7, 1, [], 3, HybridTimestamp.Of(1_700_000_000_500)) { PhysicalMilliseconds = 1_700_000_000_000 },
+        ["lane-ack-prefers-others-v1"] = new LaneAck(0x1122_3344_5566_7788, 0) { PrefersOthers = true },
         ["lane-ack-v1"] = new LaneAck(0x1122_3344_5566_7788, 5),
         ["sign-of-life-v1"] = new SignOfLife(Cluster, Replica, new Incarnation(4, 2), 123_456_789, 123_456_000)
         {

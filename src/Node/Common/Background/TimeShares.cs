@@ -9,8 +9,8 @@ namespace AkkaKv.Node;
 /// <para>Work runs in short slices. A class is charged for the elapsed time in which at least one of its slices runs, whether that slice
 /// computes, waits for the disk or waits for an event loop. The pauses therefore leave the rest of the time to clients,
 /// whichever resource is scarce.</para>
-/// <para>A class's share falls from all the time on an idle node to <see cref="BusyShareOf"/>. What the classes of higher priority have
-/// recently used is deducted, down to <see cref="GuaranteedPart"/>.</para>
+/// <para>A class may use all the time in which clients are idle, and <see cref="BusyShareOf"/> the rest. What the classes of higher
+/// priority have recently used is deducted, down to <see cref="GuaranteedPart"/>.</para>
 /// </remarks>
 internal sealed class TimeShares
 {
@@ -22,12 +22,6 @@ internal sealed class TimeShares
 
     /// <summary>The unused time that a class can save up. A pause restores it, so that not every slice needs a timer.</summary>
     private const double BurstMilliseconds = 20;
-
-    /// <summary>
-    /// Clients that use this share of the time count as saturating the node, except for recovery. The gaps between their requests are much
-    /// shorter than a slice, so work that filled the idle time would delay most requests.
-    /// </summary>
-    private const double LightLoad = 0.2;
 
     private const double GuaranteedPart = 0.25;
     private const double UsageWindowMilliseconds = 1_000;
@@ -80,8 +74,7 @@ internal sealed class TimeShares
         var (elapsed, usedByHigher) = (Math.Max(0, now - _now), 0.0);
         foreach (var account in _accounts)
         {
-            var load = Math.Min(1, (1 - ClientIdleShare) / (account.Work == WorkClass.Recovery ? 1 : LightLoad));
-            var share = 1 - (load * (1 - BusyShareOf(account.Work)));
+            var share = 1 - ((1 - ClientIdleShare) * (1 - BusyShareOf(account.Work)));
             account.Share = Math.Max(GuaranteedPart * share, share - usedByHigher);
             var ran = account.Starts is [.., var latest] ? Math.Clamp(latest + LongestChargeMilliseconds - _now, 0, elapsed) : 0;
             account.Pass(ran, usage: 1);

@@ -77,7 +77,8 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> SiblingRefusals => field ??= _meter.CreateCounter<long>(
         "akkakv.siblings.refusals", "{write}", "Writes rejected because the key is at its sibling count or size limit");
 
-    private Counter<long> Overloads => field ??= _meter.CreateCounter<long>(
+    /// <summary>Tagged with the reason by <see cref="Refuse"/>.</summary>
+    public Counter<long> Overloads => field ??= _meter.CreateCounter<long>(
         "akkakv.requests.refused", "{request}", "Client requests rejected because the node was overloaded");
 
     public Counter<long> SlowRequests => field ??= _meter.CreateCounter<long>(

@@ -8,6 +8,8 @@ namespace AkkaKv.Node;
 internal sealed record LaneReceivers(RequestPath Path, IActorRef Repair, IActorRef Handoff, IActorRef RingKeeper)
 {
     public RedisLink? Redis { get; init; }
+
+    public Func<bool> IsStopping { get; init; } = () => false;
 }
 
 /// <summary>
@@ -36,7 +38,14 @@ internal sealed class LaneDelivery(
         _ = receivers.Redis?.AskAsync(node.Self, request).PipeTo(lane, lane, reply => new WorkResponse(number, reply));
 
     /// <inheritdoc/>
-    public void ToCoordinator(Token token, CoordinatorWork work) => _toCoordinators.Add(receivers.Path.CoordinatorOf(token), work);
+    public void ToCoordinator(Token token, CoordinatorWork work)
+    {
+        // The peer tries the next owner at once. A write that was in flight when the lane closed would have an unknown outcome.
+        if (work.Request is Get or Put or Delete && receivers.IsStopping())
+            lane.Tell(new WorkResponse(work.Number, new NotReady("it is stopping")), lane);
+        else
+            _toCoordinators.Add(receivers.Path.CoordinatorOf(token), work);
+    }
 
     /// <inheritdoc/>
     public bool TryDeliverResponse(WorkResponse response)

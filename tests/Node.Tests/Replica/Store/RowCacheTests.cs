@@ -60,6 +60,23 @@ public sealed class RowCacheTests
     }
 
     [Fact]
+    public void Suspended_range_should_lose_its_rows_and_leave_the_others()
+    {
+        var cache = new RowCache(new byte[4096]);
+        var rows = Enumerable.Range(0, 4).Select(place => new RowId(new Token((ulong)place << 62), new[] { (byte)place })).ToList();
+        foreach (var row in rows) cache.Put(row, [1], default);
+
+        cache.SuspendedRange = new TokenRange(rows[1].Token, rows[2].Token);
+        cache.Put(rows[1], [2], default);
+        cache.SuspendedRange = null;
+
+        Assert.Equal([true, false, false, true], rows.Select(row => cache.TryGet(row, out _)));
+        cache.Put(rows[2], [3], default);
+        Assert.True(cache.TryGet(rows[2], out var record));
+        Assert.Equal([3], record.ToArray());
+    }
+
+    [Fact]
     public void Suspended_cache_should_forget_its_rows_and_accept_none()
     {
         var cache = new RowCache(new byte[4096]);
