@@ -114,7 +114,7 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// The free space required to resume writes after the disk was full: twice the total memtable size. With less, the disk would soon fill
     /// up again.
     /// </summary>
-    public long NeededBytes => Reserve.FlushBytes;
+    public long NeededBytes => 2L * Memory.MemtableBytes * Stores.Length;
 
     /// <summary>Why this node is read-only and how to fix it, as a clause; null if it accepts writes.</summary>
     public string? WhyReadOnly => Stores.FirstOrDefault(store => !store.State.AcceptsCommits) is { } store
@@ -134,16 +134,18 @@ internal sealed class NodeDisk : IAsyncDisposable
         var time = node.Time;
         var leaves = new LeafTable[settings.Repair.IsEnabled ? directory.Stores : 0];
         var diskBytes = DiskSpace.Of(settings.DataDirectory) is { Size: > 0 } volume ? volume.Size : long.MaxValue;
-        var budget = new MemoryBudget(settings, directory.Stores, DiskReserve.MemtableLimitOf(diskBytes, directory.Stores));
+        var fileBytes = DiskReserve.FileBytesOf(diskBytes, directory.Stores);
+        var budget = new MemoryBudget(settings, directory.Stores, fileBytes);
         var cache = budget.CreateCache(Descriptors.OfThisProcess().Limit);
         var members = new MemberSpace(directory.ReplicaId);
-        var reserve = new DiskReserve(budget.MemtableBytes, directory.Stores, settings.Disks.ReserveBytes, members)
+        var reserve = new DiskReserve(Math.Max(budget.MemtableBytes, fileBytes), directory.Stores, settings.Disks.ReserveBytes, members)
         {
             Volume = () => DiskSpace.Of(settings.DataDirectory),
         };
         var options = new StorageOptions
         {
             MemtableLimitBytes = budget.MemtableBytes,
+            TableTargetBytes = fileBytes,
             ImmutableMemtableLimit = budget.MemtablesPerStore - 1,
             BlockBytes = settings.BlockBytes,
             Cache = cache,

@@ -19,8 +19,7 @@ public sealed class DiskReserveTests
     public void Level_should_follow_the_amount_of_data(long diskMebibytes, long tableMebibytes, long freeMebibytes, string level)
     {
         var members = new MemberSpace(new ReplicaId(1));
-        var memtableBytes = Math.Min(64 * MiB, DiskReserve.MemtableLimitOf(diskMebibytes * MiB, stores: 1));
-        var reserve = new DiskReserve(memtableBytes, stores: 1, configuredBytes: null, members)
+        var reserve = new DiskReserve(DiskReserve.FileBytesOf(diskMebibytes * MiB, stores: 1), stores: 1, configuredBytes: null, members)
         {
             Volume = () => (freeMebibytes * MiB, diskMebibytes * MiB),
             TableBytes = () => tableMebibytes * MiB,

@@ -11,11 +11,11 @@ namespace AkkaKv.Node;
 /// </code>
 /// The automatic reserve follows the amount of data, not the size of the disk, so a small node can share a disk that is nearly full.
 /// </remarks>
-/// <param name="memtableBytes">The size of one memtable.</param>
+/// <param name="fileBytes">The size of one memtable or one table, whichever is larger.</param>
 /// <param name="stores">The number of stores.</param>
 /// <param name="configuredBytes">The setting <c>akkakv.disks.reserve</c>; null for automatic.</param>
 /// <param name="members">Receives this node's level.</param>
-internal sealed class DiskReserve(long memtableBytes, int stores, long? configuredBytes, MemberSpace members) : IFreeSpace
+internal sealed class DiskReserve(long fileBytes, int stores, long? configuredBytes, MemberSpace members) : IFreeSpace
 {
     private readonly Lock _gate = new();
 
@@ -29,13 +29,13 @@ internal sealed class DiskReserve(long memtableBytes, int stores, long? configur
     public long Bytes { get; private set; }
 
     /// <summary>The space for one table and one commit log in each store.</summary>
-    public long FlushBytes => 2 * memtableBytes * stores;
+    private long FlushBytes => 2 * fileBytes * stores;
 
     /// <inheritdoc/>
     public bool IsLow => members.Own != SpaceLevel.Normal;
 
-    /// <summary>The largest memtable with which the whole reserve takes only about a quarter of a disk.</summary>
-    public static long MemtableLimitOf(long diskBytes, int stores) => diskBytes / 32 / stores;
+    /// <summary>The size of memtables and tables with which the whole reserve takes at most about a quarter of a disk.</summary>
+    public static long FileBytesOf(long diskBytes, int stores) => Math.Clamp(diskBytes / 32 / stores, 1 << 20, 64 << 20);
 
     /// <summary>Updates this node's level, and returns the space for one store's compaction.</summary>
     public long Measure()
