@@ -81,7 +81,10 @@ internal sealed class ClusterLinks
     /// <summary>
     /// The first available owner, else any lane, else an endpoint. The link of the previous attempt and silent links are the last choices.
     /// </summary>
-    /// <remarks>A write does not avoid a lagging lane, because another node would forward it to the same owner.</remarks>
+    /// <remarks>
+    /// A write does not avoid a lagging lane, because another node would forward it to the same owner. No request leaves a data center only
+    /// to be faster, because a local quorum elsewhere could miss the client's writes.
+    /// </remarks>
     public NodeLink? Choose(Token token, NodeLink? previous, long now, bool isRead = false)
     {
         NodeLink? fallback = null, slow = null;
@@ -112,13 +115,13 @@ internal sealed class ClusterLinks
             if (now < link.AvoidUntil || previous == link || link.IsSilent) return false;
             slow ??= link;
             var isLagging = now < link.LagsUntil && (isRead || link is HttpLink);
-            return !isLagging && link.SlowStart.Admits(token, now);
+            return !isLagging && link.SlowStart.Admits(token, now) && link.DataCenter == slow.DataCenter;
         }
     }
 
     /// <summary>True if a hedge of a read may reach another node. A single endpoint may be a load balancer.</summary>
     public bool CanHedge(PendingRequest read, long now) => Choose(read.Token, read.Link, now, isRead: true) is { Waiting.Count: 0 } next
-        && (read.Link is HttpLink || (next is LaneLink && next != read.Link));
+        && (read.Link is HttpLink || (next is LaneLink && next != read.Link && next.DataCenter == read.Link!.DataCenter));
 
     /// <summary>
     /// Like <see cref="Choose"/>, but prefers any lane to an endpoint, where each watch needs its own connection. Returns null while lanes
@@ -273,7 +276,7 @@ internal sealed class ClusterLinks
         if (!_allowsDirectConnections || reply is not ClientRing ring || ring.Epoch < RingEpoch) return;
         try
         {
-            _owners = new ClientOwners(ring, member => _port.AddressOf(member) is { } address ? LaneTo(address) : null);
+            _owners = new ClientOwners(ring, LaneToMember);
         }
         catch (ArgumentException)
         {
@@ -324,6 +327,14 @@ internal sealed class ClusterLinks
         }
 
         All = [.. _lanes.Values, .. _endpoints];
+    }
+
+    private LaneLink? LaneToMember(ClientRingMember member)
+    {
+        if (_port.AddressOf(member) is not { } address) return null;
+        var lane = LaneTo(address);
+        lane.DataCenter = member.DataCenter;
+        return lane;
     }
 
     private void Connect(LaneLink lane, long now)

@@ -9,6 +9,9 @@ internal abstract class NodeLink(string address)
     /// <summary>The host and port for traces; null if a node has advertised an invalid address.</summary>
     public Uri? Peer { get; } = Uri.TryCreate(IsUrl(address) ? address : $"tcp://{address}", UriKind.Absolute, out var uri) ? uri : null;
 
+    /// <summary>Null unless the link leads to a known member of the ring.</summary>
+    public string? DataCenter { get; set; }
+
     /// <summary>Requests that wait until this link has capacity.</summary>
     public Queue<PendingRequest> Waiting { get; } = new();
 

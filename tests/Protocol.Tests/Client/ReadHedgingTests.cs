@@ -80,6 +80,20 @@ public sealed class ReadHedgingTests
     }
 
     [Fact]
+    public void Slow_read_should_not_go_to_another_data_center()
+    {
+        var ring = FakeNodes.RingOf(2, A, B);
+        _nodes.Dispatcher.Links.RingReceived(
+            ring with { Members = [ring.Members[0], ring.Members[1] with { DataCenter = "dc2" }] }, _nodes.Dispatcher.Now);
+        _nodes.AcknowledgeFrames(A, prefersOthers: true);
+
+        _ = _nodes.Get(0, 2);
+        _nodes.AdvanceWith(40);
+
+        Assert.Equal(A, _nodes.Next<Get>().Node);
+    }
+
+    [Fact]
     public void Delay_should_follow_the_p99()
     {
         var hedging = new ReadHedging(floorMilliseconds: 5);

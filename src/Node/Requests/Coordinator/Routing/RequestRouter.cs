@@ -220,12 +220,16 @@ internal sealed class RequestRouter<TClient>
     private bool IsAvoided(ReplicaId replica, RoutedRequest<TClient> routed) =>
         _silence.IsSilent(replica) || (_overtaken.Contains(replica) && IsOrdinaryRead(routed));
 
+    /// <summary>A read does not leave a data center only to be faster: a local quorum elsewhere could miss its client's writes.</summary>
+    private bool AreNeighbors(ReplicaId one, ReplicaId other) => _ring!.DataCenterOf(one) == _ring.DataCenterOf(other);
+
     private void HedgeSlowReads(long now)
     {
         _overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds);
         foreach (var routed in _slowReads)
         {
-            if (CanHedge(routed) && _hedging.TryHedge(now - routed.ReceivedAt)) Hedge(routed);
+            var hasNeighbor = CanHedge(routed) && AreNeighbors(routed.Target, SelectResponsiveOwner(routed)!.Value);
+            if (hasNeighbor && _hedging.TryHedge(now - routed.ReceivedAt)) Hedge(routed);
         }
 
         _slowReads.Clear();
@@ -386,7 +390,8 @@ internal sealed class RequestRouter<TClient>
             // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries
             // all owners, so after a few have failed the next would fail too.
             isOwnersOnly: routed.Failure is Overloaded || routed.Tried?.Count > 2 * _ring!.Document.Replicas);
-        return selected is { } replica && IsAvoided(replica, routed) ? SelectResponsiveOwner(routed) ?? selected : selected;
+        if (selected is not { } replica || !IsAvoided(replica, routed) || SelectResponsiveOwner(routed) is not { } other) return selected;
+        return _silence.IsSilent(replica) || AreNeighbors(replica, other) ? other : replica;
     }
 
     private ReplicaId? SelectResponsiveOwner(RoutedRequest<TClient> routed)
