@@ -47,9 +47,9 @@ internal static class GeneratedLanes
         NeedsAck = !wire.NeedsNoAck,
     };
 
-    public static Wire.LaneAck ToWire(LaneAck ack) => new() { Session = ack.Session, Through = ack.Through };
+    public static Wire.LaneAck ToWire(LaneAck ack) => new() { Session = ack.Session, Through = ack.Through, PrefersOthers = ack.PrefersOthers };
 
-    public static LaneAck FromWire(Wire.LaneAck wire) => new(wire.Session, wire.Through);
+    public static LaneAck FromWire(Wire.LaneAck wire) => new(wire.Session, wire.Through) { PrefersOthers = wire.PrefersOthers };
     public static Wire.ReplicaRead ToWire(ReplicaRead read) => new() { Key = Wrap(read.Key), KnownHash = read.KnownHash, PurgeNumber = read.PurgeNumber };
 
     public static ReplicaRead FromWire(Wire.ReplicaRead wire) => new(wire.Key.Memory, wire.KnownHash) { PurgeNumber = wire.PurgeNumber };
