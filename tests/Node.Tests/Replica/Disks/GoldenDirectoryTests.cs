@@ -130,8 +130,9 @@ public sealed class GoldenDirectoryTests
             case "d7a0e4b5":
                 Assert.Equal("0.4.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
                 await CheckPatchedSiblingsAsync(kv);
-                var sessions = Assert.IsType<KeyPage>(await kv.SendAsync(new ListKeys { Prefix = "session/"u8.ToArray() }));
-                Assert.Equal("session/2", Encoding.UTF8.GetString(Assert.Single(sessions.Rows).Key.Span));
+                var listed = Assert.IsType<KeyPage>(await kv.SendAsync(new ListKeys())).Rows.Select(row => Encoding.UTF8.GetString(row.Key.Span));
+                // The keys "expired", "session/1" and "session/3" have expired.
+                Assert.Equal(["cart", "redis/0/session/2", "user/0"], listed.Take(3));
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
