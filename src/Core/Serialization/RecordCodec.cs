@@ -17,7 +17,7 @@ public static class RecordCodec
     {
         var size = default(WireWriter);
         Write(ref size, record);
-        var bytes = new byte[size.Length];
+        var bytes = GC.AllocateUninitializedArray<byte>(size.Length);
         var writer = new WireWriter(bytes);
         Write(ref writer, record);
         return bytes;

@@ -29,6 +29,7 @@ public sealed class Record : IEquatable<Record>
     public const int MaximumBytes = 4 * 1024 * 1024;
 
     private ImmutableArray<Sibling> _versions;
+    private VersionVector? _hiddenWrites;
 
     /// <summary>
     /// Builds a record from its parts, in any order. Throws <see cref="ArgumentException"/> if they violate an invariant.
@@ -100,6 +101,12 @@ public sealed class Record : IEquatable<Record>
             return latest;
         }
     }
+
+    /// <summary>The siblings that are no copy of any of the <see cref="Versions"/>, and all that their writers had seen.</summary>
+    private VersionVector HiddenWrites => _hiddenWrites ??= Versions.Length == Siblings.Length
+        ? VersionVector.Empty
+        : Siblings.Where(sibling => !Versions.Any(sibling.IsSameWriteAs))
+            .Aggregate(VersionVector.Empty, (seen, sibling) => seen.Merge(sibling.Past.With(sibling.Dot)));
 
     /// <summary>
     /// The hash by which two copies are compared. It covers the key, the vector, the dots, the expiry times and the superseded retries, all
@@ -247,9 +254,13 @@ public sealed class Record : IEquatable<Record>
     public VersionVector VectorOf(Sibling version)
     {
         if (Siblings.Length == 1) return Vector.IsWith(version.Past, version.Dot) ? Vector : version.Past.With(version.Dot);
-        var others = Versions.Where(other => other.Dot != version.Dot).ToList();
-        return Siblings.Where(sibling => !others.Any(other => other.IsSameWriteAs(sibling)))
-            .Aggregate(VersionVector.Empty, (seen, sibling) => seen.Merge(sibling.Past.With(sibling.Dot)));
+        var seen = HiddenWrites;
+        foreach (var sibling in Siblings)
+        {
+            if (sibling.IsSameWriteAs(version)) seen = seen.Merge(sibling.Past.With(sibling.Dot));
+        }
+
+        return seen;
     }
 
     /// <inheritdoc/>
@@ -312,9 +323,14 @@ public sealed class Record : IEquatable<Record>
 
     private Sibling? Find(Dot dot)
     {
-        foreach (var sibling in Siblings)
+        var low = 0;
+        var high = Siblings.Length - 1;
+        while (low <= high)
         {
-            if (sibling.Dot == dot) return sibling;
+            var middle = (low + high) / 2;
+            if (Siblings[middle].Dot == dot) return Siblings[middle];
+            if (Siblings[middle].Dot < dot) low = middle + 1;
+            else high = middle - 1;
         }
 
         return null;

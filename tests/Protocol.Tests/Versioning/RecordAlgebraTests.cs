@@ -133,6 +133,17 @@ public class RecordAlgebraTests
         iter: 1_000);
 
     [Fact]
+    public void The_vector_of_a_version_covers_all_siblings_except_copies_of_the_other_versions() => RecordHistory.Runs(Steps).Sample(
+        run => run.Reached.Select(state => state.Record).All(record => record.Versions.All(version =>
+        {
+            var others = record.Versions.Where(other => other.Dot != version.Dot).ToList();
+            var expected = record.Siblings.Where(sibling => !others.Exists(sibling.IsSameWriteAs))
+                .Aggregate(VersionVector.Empty, (seen, sibling) => seen.Merge(sibling.Past.With(sibling.Dot)));
+            return record.VectorOf(version).Equals(expected);
+        })),
+        iter: 1_000);
+
+    [Fact]
     public void The_earliest_expiry_is_found_without_decoding() => RecordHistory.Runs(Steps).Sample(
         run => run.Reached.All(state =>
             RecordExpiry.EarliestOf(RecordCodec.Encode(state.Record)) == state.Record.Siblings.Min(sibling => sibling.ExpiresAtUnixMilliseconds)),
