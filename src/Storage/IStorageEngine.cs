@@ -169,6 +169,16 @@ public interface IStorageEngine : IAsyncDisposable
     long ApproximateSize(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until);
 
     /// <summary>
+    /// Estimates how many bytes a lookup of a key loads, without copying its value and without disk I/O. Returns 0 if the key has no row,
+    /// and null if the size is unknown, as in the default implementation.
+    /// </summary>
+    /// <remarks>
+    /// A row in a table counts with its whole block. Its size is known only with <see cref="StorageOptions.Sharding"/> or
+    /// <see cref="StorageOptions.RowClassifier"/>, and only while the table's index is cached.
+    /// </remarks>
+    int? EstimateReadBytes(ReadOnlySpan<byte> key) => null;
+
+    /// <summary>
     /// Estimates the rows and reclaimable bytes in [<paramref name="from"/>, <paramref name="until"/>). An empty <paramref name="until"/>
     /// means no upper bound. It scans that range of the memtables and may read table metadata from disk, so cache the result.
     /// </summary>

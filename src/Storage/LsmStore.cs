@@ -260,6 +260,9 @@ public sealed class LsmStore : IStorageEngine
     public long ApproximateSize(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => _reader.ApproximateSize(from, until);
 
     /// <inheritdoc/>
+    public int? EstimateReadBytes(ReadOnlySpan<byte> key) => _reader.EstimateReadBytes(key);
+
+    /// <inheritdoc/>
     public SpaceEstimate EstimateSpace(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
     {
         using var snapshot = _reader.TakeSnapshot();

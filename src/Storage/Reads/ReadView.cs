@@ -48,6 +48,16 @@ internal sealed class ReadView
         return found;
     }
 
+    /// <inheritdoc cref="IStorageEngine.EstimateReadBytes"/>
+    public int? EstimateReadBytes(ReadOnlySpan<byte> key, ulong snapshot)
+    {
+        var bytes = Open.ValueOf(key, snapshot).Length;
+        for (var i = 0; i < Immutable.Length && bytes == 0; i++)
+            bytes = Immutable[i].ValueOf(key, snapshot).Length;
+
+        return bytes > 0 ? bytes : Levels.EstimateReadBytes(key);
+    }
+
     /// <summary>Prepares the memtables for lookups of about <see cref="Memtable.PrefetchKeys"/> keys.</summary>
     public void Prefetch(ReadOnlySpan<ReadOnlyMemory<byte>> keys)
     {

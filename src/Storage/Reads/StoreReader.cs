@@ -70,6 +70,19 @@ internal sealed class StoreReader(VersionSet versions)
         }
     }
 
+    public int? EstimateReadBytes(ReadOnlySpan<byte> key)
+    {
+        var lease = versions.Lease(out var snapshot);
+        try
+        {
+            return lease.View.EstimateReadBytes(key, snapshot);
+        }
+        finally
+        {
+            lease.Release();
+        }
+    }
+
     public Snapshot TakeSnapshot() => new(versions.Lease(out var sequence), sequence);
 
     public IEnumerable<ReadOnlyMemory<byte>> ReadableKeys(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)

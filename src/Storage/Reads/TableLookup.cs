@@ -41,6 +41,19 @@ internal static class TableLookup
         return false;
     }
 
+    /// <summary>Asks the newest table whose filter matches. A false positive only makes the estimate inaccurate.</summary>
+    public static int? EstimateReadBytes(this StoreVersion version, ReadOnlySpan<byte> key)
+    {
+        var hash = BloomFilter.Hash(key);
+        foreach (var run in version.Runs)
+        {
+            if (run.Find(key) is { } table && version.MayContain(table, key, hash))
+                return table.EstimateReadBytes(key, hash);
+        }
+
+        return 0;
+    }
+
     /// <summary>For a key in the table's range. Also false if a range drop hides it up to the table's largest sequence number.</summary>
     public static bool MayContain(this StoreVersion version, Table table, ReadOnlySpan<byte> key, ulong hash) =>
         table.MayContain(hash) && !version.Drops.Hides(key, table.Info.LargestSequence);

@@ -206,6 +206,24 @@ internal sealed class Table : RefCounted
         return Math.Max(0, end - start);
     }
 
+    /// <summary>Estimates the uncompressed size of a key's block; null if that would need disk I/O, or the table has no summary.</summary>
+    public int? EstimateReadBytes(ReadOnlySpan<byte> key, ulong hash)
+    {
+        using var index = Parts.TryUseIndex();
+        if (index is null || Parts.LoadedProperties?.Summary is not { } summary)
+            return null;
+
+        // The sample holds the largest rows, which may compress far better than the rest of the table.
+        foreach (var row in summary.Sample?.Rows ?? [])
+        {
+            if (row.Hash == hash)
+                return row.Bytes;
+        }
+
+        var expansion = Math.Max(1, (double)summary.Bytes / Info.FileBytes);
+        return int.CreateSaturating(index[index.Find(key)].Length * expansion);
+    }
+
     public BlockKey KeyOf(int block) => new(_id, block, Cache.StoreId);
 
     /// <summary>The inclusive lower bound and exclusive upper bound of a block's keys.</summary>

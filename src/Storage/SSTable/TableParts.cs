@@ -38,6 +38,9 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
     /// <summary>The error that makes the whole table unreadable, once a load has encountered it.</summary>
     public CorruptionException? Damage => _damage;
 
+    /// <summary>Null until the table has been checked, or its properties have been read.</summary>
+    public TableProperties? LoadedProperties => _properties?.Value;
+
     /// <summary>False until the footer has been read.</summary>
     public bool IsFilterWorthLoading =>
         !HasFilter

@@ -97,6 +97,8 @@ internal sealed class GatedEngine : IStorageEngine
 
     public Task<ulong> CheckpointAsync(string directory) => _inner.CheckpointAsync(directory);
 
+    public int? EstimateReadBytes(ReadOnlySpan<byte> key) => _inner.EstimateReadBytes(key);
+
     public long ApproximateSize(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => _inner.ApproximateSize(from, until);
 
     public IReadOnlyList<DamagedRange> DamagedRanges() => _inner.DamagedRanges();
