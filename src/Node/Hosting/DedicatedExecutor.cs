@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
@@ -28,77 +27,17 @@ internal sealed class DedicatedExecutorConfigurator(Config config, IDispatcherPr
 /// A thread of Akka's fork-join executor yields the CPU dozens of times before it sleeps, which costs more than handling a heartbeat. The
 /// queue needs no bound, because an actor's mailbox is queued at most once.
 /// </remarks>
-[SuppressMessage("Design", "CA1001", Justification = "The threads use the semaphore after Shutdown has returned. It holds no descriptor.")]
-internal sealed class DedicatedExecutor : ExecutorService
+internal sealed class DedicatedExecutor(string id, int threads, Action<Exception> onFailure) : ExecutorService(id)
 {
-    private readonly Action<Exception> _onFailure;
-
-    /// <summary>Released once for each thread subtracted from <see cref="_sleepers"/>. Unlike SemaphoreSlim, it never spins.</summary>
-    private readonly Semaphore _wakeUps = new(0, int.MaxValue);
-
-    /// <summary>Guards the following fields.</summary>
-    private readonly Lock _gate = new();
-    private readonly Queue<IRunnable> _queue = new();
-    private int _sleepers;
-    private bool _isShutDown;
-
-    public DedicatedExecutor(string id, int threads, Action<Exception> onFailure)
-        : base(id)
-    {
-        _onFailure = onFailure;
-        // Linux keeps only the first 15 characters of a thread's name.
-        var name = id[(id.LastIndexOf('.') + 1)..];
-        for (var thread = 0; thread < threads; thread++) new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
-    }
+    private readonly WorkerThreads _threads = new(id[(id.LastIndexOf('.') + 1)..], threads, onFailure);
 
     /// <inheritdoc/>
     public override void Execute(IRunnable run)
     {
-        lock (_gate)
-        {
-            // The dispatcher handles this exception by creating a new executor.
-            if (_isShutDown) throw new RejectedExecutionException($"The executor of {Id} has been shut down.");
-            _queue.Enqueue(run);
-            if (_sleepers == 0) return;
-            _sleepers--;
-        }
-
-        _wakeUps.Release();
+        // The dispatcher handles this exception by creating a new executor.
+        if (!_threads.TryRun(run)) throw new RejectedExecutionException($"The executor of {Id} has been shut down.");
     }
 
-    /// <summary>Stops the threads once they have run the queued work.</summary>
-    public override void Shutdown()
-    {
-        lock (_gate)
-        {
-            _isShutDown = true;
-            for (; _sleepers > 0; _sleepers--) _wakeUps.Release();
-        }
-    }
-
-    private void Run()
-    {
-        while (true)
-        {
-            IRunnable? work;
-            lock (_gate)
-            {
-                if (!_queue.TryDequeue(out work))
-                {
-                    if (_isShutDown) return;
-                    _sleepers++;
-                }
-            }
-
-            try
-            {
-                if (work is null) _wakeUps.WaitOne();
-                else work.Run();
-            }
-            catch (Exception e)
-            {
-                _onFailure(e);
-            }
-        }
-    }
+    /// <inheritdoc cref="WorkerThreads.Stop"/>
+    public override void Shutdown() => _threads.Stop();
 }

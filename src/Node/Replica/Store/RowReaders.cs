@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <param name="Failure">Why the row could not be read; null if it was.</param>
 internal readonly record struct RowRead<TState>(TState Asked, ReadOnlyMemory<byte>? Value, Exception? Failure);
 
-/// <summary>A queue of reads that may touch the disk, drained by a few thread pool workers.</summary>
+/// <summary>A queue of reads that may touch the disk, drained by a few of the <see cref="WorkerThreads.DiskReaders"/>.</summary>
 /// <remarks>
 /// <para>A reader takes up to <see cref="GroupLimit"/> rows, so that they share a thread wake-up and their responses share a message. On
 /// Linux, the failed page cache lookups have already started their disk reads, which therefore run in parallel. A row never waits for a
@@ -56,34 +56,36 @@ internal sealed class RowReaders<TState>(
             _starting++;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        return true;
+        return WorkerThreads.DiskReaders.TryRun(this);
     }
 
-    /// <summary>Reads one group, then requeues itself behind the thread pool's other work.</summary>
     void IThreadPoolWorkItem.Execute()
     {
-        var group = Take();
-        if (group.Count > 0)
+        do
         {
+            var group = Take();
+            if (group.Count == 0) continue;
             var startedAt = Environment.TickCount64;
             var rows = Read(group);
             delays?.RecordDisk(Environment.TickCount64 - startedAt);
             onRead(rows);
         }
+        while (TryContinue());
+    }
 
+    private bool TryContinue()
+    {
         lock (_waiting)
         {
             if (!NeedsReader)
             {
                 _readers--;
-                return;
+                return false;
             }
 
             _starting++;
+            return true;
         }
-
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
     private List<(byte[] RowKey, TState State)> Take()
