@@ -4,6 +4,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>The runtime sizes the heap for the machine, not for the node's budget. With large values, it lets hundreds of megabytes of garbage
 /// accumulate, and keeps the space afterward. Its own hard limit would end in an <see cref="OutOfMemoryException"/> under overload.</para>
+/// <para>A collection that returns memory stops all threads. A process that approaches the limit therefore first tries to avoid it: the
+/// caches shrink, and garbage is collected in the background.</para>
 /// <para>A collection cannot help if the memory is in use. The next one therefore waits until the process has grown by more than its
 /// youngest generation, which any load fills again at once.</para>
 /// </remarks>
@@ -13,6 +15,9 @@ internal sealed class CollectionPolicy(long limitBytes, long youngBytes)
 {
     /// <summary>Covers the growth between two samples, and the memory that a collection itself needs.</summary>
     private const long MarginBytes = 48 << 20;
+
+    /// <summary>How far below the point of a blocking collection the process tries to avoid it.</summary>
+    public const long ReliefBytes = 24 << 20;
 
     /// <summary>The least growth of the older generations that justifies another collection.</summary>
     private const long OldGrowthBytes = 16 << 20;
@@ -24,10 +29,13 @@ internal sealed class CollectionPolicy(long limitBytes, long youngBytes)
     private const int LongestIntervalMilliseconds = 1_000;
 
     private static readonly TimeSpan CalmAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReliefInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The lowest resident memory since the last collection.</summary>
     private long _lowestBytes;
-    private TimeSpan _collectedAt;
+
+    /// <summary>The time of the last collection of either kind.</summary>
+    private TimeSpan _collectedAt = -ReliefInterval;
 
     /// <summary>Collections become rarer if the memory in use is far above the limit.</summary>
     private long GrowthBytes => Math.Max(youngBytes + OldGrowthBytes, (_lowestBytes - limitBytes) / 2);
@@ -39,6 +47,14 @@ internal sealed class CollectionPolicy(long limitBytes, long youngBytes)
     {
         _lowestBytes = Math.Min(_lowestBytes, residentBytes);
         return residentBytes >= TriggerBytes;
+    }
+
+    /// <summary>Returns true if the process should now shrink its caches and collect in the background.</summary>
+    public bool TryRelieve(long residentBytes, TimeSpan now)
+    {
+        if (residentBytes < TriggerBytes - ReliefBytes || now - _collectedAt < ReliefInterval) return false;
+        _collectedAt = now;
+        return true;
     }
 
     /// <summary>Records a collection that has just ended. Returns the bytes that caches should give up to make room for garbage.</summary>

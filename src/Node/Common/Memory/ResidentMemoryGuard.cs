@@ -59,6 +59,7 @@ internal sealed partial class ResidentMemoryGuard : IDisposable
         {
             var residentBytes = Environment.WorkingSet;
             if (_policy.IsDue(residentBytes)) residentBytes = Collect();
+            else if (_policy.TryRelieve(residentBytes, Now)) Relieve();
             if (_isCacheShrunk && _policy.IsCalm(Now)) RegrowCache();
             interval = _policy.IntervalMilliseconds(residentBytes);
             if (IsIdle()) interval = Math.Max(interval, IdleMilliseconds);
@@ -85,13 +86,21 @@ internal sealed partial class ResidentMemoryGuard : IDisposable
         TrimNativeHeap();
         _collections.Add(1);
         var excessBytes = _policy.Collected(Environment.WorkingSet, Now);
-        if (excessBytes > 0)
-        {
-            _cache.Shrink(excessBytes);
-            _isCacheShrunk = true;
-        }
-
+        if (excessBytes > 0) ShrinkCache(excessBytes);
         return Environment.WorkingSet;
+    }
+
+    private void Relieve()
+    {
+        ShrinkCache(CollectionPolicy.ReliefBytes);
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+        TrimNativeHeap();
+    }
+
+    private void ShrinkCache(long bytes)
+    {
+        _cache.Shrink(bytes);
+        _isCacheShrunk = true;
     }
 
     private void RegrowCache()

@@ -14,6 +14,16 @@ public sealed class CollectionPolicyTests
         Assert.True(_policy.IsDue(464 * MiB));
     }
 
+    [Fact]
+    public void Caches_should_shrink_before_a_collection_is_due_but_not_at_every_sample()
+    {
+        Assert.False(_policy.TryRelieve(439 * MiB, TimeSpan.Zero));
+        Assert.True(_policy.TryRelieve(440 * MiB, TimeSpan.Zero));
+        Assert.False(_policy.TryRelieve(450 * MiB, TimeSpan.FromSeconds(4)));
+        Assert.True(_policy.TryRelieve(450 * MiB, TimeSpan.FromSeconds(5)));
+        Assert.False(_policy.IsCalm(TimeSpan.FromSeconds(64)));
+    }
+
     [Theory]
     [InlineData(400, 464, 0)]
     [InlineData(450, 490, 26)]
