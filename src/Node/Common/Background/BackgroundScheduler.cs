@@ -6,13 +6,23 @@ namespace AkkaKv.Node;
 internal sealed class BackgroundScheduler(Func<double>? clientIdleShare, TimeProvider time)
 {
     private const double SampleMilliseconds = 250;
+    private const double YieldMilliseconds = 1_000;
+
+    private static readonly WorkClass[] Yielding = Array.FindAll(Enum.GetValues<WorkClass>(), work => TimeShares.LowestYieldOf(work) < 1);
 
     private readonly Lock _gate = new();
     private readonly TimeShares _shares = new();
     private readonly long _start = time.GetTimestamp();
+    private readonly YieldLimit _yield = new();
     private double _nextSampleAt;
 
+    /// <summary>The time of the last update of <see cref="_yield"/>, and how long the yielding classes had run by then.</summary>
+    private (double At, double RanMilliseconds) _yielded = (-YieldMilliseconds, 0);
+
     public static BackgroundScheduler Unlimited { get; } = new(null, TimeProvider.System);
+
+    /// <summary>Measures the latest seconds for the <see cref="YieldLimit"/>; null to ignore the latency of requests.</summary>
+    public Func<IReadOnlyList<LoadSecond>>? ClientSeconds { get; init; }
 
     /// <summary>Pauses if necessary, and begins a slice.</summary>
     public async ValueTask<Slice> BeginAsync(WorkClass work, CancellationToken cancellation)
@@ -58,7 +68,16 @@ internal sealed class BackgroundScheduler(Func<double>? clientIdleShare, TimePro
         var now = time.GetElapsedTime(_start).TotalMilliseconds;
         if (clientIdleShare is not null && now >= _nextSampleAt)
             (_shares.ClientIdleShare, _nextSampleAt) = (clientIdleShare(), now + SampleMilliseconds);
+        if (ClientSeconds is not null && now - _yielded.At >= YieldMilliseconds) Yield(ClientSeconds(), now);
         return now;
+    }
+
+    private void Yield(IReadOnlyList<LoadSecond> seconds, double now)
+    {
+        var ran = Yielding.Sum(work => _shares.MillisecondsOf(work, now));
+        _yield.Update(seconds, usage: (ran - _yielded.RanMilliseconds) / (now - _yielded.At));
+        _shares.YieldShare = _yield.Share;
+        _yielded = (now, ran);
     }
 
     /// <summary>A running piece of work. Dispose of it exactly once.</summary>

@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// computes, waits for the disk or waits for an event loop. The pauses therefore leave the rest of the time to clients,
 /// whichever resource is scarce.</para>
 /// <para>A class may use all the time in which clients are idle, and <see cref="BusyShareOf"/> the rest. What the classes of higher
-/// priority have recently used is deducted, down to <see cref="GuaranteedPart"/>.</para>
+/// priority have recently used is deducted, down to <see cref="GuaranteedPart"/>. <see cref="YieldShare"/> can lower the result.</para>
 /// </remarks>
 internal sealed class TimeShares
 {
@@ -34,6 +34,17 @@ internal sealed class TimeShares
 
     /// <summary>The fraction of the time in which no client request is in progress.</summary>
     public double ClientIdleShare { get; set; } = 1;
+
+    /// <inheritdoc cref="YieldLimit.Share"/>
+    public double YieldShare { get; set; } = 1;
+
+    /// <summary>The share that a class keeps however much it slows requests down. Recoveries and sweeps must not fall behind.</summary>
+    public static double LowestYieldOf(WorkClass work) => work switch
+    {
+        WorkClass.Backup or WorkClass.Repair => YieldLimit.Lowest,
+        WorkClass.Move => 1.0 / 6,
+        _ => 1,
+    };
 
     /// <summary>The share that a class gets while clients saturate the node.</summary>
     public static double BusyShareOf(WorkClass work) => work switch
@@ -75,7 +86,8 @@ internal sealed class TimeShares
         foreach (var account in _accounts)
         {
             var share = 1 - ((1 - ClientIdleShare) * (1 - BusyShareOf(account.Work)));
-            account.Share = Math.Max(GuaranteedPart * share, share - usedByHigher);
+            var yielded = Math.Max(YieldShare, LowestYieldOf(account.Work));
+            account.Share = Math.Min(yielded, Math.Max(GuaranteedPart * share, share - usedByHigher));
             var ran = account.Starts is [.., var latest] ? Math.Clamp(latest + LongestChargeMilliseconds - _now, 0, elapsed) : 0;
             account.Pass(ran, usage: 1);
             account.Pass(elapsed - ran, usage: 0);

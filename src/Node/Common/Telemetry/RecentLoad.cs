@@ -56,15 +56,24 @@ internal sealed class RecentLoad
     /// </remarks>
     public double IdleShare()
     {
-        var counts = new long[Part.Buckets];
+        var counts = CountsOf(Part.SecondOf(_time, _time.GetTimestamp()) - 1);
+        return Math.Exp(-counts.Select((count, bucket) => count * MicrosecondsOf(bucket)).Sum() / 1e6);
+    }
+
+    /// <summary>Each of the last ten full seconds, oldest first.</summary>
+    public IReadOnlyList<LoadSecond> Seconds()
+    {
         var now = Part.SecondOf(_time, _time.GetTimestamp());
-        foreach (var part in _parts)
+        List<LoadSecond> seconds = [];
+        for (var second = now - LookBackSeconds; second < now; second++)
         {
-            part.AddTo(counts, ofWrites: false, now - 1, now);
-            part.AddTo(counts, ofWrites: true, now - 1, now);
+            var counts = CountsOf(second);
+            var requests = counts.Sum();
+            var logarithms = counts.Select((count, bucket) => count * Math.Log(MicrosecondsOf(bucket))).Sum();
+            seconds.Add(new LoadSecond(requests, Math.Exp(logarithms / Math.Max(1, requests))));
         }
 
-        return Math.Exp(-counts.Select((count, bucket) => count * Math.Max(Part.UpperBoundOf(bucket), LeastMicroseconds)).Sum() / 1e6);
+        return seconds;
     }
 
     /// <summary>The load of the last ten full seconds.</summary>
@@ -87,6 +96,20 @@ internal sealed class RecentLoad
 
             return TimeSpan.FromMicroseconds(Part.UpperBoundOf(bucket));
         }
+    }
+
+    private static double MicrosecondsOf(int bucket) => Math.Max(Part.UpperBoundOf(bucket), LeastMicroseconds);
+
+    private long[] CountsOf(long second)
+    {
+        var counts = new long[Part.Buckets];
+        foreach (var part in _parts)
+        {
+            part.AddTo(counts, ofWrites: false, second, second + 1);
+            part.AddTo(counts, ofWrites: true, second, second + 1);
+        }
+
+        return counts;
     }
 
     /// <summary>The counts of one coordinator. Only one thread may write.</summary>

@@ -27,7 +27,10 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Replacement = new MemberReplacement(context, Peers, Reports, RingChanges);
         Findings = new FindingLog(context.Time);
         Explainer = new KeyExplainer(context.Self, Replicas.AskAsync);
-        Background = new BackgroundScheduler(context.Settings.Transfers.IsAdaptive ? Traffic.Load.IdleShare : null, context.Time);
+        Background = new BackgroundScheduler(context.Settings.Transfers.IsAdaptive ? Traffic.Load.IdleShare : null, context.Time)
+        {
+            ClientSeconds = Traffic.Load.Seconds,
+        };
         Moves = new NodeMoves(new TransferLog(files, disk.Directory.PathOf("transfers")));
         if (Moves.Log.Damage is { } damage) disk.Directory.AddNotice($"{damage} Unfinished partition transfers start over");
         Repairs = new RepairLog(context.Time);

@@ -28,6 +28,33 @@ public sealed class TimeSharesTests
         Assert.All(used.Keys.Except([WorkClass.Recovery]), work => Assert.InRange(used[work], 0.03, 0.1));
     }
 
+    [Theory]
+    [InlineData(nameof(WorkClass.Backup), 1.0 / 16)]
+    [InlineData(nameof(WorkClass.Move), 1.0 / 6)]
+    [InlineData(nameof(WorkClass.Recovery), 1)]
+    public void Work_should_yield_down_to_the_share_that_its_class_keeps(string name, double expected)
+    {
+        var work = Enum.Parse<WorkClass>(name);
+        _shares.ClientIdleShare = 1;
+        _shares.YieldShare = YieldLimit.Lowest;
+
+        Assert.Equal(expected, Run(longestSlice: 5, work)[work], 0.01);
+    }
+
+    [Fact]
+    public void Backup_on_a_lightly_loaded_node_should_start_with_a_small_share()
+    {
+        var time = new FakeTimeProvider();
+        var load = new RecentLoad(time);
+        var part = load.NewPart();
+        for (var i = 0; i < 300; i++) part.Add(isWrite: false, time.GetTimestamp() - (time.TimestampFrequency / 1000), time.GetTimestamp());
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        var scheduler = new BackgroundScheduler(load.IdleShare, time) { ClientSeconds = load.Seconds };
+
+        Assert.Equal(YieldLimit.Initial, scheduler.ShareOf(WorkClass.Backup));
+    }
+
     [Fact]
     public void Slice_that_hangs_should_not_hold_up_the_others()
     {
