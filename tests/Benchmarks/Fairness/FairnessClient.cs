@@ -3,7 +3,7 @@ namespace AkkaKv.Benchmarks;
 /// <summary>One user's connections through one interface. Half of its requests are reads and half are writes.</summary>
 internal sealed class FairnessClient : IAsyncDisposable
 {
-    private const int SaturatingInFlight = 512;
+    public const int SaturatingInFlight = 512;
 
     /// <summary>HTTP needs a connection for each request that the flood keeps open.</summary>
     private const int FloodConnections = 8_192;
@@ -37,8 +37,8 @@ internal sealed class FairnessClient : IAsyncDisposable
 
     public Task FillAsync(CancellationToken stop) => _target.FillAsync(stop);
 
-    public Task<LoadResult> SaturateAsync(int seconds, CancellationToken stop) =>
-        _load.RunClosedAsync(Mixed, SaturatingInFlight, LengthOf(warmUpSeconds: 0.2, seconds), stop);
+    public Task<LoadResult> SaturateAsync(int seconds, CancellationToken stop, int inFlight = SaturatingInFlight) =>
+        _load.RunClosedAsync(Mixed, inFlight, LengthOf(warmUpSeconds: 0.2, seconds), stop);
 
     public Task<LoadResult> OfferAsync(double perSecond, int seconds, CancellationToken stop) =>
         _load.RunPacedAsync(Mixed, perSecond, LengthOf(warmUpSeconds: 2, seconds), stop);

@@ -51,6 +51,7 @@ internal sealed class FairnessSuite(FairnessOptions options, Report report, Canc
             }
 
             var capacity = await MeasureAloneAsync(name, subjects);
+            foreach (var subject in subjects) await MeasureEqualUsersAsync(name, subject);
             foreach (var subject in subjects) await MeasureFloodAsync(name, subject, capacity);
         }
         finally
@@ -83,6 +84,22 @@ internal sealed class FairnessSuite(FairnessOptions options, Report report, Canc
         }
 
         return capacities.Average();
+    }
+
+    /// <summary>Two users share the requests in flight that one had alone.</summary>
+    private async Task MeasureEqualUsersAsync(string name, Subject subject)
+    {
+        var access = ClusterAccess.Of(subject.Nodes, ClusterUsers.Admin);
+        await using var second = await FairnessClient.ConnectAsync(name, access, subject.Nodes, isQuiet: true);
+        FairnessClient[] users = [subject.Flood, second];
+        // The first round logs the second user in.
+        for (var round = 0; round <= options.Rounds; round++)
+        {
+            var results = await Task.WhenAll(
+                users.Select(user => user.SaturateAsync(options.Seconds, stop, FairnessClient.SaturatingInFlight / users.Length)));
+            var rate = results.Sum(result => result.Steady.DonePerSecond);
+            if (round > 0) report.Add(Table, subject.System, new($"{name}: two equal users served", rate, "ops/s", MoreIsBetter: true));
+        }
     }
 
     private async Task MeasureFloodAsync(string name, Subject subject, double capacity)

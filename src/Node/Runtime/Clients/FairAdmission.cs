@@ -6,7 +6,8 @@ namespace AkkaKv.Node;
 /// While several tenants are active and one has a standing backlog, each gets the same <see cref="FairWindow"/> of requests in flight. Its
 /// further requests wait in a queue of its own. A tenant that stays within the window never waits, and one that uses far less than its
 /// share gets a larger window, so that it catches up quickly after a stall.</para>
-/// <para>The cluster's only tenant is neither counted nor delayed, and neither is a short burst.</para>
+/// <para>The cluster's only tenant is neither counted nor delayed, and neither is a short burst. Tenants with similar demands, such as the
+/// instances of one application, already get similar shares. They only leave part of the node's limit free for a newcomer.</para>
 /// </remarks>
 internal sealed class FairAdmission : IDisposable
 {
@@ -45,10 +46,13 @@ internal sealed class FairAdmission : IDisposable
     private long _tickedAt = 1;
     private long _agedAt;
     private long _remoteSeenAt;
-    private long _loneTicks;
+    private long _similarTicks;
     private double _pressureMilliseconds;
     private bool _isTimerSet;
     private volatile bool _isShared;
+
+    /// <summary>True while <see cref="_adaptive"/> sizes the window.</summary>
+    private volatile bool _isAdaptive;
     private volatile int _lightCost;
     private volatile int _window = int.MaxValue;
 
@@ -66,7 +70,7 @@ internal sealed class FairAdmission : IDisposable
         _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Called from time to time while there is a single tenant. It may only schedule work.</summary>
+    /// <summary>Called from time to time while no local tenant needs protection. It may only schedule work.</summary>
     public Action? LookForRemoteTenants { get; set; }
 
     /// <summary>The requests that each tenant may have in flight; null while there is no such limit.</summary>
@@ -122,7 +126,7 @@ internal sealed class FairAdmission : IDisposable
     /// <param name="hasDelayed">True if other work is waiting for the window outside this type.</param>
     public void Measure(int cost, long latency, bool hasDelayed)
     {
-        if (_window == int.MaxValue) return;
+        if (!_isAdaptive) return;
         Interlocked.Add(ref _completedCost, cost);
         Interlocked.Add(ref _latencySum, cost * latency);
         if (hasDelayed) _hasDelayed = true;
@@ -187,8 +191,10 @@ internal sealed class FairAdmission : IDisposable
         var elapsed = (now - _tickedAt) * _millisecondsPerTimestamp;
         Volatile.Write(ref _tickedAt, now);
         if ((now - _agedAt) * _millisecondsPerTimestamp >= GenerationMilliseconds) Age(now);
-        if (_active.Count == 1 && ++_loneTicks % TicksPerLook == 0) LookForRemoteTenants?.Invoke();
-        _isShared = _active.Count > 1 || IsRecent(Volatile.Read(ref _remoteSeenAt), now);
+        var hasSimilarDemands = SampleDemands();
+        if (hasSimilarDemands && ++_similarTicks % TicksPerLook == 0) LookForRemoteTenants?.Invoke();
+        var hasRemoteTenant = IsRecent(Volatile.Read(ref _remoteSeenAt), now);
+        _isShared = _active.Count > 1 || hasRemoteTenant;
         var (backlogs, heaviest) = (0, 0);
         foreach (var share in _active)
         {
@@ -199,8 +205,30 @@ internal sealed class FairAdmission : IDisposable
 
         _lightCost = heaviest / 2;
         _pressureMilliseconds = NextPressure(backlogs > 0, elapsed);
-        _window = _pressureMilliseconds >= StandingMilliseconds ? NextWindow(backlogs, now * _millisecondsPerTimestamp) : int.MaxValue;
+        var wasAdaptive = _isAdaptive;
+        var hasPressure = _pressureMilliseconds >= StandingMilliseconds;
+        _isAdaptive = hasPressure && (!hasSimilarDemands || hasRemoteTenant);
+        if (_isAdaptive) Adapt(now * _millisecondsPerTimestamp, isResumed: !wasAdaptive);
+
+        // One part of the node's limit stays free for the tenants without a backlog.
+        var part = _admission.Limit / (Math.Max(1, backlogs) + 1);
+        _window = hasPressure ? Math.Clamp(part, 1, _isAdaptive ? _adaptive.Size : int.MaxValue) : int.MaxValue;
         foreach (var share in _active) share.Dispatch(WindowOf(share));
+    }
+
+    /// <summary>Returns true if there are active tenants, and each wants at least half as much as any other.</summary>
+    private bool SampleDemands()
+    {
+        var lowest = double.PositiveInfinity;
+        var highest = 0.0;
+        foreach (var share in _active)
+        {
+            share.SampleDemand();
+            lowest = Math.Min(lowest, share.Demand);
+            highest = Math.Max(highest, share.Demand);
+        }
+
+        return _active.Count > 0 && lowest >= highest / 2;
     }
 
     private void Age(long now)
@@ -223,9 +251,9 @@ internal sealed class FairAdmission : IDisposable
         return Math.Clamp(_pressureMilliseconds + (hasBacklog ? elapsed : -elapsed), 0, PressureLimitMilliseconds);
     }
 
-    private int NextWindow(int backlogs, double nowMilliseconds)
+    private void Adapt(double nowMilliseconds, bool isResumed)
     {
-        if (_window == int.MaxValue) _adaptive.Resume(nowMilliseconds);
+        if (isResumed) _adaptive.Resume(nowMilliseconds);
         var completed = Volatile.Read(ref _completedCost);
         var latencySum = Volatile.Read(ref _latencySum);
         if (_adaptive.TryBeginPeriod(_time.GetUtcNow(), nowMilliseconds)
@@ -235,8 +263,5 @@ internal sealed class FairAdmission : IDisposable
             Interlocked.Add(ref _latencySum, -latencySum);
             _hasDelayed = false;
         }
-
-        // One part of the node's limit stays free for the tenants without a backlog.
-        return Math.Clamp(_admission.Limit / (Math.Max(1, backlogs) + 1), 1, _adaptive.Size);
     }
 }

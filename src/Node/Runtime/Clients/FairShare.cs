@@ -13,6 +13,7 @@ internal sealed class FairShare
     private const int SplitGenerations = 6;
     private const int AveragedResponses = 16;
     private const int AveragedGenerations = 16;
+    private const int AveragedTicks = 32;
 
     private readonly AgingCount _inFlight = new();
     private readonly AgingCount _splitInFlight = new();
@@ -31,6 +32,9 @@ internal sealed class FairShare
     /// <summary>The cost of the completed requests. It decays with each generation.</summary>
     public int RecentCost => _recentCost;
 
+    /// <summary>The mean cost of the running and waiting requests at recent ticks.</summary>
+    public double Demand { get; private set; }
+
     /// <summary>The latest tick at which the tenant sent a request; 0 while it is inactive. Set by <see cref="FairAdmission"/>.</summary>
     public long SeenAt { get; set; }
 
@@ -43,6 +47,9 @@ internal sealed class FairShare
         var sum = _responseCostSum;
         _responseCostSum = sum - (sum / AveragedResponses) + cost;
     }
+
+    /// <summary>Updates <see cref="Demand"/>. Only one thread may call it at a time.</summary>
+    public void SampleDemand() => Demand += (InFlight + WaitingCost - Demand) / AveragedTicks;
 
     /// <summary>Begins a generation. Only one thread may call it at a time.</summary>
     public void Age()

@@ -87,6 +87,33 @@ public sealed class FairAdmissionTests : IDisposable
         Assert.InRange((double)small.Latencies.Count / large.Latencies.Count, 0.95, 1.05);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(60)]
+    public void Tenants_with_similar_demands_should_not_wait_until_a_lighter_one_arrives(int unloadedMilliseconds)
+    {
+        var first = new Client(concurrency: 1_000);
+        var second = new Client(concurrency: 800);
+        Run(2_000, unloadedMilliseconds, first, second);
+        var waits = first.Waits + second.Waits;
+
+        Run(9_000, unloadedMilliseconds, first, second);
+        Assert.Equal(waits, first.Waits + second.Waits);
+
+        Run(100, unloadedMilliseconds, first, second, new Client(concurrency: 1));
+        Assert.InRange(_fairness.Window!.Value, 1, 800);
+    }
+
+    [Fact]
+    public void Tenants_with_similar_demands_should_yield_to_the_tenant_of_another_node()
+    {
+        _fairness.LookForRemoteTenants = _fairness.NoteRemoteTenant;
+
+        Run(3_000, 1, new Client(concurrency: 1_000), new Client(concurrency: 1_000));
+
+        Assert.InRange(_fairness.Window!.Value, 1, 200);
+    }
+
     [Fact]
     public void Window_should_apply_only_while_another_tenant_is_active()
     {

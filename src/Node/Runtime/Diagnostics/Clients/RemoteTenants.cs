@@ -2,12 +2,15 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Tells a node with a single tenant that other members serve different ones.</summary>
+/// <summary>Tells a node whose own tenants need no protection that other members serve different ones.</summary>
 /// <remarks>All nodes share the replicas, so a flood through one node also delays the clients of the others.</remarks>
 internal sealed class RemoteTenants
 {
     /// <summary>A larger cluster is sampled.</summary>
     private const int AskedMembers = 12;
+
+    /// <summary>A node with more tenants assumes that the other members serve the same ones.</summary>
+    private const int ComparedTenants = 32;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
@@ -25,16 +28,17 @@ internal sealed class RemoteTenants
     /// <summary>Asks other members in the background.</summary>
     public void Look() => _ = Task.Run(() =>
     {
-        if (_node.Ring is not { } ring || Active(count: 1) is not [var own]) return Task.CompletedTask;
+        var own = Active(ComparedTenants + 1);
+        if (_node.Ring is not { } ring || own.Length is 0 or > ComparedTenants) return Task.CompletedTask;
         var others = ring.Members.Where(member => member.ReplicaId != _node.Self).Shuffle().Take(AskedMembers);
         return Task.WhenAll(others.Select(member => CompareAsync(member, own)));
     });
 
-    private async Task CompareAsync(RingMember member, TenantId own)
+    private async Task CompareAsync(RingMember member, TenantId[] own)
     {
-        // Of any two tenants, at least one differs from this node's.
-        var tenants = await _ask(member, 2).ConfigureAwait(false) ?? [];
-        if (Array.Exists(tenants, tenant => tenant != own)) _monitor.Fairness.NoteRemoteTenant();
+        // If the member has more tenants than this node, at least one of them differs.
+        var tenants = await _ask(member, own.Length + 1).ConfigureAwait(false) ?? [];
+        if (tenants.Except(own).Any()) _monitor.Fairness.NoteRemoteTenant();
     }
 
     private TenantId[] Active(int count) => _monitor.Clients.FindTenants(_monitor.Fairness.IsActive, count);
