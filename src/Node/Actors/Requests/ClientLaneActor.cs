@@ -112,7 +112,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _uploads = new LaneUploads(traffic.Memory);
         _inbox = new LaneInbox { AdmitsTransaction = TryBeginUpload };
         _inbox.Open(_session);
-        _watches = new LaneWatches(watches, traffic.Unread, node.Settings.UntakenBytes, Self);
+        _watches = new LaneWatches(watches, traffic.Unread, node.Settings.UntakenBytes, Self, node.Meters);
         var source = IPAddress.TryParse(client.Path.Address.Host, out var address) ? address : null;
         _login = new LaneLogin(node.Access, node.Time, source, isRequired: false);
         if (!client.IsNobody()) _login.Begin(hello);

@@ -158,7 +158,7 @@ internal static class BackupEndpoints
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
         if (!await slots.WaitAsync(TimeSpan.Zero).ConfigureAwait(false))
-            throw new BadHttpInput(Overloaded.Of(OverloadReason.Backups, 1_000));
+            throw new BadHttpInput(node.Context.Meters.Refuse(Overloaded.Of(OverloadReason.Backups, 1_000)));
         try
         {
             var known = await ReadKnownAsync(http, range, hasStates).ConfigureAwait(false);

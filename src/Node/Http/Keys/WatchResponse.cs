@@ -87,7 +87,7 @@ internal abstract class WatchResponse(HttpContext http, WatchKeys request)
             ? _node.Traffic.Unread.TryBegin(http.Connection.Id, rest.Length, why => ResponseBody.CutOff(http, why))
             : null;
         var fits = !isLarge || reservation is not null;
-        if (!fits) rest = Encode(Overloaded.Of(OverloadReason.UnreadResponses, 1_000));
+        if (!fits) rest = Encode(ResponseBody.Refuse(http, retryAfterMilliseconds: 1_000));
         while (!rest.IsEmpty)
         {
             var part = rest[..Math.Min(rest.Length, ResponseBody.PartBytes)];

@@ -70,7 +70,7 @@ internal abstract class Watcher
     {
         // The first read of a key has no token yet. It can only take this long if it is queued behind too many others.
         if (_hasResponded || Topic.Filter.IsPrefix) Send([]);
-        else Fail(Overloaded.Of(OverloadReason.Watches, 1_000));
+        else Fail(Context.Environment.Meters.Refuse(Overloaded.Of(OverloadReason.Watches, 1_000)));
     }
 
     public void Fail(RequestFailure failure)

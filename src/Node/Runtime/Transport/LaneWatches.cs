@@ -15,7 +15,8 @@ namespace AkkaKv.Node;
 /// <param name="unread">The unread responses of all clients.</param>
 /// <param name="unreadLimit">Their limit in bytes.</param>
 /// <param name="lane">The lane's actor, which is sent <see cref="Ready"/>.</param>
-internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, long unreadLimit, IActorRef lane)
+/// <param name="meters">Counts the rejections.</param>
+internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, long unreadLimit, IActorRef lane, NodeMeters meters)
 {
     /// <summary>Batches enter the lane's queue only while it is shorter than this.</summary>
     private const int QueueBytes = 256 * 1024;
@@ -52,7 +53,7 @@ internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, l
     /// <summary>Starts a watch, or returns why it is rejected.</summary>
     public RequestFailure? Start(ulong number, WatchKeys request)
     {
-        if (_waiting.Count >= BacklogLimit) return TooMuchUnread;
+        if (_waiting.Count >= BacklogLimit) return meters.Refuse(TooMuchUnread);
         Cancel(number);
         _entries.Add(number, new Entry(number, request, watches.Open(request)));
         Continue(number);
@@ -81,7 +82,7 @@ internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, l
         {
             if (read.Entry.HasEnded) continue;
             var (reply, bytes) = (read.Reply, WatchReplySize.Of(read.Reply));
-            if (_waiting.Count > 0 && unread.Bytes + bytes > unreadLimit) (reply, bytes) = (TooMuchUnread, 0);
+            if (_waiting.Count > 0 && unread.Bytes + bytes > unreadLimit) (reply, bytes) = (meters.Refuse(TooMuchUnread), 0);
             unread.Add(bytes);
             _waiting.Enqueue((read.Entry, reply, bytes));
         }
