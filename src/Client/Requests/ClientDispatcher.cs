@@ -15,7 +15,7 @@ namespace AkkaKv.Protocol;
 /// next node in the same way, and new requests avoid the node. The caller gets the hedge's response even if the first one arrives sooner,
 /// because a retry that is still in flight could overwrite the caller's next write. If the hedge is rejected, the request goes back to
 /// waiting for the silent node.</para>
-/// <para>A read is hedged much sooner (<see cref="ReadHedging"/>), also over HTTP, and the first result wins.</para>
+/// <para>Reads, and writes over HTTP, are hedged without a verdict (<see cref="EarlyHedges"/>). A read's first result wins.</para>
 /// <para>A large transaction can run for much longer than its timeout. It is resent only after a rejection or the loss of its link.</para>
 /// <para>Only a tick or the loss of a link iterates over all requests. If sending or receiving did, a client that falls behind would never
 /// catch up.</para>
@@ -49,8 +49,7 @@ internal sealed class ClientDispatcher
     /// <summary>The requests that have a <see cref="PendingRequest.Hedged"/> attempt, by that attempt's number.</summary>
     private readonly Dictionary<ulong, PendingRequest> _hedged = [];
     private readonly SilenceDetector<LaneLink> _silence;
-    private readonly ReadHedging _hedging;
-    private readonly SlowReads _slowReads;
+    private readonly EarlyHedges _earlyHedges;
     private readonly long _responseLimit;
 
     /// <summary>No request reaches its deadline or its response limit before this time.</summary>
@@ -67,8 +66,7 @@ internal sealed class ClientDispatcher
         _responseLimit = (long)settings.AnswerLimit.TotalMilliseconds;
         Links = new ClusterLinks(contacts, settings, port, random, Requeue);
         Watches = new ClientWatches(Links);
-        _hedging = new ReadHedging((long)settings.HedgeFloor.TotalMilliseconds);
-        _slowReads = new SlowReads(_hedging, _pending);
+        _earlyHedges = new EarlyHedges(settings, Links, _pending);
         _silence = new SilenceDetector<LaneLink>(
             (long)settings.FailoverAfter.TotalMilliseconds, () => Links.OpenLanes, lane => lane.Probe(), OnSilenceChanged);
     }
@@ -201,11 +199,7 @@ internal sealed class ClientDispatcher
     public void CheckSlowNodes()
     {
         var now = Now;
-        while (_slowReads.Take(now) is { } read)
-        {
-            if (Links.CanHedge(read, now) && _hedging.TryHedge(now - read.SentAt)) Hedge(read);
-        }
-
+        while (_earlyHedges.TakeDue(now) is { } slow) Hedge(slow);
         foreach (var link in Links.All)
         {
             var isExpected = link.RequestsInFlight > 0 || now < link.LagsUntil;
@@ -260,7 +254,7 @@ internal sealed class ClientDispatcher
             reply = new NotReady(e.Message);
         }
 
-        (link as HttpLink)?.AdaptWindow(reply);
+        link.Window.Adapt(reply, link.RequestsInFlight, link.LastReceivedAt);
         if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
         else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
         else if (ClientWatches.IsWatchNumber(item.Number)) Watches.Received(link, item.Number, reply);
@@ -277,28 +271,22 @@ internal sealed class ClientDispatcher
     }
 
     /// <summary>Returns false if the reply is no result, and the read has gone back to an attempt that may still bring one.</summary>
-    private bool AcceptReadReply(PendingRequest read, ClientReply reply)
+    private bool AcceptHedgeReply(PendingRequest request, HedgedRequest first, ClientReply reply)
     {
-        if (read.Hedged is not { Reply: null } first)
+        if (request.Kind == MessageKind.Get && !IsReadResult(reply) && !first.Link.IsSilent)
         {
-            if (reply is not RequestFailure) _hedging.RecordLatency(read.Link!.LastReceivedAt - read.SentAt);
-            return true;
-        }
-
-        if (!IsReadResult(reply) && !first.Link.IsSilent)
-        {
-            WithdrawHedge(read);
+            WithdrawHedge(request);
             return false;
         }
 
-        if (first.Link.LastReceivedAt < read.SentAt) first.Link.LagsUntil = Now + (long)_settings.SilenceLimit.TotalMilliseconds;
+        if (first.Link.LastReceivedAt < request.SentAt) first.Link.LagsUntil = Now + (long)_settings.SilenceLimit.TotalMilliseconds;
         return true;
     }
 
     private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
     {
-        if (reply is Overloaded or RateLimited) _hedging.OnOverloaded();
-        if (request.Kind == MessageKind.Get && !AcceptReadReply(request, reply)) return;
+        if (reply is Overloaded or RateLimited) _earlyHedges.OnOverloaded();
+        if (request.Hedged is { Reply: null } first && !AcceptHedgeReply(request, first, reply)) return;
         if (reply is RateLimited limited && link.IsOpen)
         {
             link.RateBackoff.OnRejected(limited, Now);
@@ -317,6 +305,7 @@ internal sealed class ClientDispatcher
         if (reply is not RequestFailure failure)
         {
             RetryBudget.Refund(ref _retryBudgetFullAt, RetriesPerSuccess);
+            _earlyHedges.OnSucceeded(request);
             End(request, reply);
             return;
         }
@@ -332,7 +321,7 @@ internal sealed class ClientDispatcher
         }
 
         var wait = BackOffOf(request);
-        if (failure is Overloaded) _silence.Overloaded(now);
+        if (failure is Overloaded { IsForOneKey: false }) _silence.Overloaded(now);
         var isForCaller = failure is RequestTimeout or DiskFull or NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt }
             || request.ConfirmsOutage(failure);
         if (!failure.IsTransient || isForCaller || now + wait >= request.Deadline
@@ -345,11 +334,15 @@ internal sealed class ClientDispatcher
 
         // The node did not execute the request, so the next attempt does not need the retry flag.
         if (reply is NotReady) link.AvoidUntil = now + AvoidMilliseconds;
-        if (reply is Overloaded overloaded) link.AvoidUntil = now + (long)Math.Clamp(overloaded.RetryAfter.TotalMilliseconds, 1, 1000);
+        if (reply is Overloaded { IsForOneKey: false } overloaded)
+            link.AvoidUntil = now + (long)Math.Clamp(overloaded.RetryAfter.TotalMilliseconds, 1, 1000);
         if (reply is StaleRing) Links.QueryRing(link, now);
         // A node that has sent its clients away is no sign of trouble at the others.
         if (reply is NotReady && link.SlowStart.IsSuspended && request.Attempts == 1) SendAgain(request, isCertain: true);
         else RetryAt(request, now + wait);
+
+        // A second coordinator would only make the replicas of a hot key diverge.
+        if (reply is Overloaded { IsForOneKey: true }) request.Link = null;
     }
 
     private long BackOffOf(PendingRequest request) => RetryBackoff.Milliseconds(request.BackoffCount, _random.NextDouble());
@@ -409,7 +402,7 @@ internal sealed class ClientDispatcher
         return Math.Min(request.Deadline, request.SentAt + (_responseLimit << Math.Clamp(request.Attempts - 1, 0, 6)) + 1);
     }
 
-    /// <summary>Names the connection problem or the rate limit if the request has certainly had no effect.</summary>
+    /// <summary>Names the connection problem, the rate limit or the overload if the request has certainly had no effect.</summary>
     private RequestFailure DeadlineFailure(PendingRequest request, long now)
     {
         if (request.IsSent || request.IsUncertain) return new RequestTimeout(0, 0);
@@ -417,6 +410,7 @@ internal sealed class ClientDispatcher
         foreach (var link in Links.All)
         {
             if (link.RateBackoff.RecentRejection(now) is { } limited) return limited;
+            if (link.Window.RejectionOf(request, now) is { } overloaded) return overloaded;
         }
 
         return new RequestTimeout(0, 0);
@@ -500,12 +494,18 @@ internal sealed class ClientDispatcher
             return true;
         }
 
-        if (!link.RateBackoff.Allows(link.RequestsInFlight, now)) return false;
+        if (link.Window.RejectionOf(request, now) is { } rejection)
+        {
+            End(request, rejection);
+            return true;
+        }
+
+        if (!link.Window.Allows(link.RequestsInFlight) || !link.RateBackoff.Allows(link.RequestsInFlight, now)) return false;
         var body = request.Trace?.Prepend(request.Body) ?? request.Body;
         if (!link.TryEnqueue(request.Number, request.Kind, body, request.DeadlineOfAttempt(now), now)) return false;
         request.Attempts++;
         MarkSent(request, link, now);
-        _slowReads.OnSent(request);
+        _earlyHedges.OnSent(request);
         return true;
     }
 

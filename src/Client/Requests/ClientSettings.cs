@@ -24,7 +24,7 @@ internal sealed record ClientSettings
     /// <summary>How long a node may be silent, while others respond, before its requests are hedged.</summary>
     public TimeSpan FailoverAfter => SilenceLimit / 10;
 
-    /// <summary>The floor of <see cref="ReadHedging"/>.</summary>
+    /// <summary>The floor of <see cref="HedgePolicy"/>.</summary>
     public TimeSpan HedgeFloor => FailoverAfter / 40;
 
     /// <summary>The bounds of each lane.</summary>

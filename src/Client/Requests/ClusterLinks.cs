@@ -119,9 +119,10 @@ internal sealed class ClusterLinks
         }
     }
 
-    /// <summary>True if a hedge of a read may reach another node. A single endpoint may be a load balancer.</summary>
-    public bool CanHedge(PendingRequest read, long now) => Choose(read.Token, read.Link, now, isRead: true) is { Waiting.Count: 0 } next
-        && (read.Link is HttpLink || (next is LaneLink && next != read.Link && next.DataCenter == read.Link!.DataCenter));
+    /// <summary>True if a hedge may reach another node at once. A single endpoint may be a load balancer.</summary>
+    public bool CanHedge(PendingRequest request, long now) =>
+        Choose(request.Token, request.Link, now, isRead: true) is { Waiting.Count: 0 } next
+        && (request.Link is HttpLink || (next is LaneLink && next != request.Link && next.DataCenter == request.Link!.DataCenter));
 
     /// <summary>
     /// Like <see cref="Choose"/>, but prefers any lane to an endpoint, where each watch needs its own connection. Returns null while lanes

@@ -5,14 +5,14 @@ namespace AkkaKv.Protocol;
 /// A successful probe opens the link. It takes several consecutive failures to close it, because the endpoint may be a load balancer
 /// with one dead backend. Closing does not affect batches in flight: each succeeds or fails by itself.
 /// </remarks>
-internal sealed class HttpLink(string address) : NodeLink(address)
+internal sealed class HttpLink(string address) : NodeLink(address, new LinkWindow(2 * LinkWindow.Smallest, LargestWindow))
 {
     public const int MaximumBatches = 64;
 
     /// <summary>During an outage, the longest time that a request waits for a probe to find that the cluster is back.</summary>
     private const int RecheckMilliseconds = 400;
 
-    private const int SmallestWindow = 128;
+    /// <summary>A lane also gets backpressure from its acknowledgments; HTTP has only the window.</summary>
     private const int LargestWindow = 1024;
     private const int FailureThreshold = 3;
 
@@ -23,9 +23,6 @@ internal sealed class HttpLink(string address) : NodeLink(address)
 
     /// <summary>Starts well below the default body limit of nginx. A larger request travels alone.</summary>
     private int _batchLimitBytes = 256 * 1024;
-
-    /// <summary>The limit of requests in flight. A lane gets this backpressure from its acknowledgments; HTTP has none.</summary>
-    private double _window = 2 * SmallestWindow;
     private int _batchBytes;
     private int _batchesInFlight;
     private int _failures;
@@ -46,7 +43,7 @@ internal sealed class HttpLink(string address) : NodeLink(address)
     {
         var bytes = BatchFormat.HeaderBytes + body.Length;
         if (_batch.Count == BatchFormat.MaximumItems || _batchBytes + bytes > _batchLimitBytes) Seal();
-        if (!_isOpen || RequestsInFlight >= _window || _batchesInFlight + _sealed.Count >= MaximumBatches) return false;
+        if (!_isOpen || _batchesInFlight + _sealed.Count >= MaximumBatches) return false;
         var longest = kind == MessageKind.Transact ? TransactionLimits.LongestRun : RequestLimits.MaximumTimeout;
         var remaining = Math.Clamp(deadline - now, 1, longest.TotalMilliseconds);
         _batch.Add(new LaneItem(number, kind, TimeSpan.FromMilliseconds(remaining), body));
@@ -63,10 +60,6 @@ internal sealed class HttpLink(string address) : NodeLink(address)
             port.Post(this, batch);
         }
     }
-
-    /// <summary>Halves the window when the node is overloaded, and grows it slowly otherwise.</summary>
-    public void AdaptWindow(ClientReply reply) =>
-        _window = Math.Clamp(reply is Overloaded ? _window / 2 : _window + (16 / _window), SmallestWindow, LargestWindow);
 
     public void EndBatch(IReadOnlyList<LaneItem> batch, BatchResult result)
     {

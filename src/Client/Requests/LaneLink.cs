@@ -1,7 +1,7 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>The client's end of a direct connection to one node.</summary>
-internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink(address)
+internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink(address, new LinkWindow(int.MaxValue, int.MaxValue))
 {
     private const int HeartbeatMilliseconds = 500;
 

@@ -1,7 +1,7 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>A way to send requests to the cluster: a <see cref="LaneLink"/> or an <see cref="HttpLink"/>.</summary>
-internal abstract class NodeLink(string address)
+internal abstract class NodeLink(string address, LinkWindow window)
 {
     /// <summary>host:port, or a URL without credentials.</summary>
     public string Address { get; } = address;
@@ -15,6 +15,8 @@ internal abstract class NodeLink(string address)
     /// <summary>Requests that wait until this link has capacity.</summary>
     public Queue<PendingRequest> Waiting { get; } = new();
 
+    public LinkWindow Window => window;
+
     public RateBackoff RateBackoff { get; } = new();
 
     public SlowStart SlowStart { get; } = new();
@@ -26,7 +28,7 @@ internal abstract class NodeLink(string address)
     /// <summary>After a rejection or failure, other links are preferred until this time.</summary>
     public long AvoidUntil { get; set; }
 
-    /// <summary>After a hedge has overtaken a read, reads prefer other links until this time, or until anything arrives.</summary>
+    /// <summary>After a hedge has overtaken a request, other links are preferred until this time, or until anything arrives.</summary>
     public long LagsUntil { get; set; }
 
     /// <summary>True while the node has stopped responding and others have not (<see cref="SilenceDetector{TNode}"/>).</summary>

@@ -85,13 +85,15 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// <summary>True if the caller is no longer waiting.</summary>
     public bool IsCanceled => _cancellationToken.IsCancellationRequested;
 
+    public bool WritesOneKey =>
+        Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
+            or MessageKind.Acquire or MessageKind.Release;
+
     private bool IsFirstAttempt =>
         ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false } or Transact { WriteId.IsRetry: false };
 
     private bool IsWrite =>
-        Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
-            or MessageKind.Acquire or MessageKind.Release
-        || (Kind == MessageKind.Transact && ProtocolCodec.Decode(Kind, Body) is Transact { IsReadOnly: false });
+        WritesOneKey || (Kind == MessageKind.Transact && ProtocolCodec.Decode(Kind, Body) is Transact { IsReadOnly: false });
 
     /// <summary>When the client stops waiting for an attempt that is sent at this time.</summary>
     public long DeadlineOfAttempt(long sentAt) =>

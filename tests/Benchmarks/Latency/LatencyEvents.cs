@@ -7,14 +7,19 @@ namespace AkkaKv.Benchmarks;
 internal sealed class LatencyEvents(IFaultTarget servers, LatencyOptions options, string folder, CancellationToken stop)
 {
     public const string Calm = "calm";
-    public const string Backup = "backup";
 
+    private const string Backup = "backup";
+    private const string HotKey = "hot-key";
+    private const string HotterKey = "hotter-key";
+    private const int HotKeyWriters = 80;
     private const double PauseSeconds = 0.15;
 
     /// <summary>Separates the events, so that none is charged for the previous one.</summary>
     private const double SettleSeconds = 3;
 
-    public static IReadOnlyList<string> Names { get; } = [Calm, "pauses", "hang", Backup, "restart", "nice-restart"];
+    public static IReadOnlyList<string> Names { get; } = [Calm, "pauses", "hang", Backup, HotKey, HotterKey, "restart", "nice-restart"];
+
+    public static bool NeedsAkkaKv(string name) => name is Backup or HotKey or HotterKey;
 
     public async Task<LatencyPhase> RunAsync(string name)
     {
@@ -25,6 +30,13 @@ internal sealed class LatencyEvents(IFaultTarget servers, LatencyOptions options
         // The phase includes the requests that are in flight when the event begins.
         var from = MonotonicClock.Now;
         await WaitAsync(0.1);
+        if (name is HotKey or HotterKey)
+        {
+            var writers = name == HotKey ? HotKeyWriters : 10 * HotKeyWriters;
+            var rate = await HotKeyLoad.RunAsync((AkkaKvServers)servers, writers, options.Seconds, options.IsHttpOnly);
+            return new LatencyPhase(name, from, MonotonicClock.Now) { HotWritesPerSecond = rate };
+        }
+
         await (name switch
         {
             Calm => WaitAsync(options.CalmSeconds),

@@ -8,13 +8,14 @@ internal sealed record LatencyOptions
     public const string Usage = """
         latency [--events A,B] [--keys A,B] [--rate N] [--rows N] [--value-bytes N] [--calm N] [--seconds N] [--rounds N] [--http]
                 [--program PATH] [--release PATH] [--etcd] [--plot FILE] [--json FILE] [--directory DIR]
-          --events       Any of calm, pauses, hang, backup, restart and nice-restart, in the order to run (default: all)
+          --events       Any of calm, pauses, hang, backup, hot-key (80 writers of one key), hotter-key (800), restart and
+                         nice-restart, in the order to run (default: all)
           --keys         ordinary, strong or both (default: both)
           --rate         Requests per second, half of them writes (default 1000)
           --rows         Number of keys (default 100000)
           --value-bytes  Size of each value (default 2048)
           --calm         Seconds without a fault (default 240)
-          --seconds      Length of the pauses and of the hang (default 10)
+          --seconds      Length of the pauses, the hang and the hot keys (default 10)
           --rounds       Number of rounds; each system gets a new cluster in each round (default 3)
           --http         Use only HTTP, without direct connections to the owners
           --program      The build to measure, with the client beside it (akkakv.dll or akkakv; default: this build)

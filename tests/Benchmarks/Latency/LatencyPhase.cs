@@ -3,6 +3,9 @@ namespace AkkaKv.Benchmarks;
 /// <summary>The time of one event, by <see cref="MonotonicClock"/>. A request belongs to the phase in which it was due.</summary>
 internal sealed record LatencyPhase(string Name, long From, long Until)
 {
+    /// <summary>Null unless the event is a <see cref="HotKeyLoad"/>.</summary>
+    public double? HotWritesPerSecond { get; init; }
+
     public IEnumerable<Figure> FiguresOf(IEnumerable<LatencySample> all)
     {
         var samples = all.Where(sample => sample.DueAt >= From && sample.DueAt < Until).ToList();
@@ -15,6 +18,7 @@ internal sealed record LatencyPhase(string Name, long From, long Until)
 
         yield return Percentile("generator p99.9", samples.Select(sample => sample.LateMilliseconds), perThousand: 999);
         yield return new Figure($"{Name}: duration", (Until - From) / 1e9, "s", MoreIsBetter: false);
+        if (HotWritesPerSecond is { } rate) yield return new Figure($"{Name}: writes of that key", rate, "ops/s", MoreIsBetter: true);
     }
 
     /// <summary>Uses the nearest rank.</summary>

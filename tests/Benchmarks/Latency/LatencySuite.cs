@@ -69,7 +69,7 @@ internal sealed class LatencySuite
         using var api = new NodeApi(stop);
         var events = new LatencyEvents((IFaultTarget)servers, _options, _folder, stop);
         List<LatencyPhase> phases = [];
-        foreach (var name in _options.Events.Where(name => nodes is not null || name != LatencyEvents.Backup))
+        foreach (var name in _options.Events.Where(name => nodes is not null || !LatencyEvents.NeedsAkkaKv(name)))
         {
             var before = name == LatencyEvents.Calm && nodes is not null ? await api.MetricsAsync(nodes.Nodes) : null;
             phases.Add(await events.RunAsync(name));

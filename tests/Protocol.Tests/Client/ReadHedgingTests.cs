@@ -63,7 +63,7 @@ public sealed class ReadHedgingTests
     }
 
     [Theory]
-    [InlineData(false, EarlierReads / ReadHedging.ReadsPerHedge)]
+    [InlineData(false, EarlierReads / HedgePolicy.RequestsPerHedge)]
     [InlineData(true, 0)]
     public void Hedges_should_stay_within_the_budget_and_stop_under_overload(bool isOverloaded, int hedges)
     {
@@ -96,7 +96,7 @@ public sealed class ReadHedgingTests
     [Fact]
     public void Delay_should_follow_the_p99()
     {
-        var hedging = new ReadHedging(floorMilliseconds: 5);
+        var hedging = new HedgePolicy(floorMilliseconds: 5);
         for (var read = 0; read < 1_024; read++) hedging.RecordLatency(read % 20 == 0 ? 80 : 1);
 
         Assert.False(hedging.TryHedge(ageMilliseconds: 80));

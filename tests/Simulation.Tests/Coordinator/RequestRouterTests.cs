@@ -285,6 +285,29 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Assert.Equal(isStrong ? [(C, id)] : [], _sent.Select(sent => (sent.Target, sent.Id)));
     }
 
+    [Fact]
+    public void Rejection_of_a_hot_key_should_not_move_its_work_to_another_owner()
+    {
+        Put();
+
+        Answer(A, Overloaded.Of(OverloadReason.HotKey));
+
+        Assert.Empty(_sent);
+        Assert.IsType<Overloaded>(_replies[1]);
+    }
+
+    [Fact]
+    public void Slow_strong_write_should_not_get_a_third_coordinator()
+    {
+        _router.Ring = new Ring(_ring with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
+        _hung.UnionWith([A, B]);
+
+        Put();
+        Run(900);
+
+        Assert.Equal([A, B], _sent.Select(sent => sent.Target));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(400)]

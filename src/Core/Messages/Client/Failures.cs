@@ -137,8 +137,12 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
         OverloadReason.Transactions => "Too many transactions are running. ",
         OverloadReason.Backups => "Too many backup requests are running. ",
         OverloadReason.Watches => "A watch has fallen behind. ",
+        OverloadReason.HotKey => "Too many requests are waiting for this key, which has many siblings. ",
         _ => "",
     };
+
+    /// <summary>True if the node still accepts the requests for other keys, and other nodes would not help.</summary>
+    internal bool IsForOneKey => Reason == OverloadReason.HotKey;
 
     internal static Overloaded Of(OverloadReason reason, int retryAfterMilliseconds = 100) =>
         new(TimeSpan.FromMilliseconds(retryAfterMilliseconds)) { Reason = reason };

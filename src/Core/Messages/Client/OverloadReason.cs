@@ -18,4 +18,5 @@ internal enum OverloadReason
     Transactions = 11,
     Backups = 12,
     Watches = 13,
+    HotKey = 14,
 }

@@ -12,7 +12,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <code>
-/// CoordinatorWork   a new request            -> WorkResponse(ClientReply) to its sender; a large read may wait (LargeReadWindow)
+/// CoordinatorWork   a new request            -> WorkResponse(ClientReply) to its sender; it may wait (SiblingPacer, LargeReadWindow)
 /// WorkResponse      a replica response       -> the operation that sent the request
 /// Batch             of either
 /// SettleRegister    from partition moves and strong key rebuilds
@@ -33,7 +33,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly Traffic _traffic;
     private readonly RequestPath _path;
     private readonly Coordinator _coordinator;
-    private readonly Dictionary<ulong, (IActorRef Sender, ulong Number, RequestKind Kind, long StartedAt)> _clients = [];
+    private readonly Dictionary<ulong, (IActorRef Sender, ulong Number, IProtocolMessage Request, long StartedAt)> _clients = [];
+    private readonly SiblingPacer _pacer;
     private readonly LargeReadWindow _largeReads;
     private readonly RecentLoad.Part _load;
     private readonly ReplicaTimer _replicaTimer;
@@ -65,6 +66,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _self = Self;
         _replicas = new ReplicaSender(path, node.Self, _self, loop: sender - 1);
         _largeReads = new LargeReadWindow(disk.Memory.LargeReadBytes / traffic.LoopCount, node.Settings.RequestsInFlight);
+        _pacer = new SiblingPacer(EstimateBytes, new SpareRate(() => traffic.Loops[sender - 1].BusyTime), node.Settings.RequestsInFlight);
         _load = traffic.Load.NewPart();
         _replicaTimer = new ReplicaTimer(node.Meters.ReplicaDuration, node.Time);
         _coordinator = new Coordinator(
@@ -136,7 +138,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         if (_clients.Remove(ticket, out var client))
         {
             _toClients.Add(client.Sender, new WorkResponse(client.Number, reply));
-            for (var count = RequestsAnsweredBy(reply); count > 0; count--) Measure(client.Kind, client.StartedAt, reply);
+            for (var count = RequestsAnsweredBy(reply); count > 0; count--) Measure(KindOf(client.Request), client.StartedAt, reply);
+            if (reply is not PlainReply) _pacer.OnResponse(client.Request, reply, _coordinator.Now);
         }
 
         if (reply is not PlainReply) Warn(reply);
@@ -173,6 +176,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             case Sweep:
                 _sweeper.End();
                 _coordinator.Sweep();
+                _pacer.Sweep(_coordinator.Now);
                 break;
             case RingChanged changed:
                 _coordinator.Ring = changed.Ring;
@@ -184,10 +188,11 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 return false;
         }
 
+        if (_pacer.HasWaiting) StartPacedRequests();
         StartLargeReads();
         _replicas.Flush();
         _toClients.Flush(_self);
-        if (!_coordinator.IsIdle) _sweeper.Begin(Context);
+        if (!_coordinator.IsIdle || _pacer.HasWaiting) _sweeper.Begin(Context);
         return true;
     }
 
@@ -213,26 +218,37 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             if (ticket % HotKeys.SampledOneIn == 0 && work.Request is ClientRequest request) _traffic.HotKeys.Note(request.Key);
             if (work.Request is ReadKeys vector) SampleKeys(vector.Keys, static key => key);
             if (work.Request is StepVector steps) SampleKeys(steps.Steps, static step => step.Key);
-            _clients.Add(ticket, (sender, work.Number, KindOf(work.Request), now));
+            _clients.Add(ticket, (sender, work.Number, work.Request, now));
             _coordinator.Spans.Begin(ticket, work.Request);
-            Start(ticket, work);
+            if (!_pacer.TryHold(ticket, work.Request, work.Deadline, _coordinator.Now)) Start(ticket, work.Request, work.Deadline);
         }
     }
 
-    private void Start(ulong ticket, in CoordinatorWork work)
+    private void Start(ulong ticket, IProtocolMessage request, long deadline)
     {
-        var bytes = work.Request is ClientRequest read && LargeReadWindow.AppliesTo(read) ? ExpectedBytesOf(RowId.Of(read.Key)) : 0;
+        var bytes = request is ClientRequest read && LargeReadWindow.AppliesTo(read)
+            ? EstimateBytes(RowId.Of(read.Key)) ?? _node.Settings.ValueBytesLimit
+            : 0;
         if (bytes < Admission.LargeBytes)
-            _coordinator.Start(ticket, work.Request, work.Deadline);
-        else if (!_largeReads.TryEnqueue(new LargeRead(ticket, work.Request, work.Deadline, bytes)))
+            _coordinator.Start(ticket, request, deadline);
+        else if (!_largeReads.TryEnqueue(new LargeRead(ticket, request, deadline, bytes)))
             Reply(ticket, Overloaded.Of(OverloadReason.Reads));
     }
 
-    /// <summary>Only the row cache tells a size without copying the row. An outdated size does no harm.</summary>
-    private int ExpectedBytesOf(RowId row) =>
-        _path.ReplicaOnThisLoop(row.Token) is { } replica && replica.Cache.TryGet(row, out var record, out _)
-            ? record.Length
-            : _node.Settings.ValueBytesLimit;
+    /// <summary>Null unless the local replica owns the row and knows its size.</summary>
+    private int? EstimateBytes(RowId row)
+    {
+        var isOwner = _coordinator.Ring is { } ring && ring.OwnerIdsOf(ring.PartitionOf(row.Token)).Contains(_node.Self);
+        return isOwner ? _path.ReplicaOnThisLoop(row.Token)?.EstimateBytes(row) : null;
+    }
+
+    private void StartPacedRequests()
+    {
+        var now = _coordinator.Now;
+        while (_pacer.TryTake(now, out var paced)) Start(paced.Ticket, paced.Request, paced.Deadline);
+        var isNodeFull = _traffic.Admission.Count >= _traffic.Admission.Limit * 3 / 4;
+        while (_pacer.TryShed(now, isNodeFull, out var excess)) Reply(excess.Ticket, Overloaded.Of(OverloadReason.HotKey));
+    }
 
     private void StartLargeReads()
     {

@@ -23,7 +23,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     private const int KeptRows = 4_096;
 
     /// <summary>A batch's buffer is reused if it held at most this much, or only rows of an ordinary size.</summary>
-    private const int KeptBytes = 256 * 1024;
+    private const int KeptBytes = 1024 * 1024;
     private const int OrdinaryRowBytes = 16 * 1024;
 
     private readonly Dictionary<RowId, RoundRow> _rows = [];

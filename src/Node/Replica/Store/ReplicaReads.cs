@@ -83,6 +83,15 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
         return isCached;
     }
 
+    /// <summary>The size of a cached row, or else the engine's estimate. An outdated size does no harm.</summary>
+    public int? EstimateBytes(RowId row)
+    {
+        if (cache.TryGet(row, out var record, out _)) return record.Length;
+        Span<byte> rowKey = stackalloc byte[row.Length];
+        row.WriteTo(rowKey);
+        return engine.EstimateReadBytes(rowKey);
+    }
+
     /// <summary>Overlaps the CPU cache misses of the next lookups.</summary>
     public void Prefetch(ReadOnlySpan<Token> tokens)
     {

@@ -30,7 +30,7 @@ internal sealed class RoundWriter(
     private const int GroupLimit = 16;
 
     /// <summary>Each write rebuilds its key's whole record. One key with siblings may rebuild about this much in a round.</summary>
-    private const int KeyShareBytes = 512 * 1024;
+    private const int KeyShareBytes = 128 * 1024;
 
     private static readonly ReplicaStored Stored = new();
 

@@ -190,6 +190,9 @@ internal sealed class StoreReplica
         return true;
     }
 
+    /// <summary>Estimates the size of a row without loading it; null if this replica cannot tell.</summary>
+    public int? EstimateBytes(RowId row) => Gate is { IsOpen: false } ? null : _reads.EstimateBytes(row);
+
     /// <summary>Applies the queued writes, and commits them unless another batch is in flight.</summary>
     public void Drain()
     {

@@ -45,7 +45,7 @@ internal sealed class RegisterBroadcast
     /// <summary>For a read that was first sent to a bare majority, the size of that majority; otherwise 0.</summary>
     public int FirstAttempts { get; set; }
 
-    /// <summary>When a read of a bare majority is hedged regardless of <see cref="ReadHedging"/>, in monotonic milliseconds.</summary>
+    /// <summary>When a read of a bare majority is hedged regardless of <see cref="HedgePolicy"/>, in monotonic milliseconds.</summary>
     public long HedgeAt { get; set; }
 
     /// <summary>True while some replicas have not been sent the request.</summary>

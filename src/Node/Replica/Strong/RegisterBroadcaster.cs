@@ -24,7 +24,7 @@ internal sealed class RegisterBroadcaster
     private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner, long SentAt)> _inFlight = [];
     private readonly Dictionary<ReplicaId, long> _avoidedUntil = [];
     private readonly AwaitedResponses _overtaken = new();
-    private readonly ReadHedging _hedging;
+    private readonly HedgePolicy _hedging;
     private readonly Stack<RegisterBroadcast> _idle = new();
     private Ring _ring;
     private ulong _lastNumber;
@@ -37,7 +37,7 @@ internal sealed class RegisterBroadcaster
         _environment = environment;
         _port = port;
         _hints = new RegisterHints(StoreHint);
-        _hedging = new ReadHedging(environment.HedgeAfterMilliseconds / 10 ?? 0);
+        _hedging = new HedgePolicy(environment.HedgeAfterMilliseconds / 10 ?? 0);
         _ring = ring;
     }
 

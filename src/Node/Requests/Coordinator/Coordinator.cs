@@ -40,7 +40,7 @@ internal sealed class Coordinator : IRegisterPort
     {
         Environment = environment;
         _port = port;
-        Hedging = new ReadHedging(environment.HedgeAfterMilliseconds / 10);
+        Hedging = new HedgePolicy(environment.HedgeAfterMilliseconds / 10);
         Operations = new ActiveOperations(this, poolLimit: environment.RequestLimit);
         Spans = new CoordinatorSpans(environment.Meters.Tracer);
     }
@@ -103,7 +103,7 @@ internal sealed class Coordinator : IRegisterPort
         : Math.Max(Environment.HedgeAfterMilliseconds, _readLatencies.P95);
 
     /// <summary>Hedges a few reads sooner than <see cref="HedgeAfterMilliseconds"/>.</summary>
-    public ReadHedging Hedging { get; }
+    public HedgePolicy Hedging { get; }
 
     public ReplicaSpeeds Speeds { get; } = new();
 

@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// <param name="RequestLimit">The maximum number of client requests in flight.</param>
 /// <param name="HedgeAfterMilliseconds">
 /// A read is also sent to another replica when a response takes longer than both this and the p95 of recent reads. At least 1. A tenth
-/// of it is the floor of <see cref="ReadHedging"/>.
+/// of it is the floor of <see cref="HedgePolicy"/>.
 /// </param>
 internal sealed record CoordinatorEnvironment(
     ReplicaId Self,

@@ -18,7 +18,7 @@ internal sealed class RouterHandle
     private volatile bool _isClosed;
 
     /// <param name="grace">Added to a request's timeout before it is abandoned. A running router always replies sooner.</param>
-    /// <param name="reads">Limits concurrent reads from HTTP clients.</param>
+    /// <param name="reads">Limits the concurrent listings and multi-key reads of HTTP clients.</param>
     public RouterHandle(TimeSpan grace, ReadLimiter reads) => (_grace, Reads) = (grace, reads);
 
     public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
@@ -85,7 +85,9 @@ internal sealed class RouterHandle
     public async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, EventLoop? resumeOn = null)
     {
         var reads = IsWrite(request) ? null : Reads;
-        if (reads is not null && !await reads.TryEnterAsync(timeout).ConfigureAwait(false)) return Refuse(OverloadReason.Reads);
+        // A get waits at its coordinator instead, and only if its own row is large.
+        var isLimited = reads is not null && request is not Get;
+        if (isLimited && !await Reads.TryEnterAsync(timeout).ConfigureAwait(false)) return Refuse(OverloadReason.Reads);
         try
         {
             var deadline = Environment.TickCount64 + (long)(timeout + _grace).TotalMilliseconds;
@@ -115,7 +117,7 @@ internal sealed class RouterHandle
         }
         finally
         {
-            reads?.Leave();
+            if (isLimited) Reads.Leave();
         }
     }
 

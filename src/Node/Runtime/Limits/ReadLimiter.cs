@@ -3,9 +3,9 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Limits concurrent reads from HTTP clients so that their responses fit in memory. A response's size is not known in advance, so the limit
-/// adapts to the size of recent responses. With small values, no read waits. With large values, reads beyond the capacity are queued.
-/// Thread-safe.
+/// Limits the concurrent listings and multi-key reads of HTTP clients so that their responses fit in memory. A response's size is not known
+/// in advance, so the limit adapts to the size of recent responses. With small values, no read waits. With large values, reads beyond the
+/// capacity are queued. Thread-safe.
 /// </summary>
 internal sealed class ReadLimiter
 {

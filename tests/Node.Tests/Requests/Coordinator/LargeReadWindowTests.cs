@@ -27,8 +27,8 @@ public sealed class LargeReadWindowTests
     [Theory]
     [InlineData(100, 0)]
     [InlineData(100_000, 100_000)]
-    [InlineData(3 * Mebibyte, Mebibyte)]
-    public void Response_of_a_replica_should_shrink_a_share_to_the_size_of_the_row(int rowBytes, int shareBytes)
+    [InlineData(3 * Mebibyte, 3 * Mebibyte)]
+    public void Response_of_a_replica_should_set_a_share_to_the_size_of_the_row(int rowBytes, int shareBytes)
     {
         Enqueue(1);
         Assert.Single(StartAll());

@@ -6,15 +6,15 @@ namespace AkkaKv.Node;
 /// <param name="Ticket">Identifies the read at its coordinator.</param>
 /// <param name="Request">The request.</param>
 /// <param name="Deadline">Monotonic milliseconds.</param>
-/// <param name="Bytes">The size of the row, or the largest size of a value if that is unknown.</param>
+/// <param name="Bytes">The estimated size of the row, or the largest size of a value if that is unknown.</param>
 internal readonly record struct LargeRead(ulong Ticket, IProtocolMessage Request, long Deadline, long Bytes);
 
 /// <summary>Bounds the size of the rows that one coordinator is reading. Further reads wait, in order. Not thread-safe.</summary>
 /// <remarks>
 /// <para>Listeners limit their reads by the size of recent responses, which says nothing about the next ones. Without this window, a burst
 /// of large reads would make every replica load all of the values at once.</para>
-/// <para>A coordinator is nearly always one of the key's replicas, and a small row in its row cache bypasses the window. Any other
-/// row counts as the largest value, but only until the first replica has returned it, so a slow replica does not fill the window.</para>
+/// <para>A coordinator is nearly always one of the key's replicas, whose store can estimate the size of a row. A small row bypasses the
+/// window. The first replica to return the row corrects the estimate, so a slow replica does not fill the window.</para>
 /// </remarks>
 /// <param name="limitBytes">The limit. One read is admitted regardless of its size.</param>
 /// <param name="waitingLimit">The maximum number of waiting reads.</param>
@@ -68,12 +68,12 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
     /// <summary>Records the number of a read's request to a replica.</summary>
     public void OnSent(ulong ticket, ulong number) => _sent[number] = ticket;
 
-    /// <summary>Shrinks a read's share to the size of its row, if the response has that row.</summary>
+    /// <summary>Sets a read's share to the size of its row, if the response has that row.</summary>
     public void OnResponse(ulong number, ReplicaReply reply)
     {
         if (_sent.Count == 0 || !_sent.Remove(number, out var ticket)) return;
         if (RowBytesOf(reply) is not { } bytes || !_shares.TryGetValue(ticket, out var share)) return;
-        var needed = bytes < Admission.LargeBytes ? 0 : Math.Min(bytes, share);
+        var needed = bytes < Admission.LargeBytes ? 0 : bytes;
         _shares[ticket] = needed;
         UsedBytes -= share - needed;
     }

@@ -38,7 +38,7 @@ internal interface IRequestRouterPort<TClient>
 /// because an ordinary key remembers retries but not first attempts. So a retry must never be left behind: the client gets the
 /// hedge's response rather than the faster one, a retry on an ordinary key is not hedged, and a write that arrives as a retry is forwarded
 /// only to an owner that has just answered a probe. If the hedge is rejected, the request goes back to waiting for the silent owner.</para>
-/// <para>A forwarded read of an ordinary key is hedged much sooner (<see cref="ReadHedging"/>), and the first result wins.</para>
+/// <para>A forwarded read of an ordinary key is hedged much sooner (<see cref="HedgePolicy"/>), and the first result wins.</para>
 /// <para>A coordinator that answers a default read with a sloppy quorum may be the only node that cannot reach the other owners, as just
 /// after its start. Unless those are known to be down, the router keeps that response while it briefly tries other coordinators.</para>
 /// <para>A <see cref="StepVector"/> has one attempt, at the first owner. Its steps have different owners after that one, so its sender
@@ -75,7 +75,7 @@ internal sealed class RequestRouter<TClient>
     /// <summary>The reads that a hedge has overtaken. Further reads prefer other coordinators until these are answered.</summary>
     private readonly AwaitedResponses _overtaken = new();
     private readonly List<RoutedRequest<TClient>> _slowReads = [];
-    private readonly ReadHedging _hedging;
+    private readonly HedgePolicy _hedging;
     private readonly SilenceDetector<ReplicaId> _silence;
     private readonly Func<ReplicaId, bool> _isEligible;
     private readonly Func<ReplicaId, bool> _isResponsive;
@@ -93,7 +93,7 @@ internal sealed class RequestRouter<TClient>
         _entry = new RequestEntry(environment);
         _isEligible = IsEligible;
         _isResponsive = replica => IsEligible(replica) && !IsAvoided(replica, _routing!);
-        _hedging = new ReadHedging(environment.HedgeFloorMilliseconds);
+        _hedging = new HedgePolicy(environment.HedgeFloorMilliseconds);
         _silence = new SilenceDetector<ReplicaId>(environment.FailoverAfterMilliseconds, ConnectedPeers, SendProbe, OnSilenceChanged);
         _writers = new RegisterWriters(environment.Time);
     }
@@ -246,7 +246,7 @@ internal sealed class RequestRouter<TClient>
     private void HandleResponse(RoutedRequest<TClient> routed, IProtocolMessage response)
     {
         if (response is ClientReply && routed.Target != _environment.Self) _silence.Heard(routed.Target);
-        if (response is Overloaded)
+        if (response is Overloaded { IsForOneKey: false })
         {
             _silence.Overloaded(Now);
             _hedging.OnOverloaded();
@@ -277,8 +277,8 @@ internal sealed class RequestRouter<TClient>
                 routed.Request = write with { WriteId = _writers.NextAfter(write.WriteId!.Value, late.Stamp) };
                 Route(routed);
                 break;
-            // This owner wrote nothing, and another may be able to serve the request.
-            case NotReady or StaleRing or Overloaded or NotEnoughReplicas or ClockOff:
+            // This owner wrote nothing, and another may be able to serve the request. All owners bear the cost of a hot key.
+            case NotReady or StaleRing or Overloaded { IsForOneKey: false } or NotEnoughReplicas or ClockOff:
                 routed.Failure = (RequestFailure)response;
                 TryNext(routed);
                 break;
@@ -501,11 +501,17 @@ internal sealed class RequestRouter<TClient>
     private bool CanHedge(RoutedRequest<TClient> routed) =>
         routed.IsPending && Now < routed.Deadline
         && (routed.IsForStrongKey == true || routed.Request is not WriteRequest { WriteId.IsRetry: true })
+        && (routed.HedgeCount < MostSilentOwners(routed) || IsOrdinaryRead(routed))
         && SelectResponsiveOwner(routed) is not null;
+
+    /// <summary>With more silent owners, there is no majority, and another coordinator would only compete with slow ones.</summary>
+    private int MostSilentOwners(RoutedRequest<TClient> routed) =>
+        Math.Max(1, (_ring!.OwnerIdsOf(_ring.PartitionOf(routed.Token)).Length - 1) / 2);
 
     private void Hedge(RoutedRequest<TClient> routed)
     {
         _environment.Meters.Hedges.Add(1);
+        routed.HedgeCount++;
         var attempt = routed.IsUncertain ? null : new HedgedAttempt(routed.Number, routed.Request, routed.Target, routed.RingEpoch);
         ForgetHedged(routed);
         Abandon(routed);

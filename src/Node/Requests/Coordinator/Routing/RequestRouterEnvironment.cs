@@ -43,7 +43,7 @@ internal sealed record RequestRouterEnvironment(
     /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests are hedged.</summary>
     public long FailoverAfterMilliseconds { get; init; } = 200;
 
-    /// <summary>The floor of <see cref="ReadHedging"/>.</summary>
+    /// <summary>The floor of <see cref="HedgePolicy"/>.</summary>
     public long HedgeFloorMilliseconds { get; init; } = 5;
 
     /// <summary>Whether the node has served <see cref="SilenceDetector{TNode}.WarmUpRequests"/>.</summary>

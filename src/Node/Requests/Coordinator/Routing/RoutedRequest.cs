@@ -46,6 +46,9 @@ internal sealed class RoutedRequest<TClient>
     /// <summary>The attempt that a hedge has replaced, for as long as no other attempt can have taken effect.</summary>
     public HedgedAttempt? Hedged { get; set; }
 
+    /// <summary>How many attempts have been left running at slow or silent coordinators.</summary>
+    public int HedgeCount { get; set; }
+
     /// <summary>True for a strong read after a <see cref="ContendedRead"/>.</summary>
     public bool IsContended { get; set; }
 

@@ -1,0 +1,121 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node.Tests;
+
+public sealed class SiblingPacerTests
+{
+    private const long Start = 10_000;
+    private const int TurnMilliseconds = 40;
+    private const int WaitingLimit = 500;
+
+    private static readonly Get Read = new("hot");
+    private static readonly Put Write = new("hot", "v") { Context = new byte[1] };
+
+    private readonly SiblingPacer _pacer;
+    private int _rowBytes = TurnMilliseconds * (int)SpareRate.LowestBytesPerMillisecond;
+    private ulong _lastTicket;
+
+    /// <summary>By default, the loop is always busy, so the lowest rate applies.</summary>
+    private TimeSpan _busyPerSample = TimeSpan.FromSeconds(1);
+    private TimeSpan _busyTime;
+
+    public SiblingPacerTests() => _pacer = new SiblingPacer(_ => _rowBytes, new SpareRate(() => _busyTime += _busyPerSample), WaitingLimit);
+
+    [Fact]
+    public void Key_with_few_siblings_should_not_be_paced()
+    {
+        ReportSiblings(SiblingPacer.ManySiblings - 1, Start);
+
+        Assert.Equal(0, Hold(Read, count: 100));
+    }
+
+    [Fact]
+    public void Requests_should_start_at_a_rate_that_follows_the_size_of_the_record()
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start);
+        Assert.Equal(399, Hold(Read, count: 400));
+
+        Assert.Equal(5, TakeUntil(Start, 5 * TurnMilliseconds).Count);
+        _rowBytes = (int)SpareRate.LowestBytesPerMillisecond;
+        Assert.InRange(TakeUntil(Start + (5 * TurnMilliseconds), 6 * TurnMilliseconds).Count, 200, 210);
+    }
+
+    [Fact]
+    public void Rate_should_rise_while_the_loop_is_idle_and_fall_when_it_is_busy()
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start + 10_000);
+        Hold(Read, count: 5_000);
+
+        _busyPerSample = TimeSpan.Zero;
+        Assert.InRange(TakeUntil(Start, 2_000).Count, 5 * 2_000 / TurnMilliseconds, 2_000);
+
+        _busyPerSample = TimeSpan.FromSeconds(1);
+        TakeUntil(Start + 2_000, 1_000);
+        Assert.InRange(TakeUntil(Start + 3_000, 10 * TurnMilliseconds).Count, 10, 11);
+    }
+
+    [Fact]
+    public void Other_keys_and_writes_that_replace_all_siblings_should_not_wait()
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start);
+        Hold(Read, count: 10);
+
+        Assert.Equal(0, Hold(new Get("other"), count: 10));
+        Assert.Equal(0, Hold(new Put("hot", "v"), count: 10));
+    }
+
+    [Fact]
+    public void Writes_should_go_before_waiting_reads()
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start);
+        Hold(Read, count: 3);
+        Hold(Write, count: 1);
+
+        Assert.Equal([4UL, 2, 3], TakeUntil(Start, 3 * TurnMilliseconds));
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(2, 9)]
+    public void Pacing_should_continue_only_while_writes_leave_siblings(int siblings, int held)
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start - 1_000);
+        ReportSiblings(siblings, Start - 1);
+        _pacer.Sweep(Start);
+
+        Assert.Equal(held, Hold(Read, count: 10));
+    }
+
+    [Theory]
+    [InlineData(0, false, WaitingLimit)]
+    [InlineData(0, true, SiblingPacer.KeptOnFullNode)]
+    [InlineData(SiblingPacer.LongestWaitMilliseconds, false, 0)]
+    public void Excess_should_be_shed(int waitedMilliseconds, bool isNodeFull, int kept)
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start);
+        var waiting = Hold(Read, count: 400) + Hold(Write, count: 400);
+
+        while (_pacer.TryShed(Start + waitedMilliseconds, isNodeFull, out _)) waiting--;
+
+        Assert.Equal(kept, waiting);
+        Assert.Equal(kept > 0, _pacer.HasWaiting);
+    }
+
+    private void ReportSiblings(int siblings, long now) =>
+        _pacer.OnResponse(Write, new Written(default, "", "") { Siblings = siblings }, now);
+
+    /// <summary>Returns the number of requests that must wait.</summary>
+    private int Hold(ClientRequest request, int count) =>
+        Enumerable.Range(0, count).Count(_ => _pacer.TryHold(++_lastTicket, request, deadline: Start + 5_000, Start));
+
+    private List<ulong> TakeUntil(long from, int milliseconds)
+    {
+        List<ulong> taken = [];
+        for (var now = from; now <= from + milliseconds; now += 5)
+        {
+            while (_pacer.TryTake(now, out var request)) taken.Add(request.Ticket);
+        }
+
+        return taken;
+    }
+}
