@@ -11,6 +11,9 @@ internal sealed record EndpointInfo(Guid? ClusterId, IReadOnlyList<string> Lanes
     /// <summary>Whether this client should try to connect directly to the owners.</summary>
     public bool AllowsDirectConnections { get; init; } = true;
 
+    /// <summary>True if the cluster's default write quorum is known to be a majority.</summary>
+    public bool HasMajorityWrites { get; init; }
+
     /// <exception cref="InvalidDataException">The body is not from a node.</exception>
     public static EndpointInfo Parse(byte[] body)
     {
@@ -25,7 +28,10 @@ internal sealed record EndpointInfo(Guid? ClusterId, IReadOnlyList<string> Lanes
                         .Where(node => node.GetProperty("port").ValueKind == JsonValueKind.Number)
                         .Select(node => FormattableString.Invariant($"{node.GetProperty("host")}:{node.GetProperty("port").GetUInt16()}")),
                 ],
-                root.TryGetProperty("tls", out var tls) && tls.GetBoolean());
+                root.TryGetProperty("tls", out var tls) && tls.GetBoolean())
+            {
+                HasMajorityWrites = root.TryGetProperty("majorityWrites", out var majority) && majority.GetBoolean(),
+            };
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {

@@ -219,7 +219,12 @@ internal sealed class ClientDispatcher
 
     private void SendFrom(Queue<PendingRequest> queue, NodeLink link, long now)
     {
-        while (HasCapacity(queue, out var request) && TrySend(request, link, now)) queue.Dequeue();
+        while (HasCapacity(queue, out var request))
+        {
+            if (link.Window.RejectionOf(request, now) is { } rejection) End(request, rejection);
+            else if (!TrySend(request, link, now)) return;
+            queue.Dequeue();
+        }
     }
 
     /// <summary>Lets the requests that wait for a link choose another.</summary>
@@ -254,7 +259,6 @@ internal sealed class ClientDispatcher
             reply = new NotReady(e.Message);
         }
 
-        link.Window.Adapt(reply, link.RequestsInFlight, link.LastReceivedAt);
         if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
         else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
         else if (ClientWatches.IsWatchNumber(item.Number)) Watches.Received(link, item.Number, reply);
@@ -285,7 +289,8 @@ internal sealed class ClientDispatcher
 
     private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
     {
-        if (reply is Overloaded or RateLimited) _earlyHedges.OnOverloaded();
+        link.Window.Adapt(reply, link.RequestsInFlight, link.LastReceivedAt);
+        if (reply is Overloaded { IsForOneKey: false } or RateLimited) _earlyHedges.OnOverloaded();
         if (request.Hedged is { Reply: null } first && !AcceptHedgeReply(request, first, reply)) return;
         if (reply is RateLimited limited && link.IsOpen)
         {
@@ -325,7 +330,7 @@ internal sealed class ClientDispatcher
         var isForCaller = failure is RequestTimeout or DiskFull or NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt }
             || request.ConfirmsOutage(failure);
         if (!failure.IsTransient || isForCaller || now + wait >= request.Deadline
-            || (failure is Overloaded && !RetryBudget.TryTake(ref _retryBudgetFullAt, now)))
+            || (failure is Overloaded && !MayRetryOverload(link, now)))
         {
             if (request is { IsUncertain: true, Hedged: not null } && failure.Outcome == AttemptOutcome.NotApplied) WithdrawHedge(request);
             else End(request, WriteRetries.Report(failure, request.IsUncertain));
@@ -344,6 +349,10 @@ internal sealed class ClientDispatcher
         // A second coordinator would only make the replicas of a hot key diverge.
         if (reply is Overloaded { IsForOneKey: true }) request.Link = null;
     }
+
+    /// <summary>A request beyond the window will wait for it, so its retry adds no load.</summary>
+    private bool MayRetryOverload(NodeLink link, long now) =>
+        link.Window.IsExceededBy(link.RequestsInFlight) || RetryBudget.TryTake(ref _retryBudgetFullAt, now);
 
     private long BackOffOf(PendingRequest request) => RetryBackoff.Milliseconds(request.BackoffCount, _random.NextDouble());
 
@@ -491,12 +500,6 @@ internal sealed class ClientDispatcher
         if (request.IsLargeTransaction && link is LaneLink { AcceptsLargeTransactions: false })
         {
             End(request, WriteRetries.Report(LargeTransactionsUnsupported, request.IsUncertain));
-            return true;
-        }
-
-        if (link.Window.RejectionOf(request, now) is { } rejection)
-        {
-            End(request, rejection);
             return true;
         }
 

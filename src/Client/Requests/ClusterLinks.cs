@@ -185,6 +185,7 @@ internal sealed class ClusterLinks
         {
             UseCluster(clusterId, link, now);
             link.ProbeSucceeded(now);
+            link.HasMajorityWrites = info.HasMajorityWrites;
             link.FallbackLanes = [];
             _allowsDirectConnections = info.AllowsDirectConnections;
             if (!_allowsDirectConnections) _owners = null;

@@ -10,6 +10,9 @@ namespace AkkaKv.Protocol;
 /// <param name="pending">The client's requests, by the number of their current attempt.</param>
 internal sealed class EarlyHedges(ClientSettings settings, ClusterLinks links, Dictionary<ulong, PendingRequest> pending)
 {
+    private static readonly Consistency[] MajorityLevels =
+        [Consistency.LocalQuorum, Consistency.Quorum, Consistency.EachQuorum, Consistency.All];
+
     private readonly Attempts _reads = new(new HedgePolicy((long)settings.HedgeFloor.TotalMilliseconds));
     private readonly Attempts _httpWrites = new(new HedgePolicy((long)settings.FailoverAfter.TotalMilliseconds));
 
@@ -34,8 +37,13 @@ internal sealed class EarlyHedges(ClientSettings settings, ClusterLinks links, D
     public PendingRequest? TakeDue(long now) => TakeDue(_reads, now) ?? TakeDue(_httpWrites, now);
 
     /// <summary>A node cannot tell the age of an HTTP request, so only intersecting quorums make a late attempt harmless.</summary>
-    private static bool IsSafeToHedge(PendingRequest request) => request.Kind == MessageKind.Get
-        || (request.CanBeHedged && ((WriteRequest)ProtocolCodec.Decode(request.Kind, request.Body)).W != Consistency.One);
+    private static bool IsSafeToHedge(PendingRequest request)
+    {
+        if (request.Kind == MessageKind.Get) return true;
+        if (request is not { CanBeHedged: true, Link: HttpLink link }) return false;
+        var level = ((WriteRequest)ProtocolCodec.Decode(request.Kind, request.Body)).W;
+        return level == Consistency.Default ? link.HasMajorityWrites : MajorityLevels.Contains(level);
+    }
 
     private Attempts? AttemptsOf(PendingRequest request)
     {

@@ -35,6 +35,9 @@ internal sealed class HttpLink(string address) : NodeLink(address, new LinkWindo
     /// <summary>Lane addresses to use instead, if the node at this endpoint is too old to accept batches.</summary>
     public IReadOnlyList<string> FallbackLanes { get; set; } = [];
 
+    /// <inheritdoc cref="EndpointInfo.HasMajorityWrites"/>
+    public bool HasMajorityWrites { get; set; }
+
     public bool IsBusy => _batchesInFlight > 0;
 
     public bool IsDown => _failures >= FailureThreshold;

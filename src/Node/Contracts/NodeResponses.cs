@@ -91,6 +91,9 @@ internal sealed record LanesResponse
 
     public bool Tls { get; set; }
 
+    [Description("True if the default write quorum is a majority of the replicas, so that clients can hedge writes over HTTP.")]
+    public bool MajorityWrites { get; set; }
+
     public IReadOnlyList<LaneAddressInfo> Nodes { get; set; } = [];
 }
 

@@ -11,7 +11,8 @@ public sealed class EarlyHedgesTests
 
     public EarlyHedgesTests()
     {
-        while (_nodes.Probes.Count > 0) _nodes.RespondToProbe(new EndpointInfo(_nodes.ClusterId, []) { AllowsDirectConnections = false });
+        var info = new EndpointInfo(_nodes.ClusterId, []) { AllowsDirectConnections = false, HasMajorityWrites = true };
+        while (_nodes.Probes.Count > 0) _nodes.RespondToProbe(info);
         for (var write = 0; write < EarlierWrites; write++)
         {
             _ = _nodes.Put(0, 2);
@@ -63,6 +64,17 @@ public sealed class EarlyHedgesTests
         _nodes.AdvanceWith(1_000);
 
         Assert.Equal(EarlierWrites / HedgePolicy.RequestsPerHedge, _nodes.TakeSent().Count);
+    }
+
+    [Fact]
+    public void Write_should_not_be_hedged_if_the_default_quorum_is_no_majority()
+    {
+        foreach (var link in _nodes.Dispatcher.Links.All.OfType<HttpLink>()) link.HasMajorityWrites = false;
+        _ = _nodes.Put(0, 2);
+
+        _nodes.AdvanceWith(1_000);
+
+        Assert.Single(_nodes.TakeSent());
     }
 
     [Theory]

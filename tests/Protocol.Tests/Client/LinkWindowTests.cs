@@ -6,18 +6,20 @@ public sealed class LinkWindowTests
     private const int NodeLimit = 256;
 
     private static readonly Written Done = new(default, "e", "v");
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly FakeNodes _nodes = FakeNodes.Linked(new AkkaKvClientOptions(), A);
 
     [Fact]
     public void More_callers_than_a_slow_node_admits_should_wait_instead_of_failing()
     {
-        var puts = Enumerable.Range(0, 1_000).Select(_ => _nodes.Put(0, 2)).ToList();
+        const int Callers = 2_000;
+        var puts = Enumerable.Range(0, Callers).Select(_ => _nodes.Put(0, 2, Patience)).ToList();
         for (var round = 0; round < 50; round++)
         {
             Serve(milliseconds: 200);
             var callers = puts.Count(put => !put.IsCompleted);
-            for (; callers < 1_000; callers++) puts.Add(_nodes.Put(0, 2));
+            for (; callers < Callers; callers++) puts.Add(_nodes.Put(0, 2, Patience));
         }
 
         var replies = puts.Where(put => put.IsCompleted).Select(FakeNodes.ReplyOf).ToList();
@@ -38,6 +40,18 @@ public sealed class LinkWindowTests
         var replies = puts.Where(put => put.IsCompleted).Select(FakeNodes.ReplyOf).ToList();
         Assert.All(replies, reply => Assert.True(reply is Written or Overloaded, $"{reply}"));
         Assert.InRange(replies.Count(reply => reply is Written), 50 * LinkWindow.Smallest, 50 * NodeLimit);
+    }
+
+    [Fact]
+    public void Window_should_be_restored_after_an_overload()
+    {
+        var window = new LinkWindow(initial: 10_000, largest: 10_000);
+        window.Adapt(Overloaded.Of(OverloadReason.Requests), requestsInFlight: 1, now: 0);
+
+        window.Adapt(Done, requestsInFlight: 1, now: 9_000);
+        Assert.False(window.Allows(NodeLimit));
+        window.Adapt(Done, requestsInFlight: 1, now: 10_000);
+        Assert.True(window.Allows(9_999));
     }
 
     [Fact]

@@ -235,11 +235,12 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             Reply(ticket, Overloaded.Of(OverloadReason.Reads));
     }
 
-    /// <summary>Null unless the local replica owns the row and knows its size.</summary>
+    /// <summary>Null unless the local replica owns the row and knows its size. One that is catching up may lack a large row.</summary>
     private int? EstimateBytes(RowId row)
     {
         var isOwner = _coordinator.Ring is { } ring && ring.OwnerIdsOf(ring.PartitionOf(row.Token)).Contains(_node.Self);
-        return isOwner ? _path.ReplicaOnThisLoop(row.Token)?.EstimateBytes(row) : null;
+        var bytes = isOwner ? _path.ReplicaOnThisLoop(row.Token)?.EstimateBytes(row) : null;
+        return bytes == 0 && _coordinator.Environment.IsCatchingUp(row.Token) ? null : bytes;
     }
 
     private void StartPacedRequests()

@@ -29,13 +29,15 @@ internal sealed class CollectionPolicy(long limitBytes, long youngBytes)
     private const int LongestIntervalMilliseconds = 1_000;
 
     private static readonly TimeSpan CalmAfter = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan ReliefInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The lowest resident memory since the last collection.</summary>
     private long _lowestBytes;
 
     /// <summary>The time of the last collection of either kind.</summary>
-    private TimeSpan _collectedAt = -ReliefInterval;
+    private TimeSpan _collectedAt;
+
+    /// <summary>True from an attempt to avoid a collection until the process has been well below the limit again.</summary>
+    private bool _isRelieved;
 
     /// <summary>Collections become rarer if the memory in use is far above the limit.</summary>
     private long GrowthBytes => Math.Max(youngBytes + OldGrowthBytes, (_lowestBytes - limitBytes) / 2);
@@ -52,7 +54,10 @@ internal sealed class CollectionPolicy(long limitBytes, long youngBytes)
     /// <summary>Returns true if the process should now shrink its caches and collect in the background.</summary>
     public bool TryRelieve(long residentBytes, TimeSpan now)
     {
-        if (residentBytes < TriggerBytes - ReliefBytes || now - _collectedAt < ReliefInterval) return false;
+        var reliefBytes = limitBytes - MarginBytes - ReliefBytes;
+        if (residentBytes <= reliefBytes - OldGrowthBytes) _isRelieved = false;
+        if (residentBytes < reliefBytes || _isRelieved) return false;
+        _isRelieved = true;
         _collectedAt = now;
         return true;
     }

@@ -24,6 +24,7 @@ internal static class LanesEndpoint
             ClusterId = ring.Document.ClusterId.ToString(),
             RingEpoch = ring.Document.Epoch,
             Tls = node.Context.Settings.Security.Remote is not null,
+            MajorityWrites = 2 * ring.Document.WriteQuorum > ring.Document.Replicas,
             Nodes = [.. nodes],
         });
     }

@@ -134,12 +134,12 @@ internal sealed class CommandGate(RedisSession session, Action resume)
         if (_monitor.Fairness.MayEnter(ticket.Share, ticket.ArrivedAt)) return false;
         // Assume that the commands behind this one have the same size. The name and the framing take about 20 bytes.
         var commands = 1 + (bytesBehind / (ticket.Size.Bytes + 20));
-        WaitForTurn(ticket.Share, FairAdmission.TurnOf(commands, ticket.Cost));
+        WaitForTurn(ticket.Share, FairAdmission.TurnOf(commands, ticket.Cost), (long)commands * ticket.Cost);
         return true;
     }
 
-    private void WaitForTurn(FairShare share, int cost) =>
-        _monitor.Fairness.Wait(share, cost, permit => session.Loop.Post(_ => TakeTurn(share, permit), this));
+    private void WaitForTurn(FairShare share, int cost, long backlogCost) =>
+        _monitor.Fairness.Wait(share, cost, permit => session.Loop.Post(_ => TakeTurn(share, permit), this), backlogCost);
 
     private void TakeTurn(FairShare share, Permit permit)
     {

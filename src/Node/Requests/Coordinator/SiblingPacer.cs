@@ -10,15 +10,18 @@ internal readonly record struct PacedRequest(ulong Ticket, ClientRequest Request
 /// <para>A get or put of such a key is a small request, but every replica copies the whole record for it several times. The key's gets, and
 /// its writes with a context, therefore start at a rate that is inversely proportional to the record's size.</para>
 /// <para>Writes go first. A client that has just read the key thus replaces its siblings before many others read them, so the record
-/// shrinks, and the rate rises again. Pacing ends once writes no longer leave siblings.</para>
+/// shrinks, and the rate rises again. Pacing ends once writes leave no siblings, and reads find few.</para>
 /// </remarks>
 /// <param name="sizeOf">Estimates the current size of a row; null if it is unknown.</param>
 /// <param name="rate">The bytes that each key may copy.</param>
 /// <param name="waitingLimit">The maximum number of waiting requests.</param>
 internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int waitingLimit)
 {
-    /// <summary>Pacing begins at this many siblings.</summary>
+    /// <summary>Pacing begins when a write leaves this many siblings.</summary>
     public const int ManySiblings = 8;
+
+    /// <summary>A key that is only read is paced from this many siblings, at which its writers are warned by default.</summary>
+    public const int ManyReadSiblings = 25;
 
     /// <summary>A request that waits longer is rejected, well before a client would resend it.</summary>
     public const int LongestWaitMilliseconds = 1_000;
@@ -46,7 +49,7 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     {
         var siblings = reply switch
         {
-            Found { Versions.Length: >= ManySiblings and var versions } => versions,
+            Found { Versions.Length: >= ManyReadSiblings } or TooManySiblings => ManySiblings,
             WriteDone written => written.Siblings,
             _ => 0,
         };

@@ -99,10 +99,11 @@ internal sealed class FairAdmission : IDisposable
     /// <param name="onTurn">
     /// Called on any thread, and may only schedule work. That work enters its requests, and then passes the permit to <see cref="Return"/>.
     /// </param>
-    public void Wait(FairShare share, int cost, Action<Permit> onTurn)
+    /// <param name="backlogCost">The cost of all requests that the caller holds, if the turn does not cover them.</param>
+    public void Wait(FairShare share, int cost, Action<Permit> onTurn, long backlogCost = 0)
     {
         _hasDelayed = true;
-        share.Enqueue(cost, onTurn);
+        share.Enqueue(cost, int.CreateSaturating(Math.Max(0, backlogCost - cost)), onTurn);
         share.Dispatch(WindowOf(share));
         if (share.SeenAt == 0) Touch(share, _time.GetTimestamp());
         SetTimer();

@@ -17,8 +17,11 @@ internal sealed class FairShare
 
     private readonly AgingCount _inFlight = new();
     private readonly AgingCount _splitInFlight = new();
-    private readonly Queue<(int Cost, Action<Permit> OnTurn)> _waiting = new();
+    private readonly Queue<(int Cost, int CostBehind, Action<Permit> OnTurn)> _waiting = new();
     private volatile int _waitingCost;
+
+    /// <summary>The requests that connections hold behind their waiting turns.</summary>
+    private long _costBehind;
     private int _responseCostSum;
     private int _recentCost;
 
@@ -49,7 +52,7 @@ internal sealed class FairShare
     }
 
     /// <summary>Updates <see cref="Demand"/>. Only one thread may call it at a time.</summary>
-    public void SampleDemand() => Demand += (InFlight + WaitingCost - Demand) / AveragedTicks;
+    public void SampleDemand() => Demand += (InFlight + WaitingCost + Volatile.Read(ref _costBehind) - Demand) / AveragedTicks;
 
     /// <summary>Begins a generation. Only one thread may call it at a time.</summary>
     public void Age()
@@ -58,12 +61,13 @@ internal sealed class FairShare
         _recentCost -= _recentCost / AveragedGenerations;
     }
 
-    public void Enqueue(int cost, Action<Permit> onTurn)
+    public void Enqueue(int cost, int costBehind, Action<Permit> onTurn)
     {
         Invariant.Assert(cost > 0);
         lock (_waiting)
         {
-            _waiting.Enqueue((cost, onTurn));
+            _waiting.Enqueue((cost, costBehind, onTurn));
+            _costBehind += costBehind;
             _waitingCost += cost;
         }
     }
@@ -78,6 +82,7 @@ internal sealed class FairShare
             {
                 next.OnTurn(Take(next.Cost));
                 _waitingCost -= next.Cost;
+                _costBehind -= next.CostBehind;
             }
         }
     }

@@ -61,7 +61,8 @@ internal sealed class RequestBacklog<TClient>(Traffic traffic, IActorRef owner, 
         var next = _held.Peek().Ticket;
         var share = next.Share;
         var cost = FairAdmission.TurnOf(_held.Count, next.Cost);
-        _fairness.Wait(share, cost, permit => owner.Tell(new BacklogTurn(() => TakeTurn(share, permit)), owner));
+        var backlogCost = (long)_held.Count * next.Cost;
+        _fairness.Wait(share, cost, permit => owner.Tell(new BacklogTurn(() => TakeTurn(share, permit)), owner), backlogCost);
     }
 
     private void TakeTurn(FairShare share, Permit permit)

@@ -15,11 +15,12 @@ public sealed class CollectionPolicyTests
     }
 
     [Fact]
-    public void Caches_should_shrink_before_a_collection_is_due_but_not_at_every_sample()
+    public void Caches_should_shrink_once_each_time_that_the_process_approaches_the_limit()
     {
         Assert.False(_policy.TryRelieve(439 * MiB, TimeSpan.Zero));
         Assert.True(_policy.TryRelieve(440 * MiB, TimeSpan.Zero));
-        Assert.False(_policy.TryRelieve(450 * MiB, TimeSpan.FromSeconds(4)));
+        Assert.False(_policy.TryRelieve(450 * MiB, TimeSpan.FromSeconds(3)));
+        Assert.False(_policy.TryRelieve(420 * MiB, TimeSpan.FromSeconds(4)));
         Assert.True(_policy.TryRelieve(450 * MiB, TimeSpan.FromSeconds(5)));
         Assert.False(_policy.IsCalm(TimeSpan.FromSeconds(64)));
     }

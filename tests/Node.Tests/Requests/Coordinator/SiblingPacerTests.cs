@@ -30,6 +30,14 @@ public sealed class SiblingPacerTests
     }
 
     [Fact]
+    public void Key_at_its_sibling_limit_should_be_paced()
+    {
+        _pacer.OnResponse(Write, new TooManySiblings(100), Start);
+
+        Assert.Equal(9, Hold(Read, count: 10));
+    }
+
+    [Fact]
     public void Requests_should_start_at_a_rate_that_follows_the_size_of_the_record()
     {
         ReportSiblings(SiblingPacer.ManySiblings, Start);

@@ -105,6 +105,19 @@ public sealed class FairAdmissionTests : IDisposable
     }
 
     [Fact]
+    public void Demand_should_include_the_requests_behind_a_turn_until_it_is_given()
+    {
+        var share = new FairShare();
+        share.Enqueue(cost: 32, costBehind: 5_000, _ => { });
+        for (var tick = 0; tick < 500; tick++) share.SampleDemand();
+        Assert.Equal(5_032, share.Demand, tolerance: 1);
+
+        share.Dispatch(window: 64);
+        for (var tick = 0; tick < 500; tick++) share.SampleDemand();
+        Assert.Equal(32, share.Demand, tolerance: 1);
+    }
+
+    [Fact]
     public void Tenants_with_similar_demands_should_yield_to_the_tenant_of_another_node()
     {
         _fairness.LookForRemoteTenants = _fairness.NoteRemoteTenant;

@@ -282,6 +282,9 @@ internal sealed class RequestRouter<TClient>
                 routed.Failure = (RequestFailure)response;
                 TryNext(routed);
                 break;
+            case Overloaded when routed is { Request: Get, Hedged: not null }:
+                WithdrawHedge(routed);
+                break;
             // This owner wrote nothing, but an earlier one may have.
             case RequestFailure { Outcome: AttemptOutcome.NotApplied } when routed is { IsUncertain: true, Hedged: not null }:
                 WithdrawHedge(routed);
@@ -296,7 +299,7 @@ internal sealed class RequestRouter<TClient>
                 TryNext(routed);
                 break;
             case ClientReply reply:
-                if (IsFirstForwardedRead(routed)) _hedging.RecordLatency(Now - routed.ReceivedAt);
+                if (reply is not Overloaded && IsFirstForwardedRead(routed)) _hedging.RecordLatency(Now - routed.ReceivedAt);
                 if (routed is { Request: Get, Hedged: { Response: null } lost }) _overtaken.TryAdd(lost.Target, lost.Number, Now);
                 Finish(routed, reply);
                 break;
