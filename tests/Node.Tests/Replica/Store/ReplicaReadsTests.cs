@@ -63,8 +63,8 @@ public sealed class ReplicaReadsTests : IStorePort, IAsyncDisposable
         await WriteAsync("other", "1");
 
         Assert.Equal("1", Read("other"));
-        Assert.Equal(4, Siblings());
-        for (var round = 0; round < 16; round++) await WriteAsync("other", "2");
+        Assert.Equal(2, Siblings());
+        for (var round = 0; round < 18; round++) await WriteAsync("other", "2");
         Assert.Equal(20, Siblings());
 
         int Siblings() => RecordCodec.Decode(_engine.Get(RowKey.Of(Key("hot")))!.Value).Siblings.Length;
