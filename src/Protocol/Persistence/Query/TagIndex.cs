@@ -219,7 +219,9 @@ internal sealed class TagIndex(
                 return (accepted, LogClaim.None);
             waited = seen.Promised == claimed ? waited + 1 : 0;
             claimed = seen.Promised;
-            if (claimed != LogClaim.None && waited < PollLimit)
+            // On a slow cluster, the polls would outlast every append, and the claim of a dead writer would never be replaced.
+            var hasTimeToWait = requests.Elapsed(operation) < settings.Timeout / 2;
+            if (claimed != LogClaim.None && waited < PollLimit && hasTimeToWait)
             {
                 await requests.PauseAsync(0, operation).ConfigureAwait(false);
                 continue;
