@@ -12,7 +12,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <code>
-/// CoordinatorWork   a new request            -> WorkResponse(ClientReply) to its sender; it may wait (SiblingPacer, LargeReadWindow)
+/// CoordinatorWork   a new request            -> WorkResponse(ClientReply) to its sender; it may wait in the CoordinatorQueue
 /// WorkResponse      a replica response       -> the operation that sent the request
 /// Batch             of either
 /// SettleRegister    from partition moves and strong key rebuilds
@@ -34,8 +34,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly RequestPath _path;
     private readonly Coordinator _coordinator;
     private readonly Dictionary<ulong, (IActorRef Sender, ulong Number, IProtocolMessage Request, long StartedAt)> _clients = [];
-    private readonly SiblingPacer _pacer;
-    private readonly LargeReadWindow _largeReads;
+    private readonly CoordinatorQueue _queue;
     private readonly RecentLoad.Part _load;
     private readonly ReplicaTimer _replicaTimer;
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -45,9 +44,6 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(5));
     private Task _adoption = Task.CompletedTask;
     private ulong _lastTicket;
-
-    /// <summary>The ticket of the large read that is starting; otherwise null.</summary>
-    private ulong? _startingRead;
     private long _lastWarning = long.MinValue / 2;
 
     /// <summary>Creates a coordinator.</summary>
@@ -65,8 +61,6 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _path = path;
         _self = Self;
         _replicas = new ReplicaSender(path, node.Self, _self, loop: sender - 1);
-        _largeReads = new LargeReadWindow(disk.Memory.LargeReadBytes / traffic.LoopCount, node.Settings.RequestsInFlight);
-        _pacer = new SiblingPacer(EstimateBytes, new SpareRate(() => traffic.Loops[sender - 1].BusyTime), node.Settings.RequestsInFlight);
         _load = traffic.Load.NewPart();
         _replicaTimer = new ReplicaTimer(node.Meters.ReplicaDuration, node.Time);
         _coordinator = new Coordinator(
@@ -105,6 +99,9 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         {
             Ring = node.Ring,
         };
+        _queue = new CoordinatorQueue(
+            _coordinator, this, traffic.Admission, row => path.ReplicaOnThisLoop(row.Token)?.EstimateBytes(row),
+            new SpareRate(() => traffic.Loops[sender - 1].BusyTime), disk.Memory.LargeReadBytes / traffic.LoopCount);
     }
 
     private sealed record RoutedRead(ClientReply Reply, Action<ClientReply> Then)
@@ -119,7 +116,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
         _replicaTimer.Begin(number, replica == _node.Self);
-        if (_startingRead is { } ticket) _largeReads.OnSent(ticket, number);
+        _queue.OnSent(number);
         _replicas.Enqueue(replica, _mark | number, request, deadline, ringEpoch);
     }
 
@@ -133,13 +130,12 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     /// <inheritdoc/>
     public void Reply(ulong ticket, ClientReply reply)
     {
-        _largeReads.OnAnswered(ticket);
         _coordinator.Spans.End(ticket, reply);
         if (_clients.Remove(ticket, out var client))
         {
             _toClients.Add(client.Sender, new WorkResponse(client.Number, reply));
             for (var count = RequestsAnsweredBy(reply); count > 0; count--) Measure(KindOf(client.Request), client.StartedAt, reply);
-            if (reply is not PlainReply) _pacer.OnResponse(client.Request, reply, _coordinator.Now);
+            _queue.OnAnswered(ticket, client.Request, reply);
         }
 
         if (reply is not PlainReply) Warn(reply);
@@ -176,7 +172,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             case Sweep:
                 _sweeper.End();
                 _coordinator.Sweep();
-                _pacer.Sweep(_coordinator.Now);
+                _queue.Sweep();
                 break;
             case RingChanged changed:
                 _coordinator.Ring = changed.Ring;
@@ -188,11 +184,10 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 return false;
         }
 
-        if (_pacer.HasWaiting) StartPacedRequests();
-        StartLargeReads();
+        _queue.Advance();
         _replicas.Flush();
         _toClients.Flush(_self);
-        if (!_coordinator.IsIdle || _pacer.HasWaiting) _sweeper.Begin(Context);
+        if (!_coordinator.IsIdle || _queue.HasPacedRequests) _sweeper.Begin(Context);
         return true;
     }
 
@@ -220,44 +215,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
             if (work.Request is StepVector steps) SampleKeys(steps.Steps, static step => step.Key);
             _clients.Add(ticket, (sender, work.Number, work.Request, now));
             _coordinator.Spans.Begin(ticket, work.Request);
-            if (!_pacer.TryHold(ticket, work.Request, work.Deadline, _coordinator.Now)) Start(ticket, work.Request, work.Deadline);
-        }
-    }
-
-    private void Start(ulong ticket, IProtocolMessage request, long deadline)
-    {
-        var bytes = request is ClientRequest read && LargeReadWindow.AppliesTo(read)
-            ? EstimateBytes(RowId.Of(read.Key)) ?? _node.Settings.ValueBytesLimit
-            : 0;
-        if (bytes < Admission.LargeBytes)
-            _coordinator.Start(ticket, request, deadline);
-        else if (!_largeReads.TryEnqueue(new LargeRead(ticket, request, deadline, bytes)))
-            Reply(ticket, Overloaded.Of(OverloadReason.Reads));
-    }
-
-    /// <summary>Null unless the local replica owns the row and knows its size. One that is catching up may lack a large row.</summary>
-    private int? EstimateBytes(RowId row)
-    {
-        var isOwner = _coordinator.Ring is { } ring && ring.OwnerIdsOf(ring.PartitionOf(row.Token)).Contains(_node.Self);
-        var bytes = isOwner ? _path.ReplicaOnThisLoop(row.Token)?.EstimateBytes(row) : null;
-        return bytes == 0 && _coordinator.Environment.IsCatchingUp(row.Token) ? null : bytes;
-    }
-
-    private void StartPacedRequests()
-    {
-        var now = _coordinator.Now;
-        while (_pacer.TryTake(now, out var paced)) Start(paced.Ticket, paced.Request, paced.Deadline);
-        var isNodeFull = _traffic.Admission.Count >= _traffic.Admission.Limit * 3 / 4;
-        while (_pacer.TryShed(now, isNodeFull, out var excess)) Reply(excess.Ticket, Overloaded.Of(OverloadReason.HotKey));
-    }
-
-    private void StartLargeReads()
-    {
-        while (_largeReads.HasWaiting && _largeReads.TryStart(_coordinator.Now, out var read))
-        {
-            _startingRead = read.Ticket;
-            _coordinator.Start(read.Ticket, read.Request, read.Deadline);
-            _startingRead = null;
+            _queue.Add(ticket, work.Request, work.Deadline);
         }
     }
 
@@ -338,7 +296,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         var number = SenderMark.CountOf(response.Number);
         var reply = (ReplicaReply)response.Message;
         _replicaTimer.End(number);
-        _largeReads.OnResponse(number, reply);
+        _queue.OnReplicaResponse(number, reply);
         _coordinator.OnResponse(number, reply);
     }
 }

@@ -3,7 +3,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>A request that waits in the <see cref="SiblingPacer"/>. Times are monotonic milliseconds.</summary>
-internal readonly record struct PacedRequest(ulong Ticket, ClientRequest Request, long Deadline, long ArrivedAt);
+internal readonly record struct PacedRequest(ulong Ticket, ClientRequest Request, long Deadline, long ArrivedAt)
+{
+    /// <inheritdoc cref="SiblingWrites.MayAddSibling"/>
+    public bool MayAddSibling { get; init; }
+}
 
 /// <summary>Limits the work that a key with many siblings can cause, so that it does not delay other keys. Not thread-safe.</summary>
 /// <remarks>
@@ -11,6 +15,8 @@ internal readonly record struct PacedRequest(ulong Ticket, ClientRequest Request
 /// its writes with a context, therefore start at a rate that is inversely proportional to the record's size.</para>
 /// <para>Writes go first. A client that has just read the key thus replaces its siblings before many others read them, so the record
 /// shrinks, and the rate rises again. Pacing ends once writes leave no siblings, and reads find few.</para>
+/// <para>A burst of writes creates its siblings before any response shows them, so only <see cref="ManySiblings"/> such writes of a key run
+/// at a time.</para>
 /// </remarks>
 /// <param name="sizeOf">Estimates the current size of a row; null if it is unknown.</param>
 /// <param name="rate">The bytes that each key may copy.</param>
@@ -37,6 +43,7 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     private const int KeyLimit = 1_024;
 
     private readonly Dictionary<RowId, PacedKey> _keys = [];
+    private readonly SiblingWrites _running = new();
 
     /// <summary>The keys with waiting requests.</summary>
     private readonly List<PacedKey> _backlogged = [];
@@ -45,8 +52,9 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     public bool HasWaiting => _waitingCount > 0;
 
     /// <summary>Begins or continues to pace a key if a response shows siblings.</summary>
-    public void OnResponse(IProtocolMessage request, ClientReply reply, long now)
+    public void OnResponse(ulong ticket, IProtocolMessage request, ClientReply reply, long now)
     {
+        _running.End(ticket);
         var siblings = reply switch
         {
             Found { Versions.Length: >= ManyReadSiblings } or TooManySiblings => ManySiblings,
@@ -54,27 +62,25 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
             _ => 0,
         };
         if (siblings < 2 || request is not ClientRequest answered) return;
-
-        var row = RowId.Of(answered.Key);
-        if (!_keys.TryGetValue(row, out var key))
-        {
-            if (siblings < ManySiblings || _keys.Count == KeyLimit) return;
-            key = new PacedKey(RowId.Of(answered.Key.ToArray()));
-            _keys.Add(key.Row, key);
-        }
-
-        key.PacedUntil = now + LingerMilliseconds;
+        if (Find(RowId.Of(answered.Key), isAdded: siblings >= ManySiblings) is { } key) key.PacedUntil = now + LingerMilliseconds;
     }
 
-    /// <summary>Returns false if a request may start now. A write without a context always may, because it replaces the siblings.</summary>
-    public bool TryHold(ulong ticket, IProtocolMessage request, long deadline, long now)
+    /// <summary>Returns false if a request may start now. A write that replaces all siblings always may.</summary>
+    public bool TryHold(in PacedRequest paced)
     {
-        if (_keys.Count == 0 || request is not (ClientRequest paced and (Get or WriteRequest { Context.IsEmpty: false }))) return false;
-        if (!_keys.TryGetValue(RowId.Of(paced.Key), out var key)) return false;
-        if (key.Count == 0 && TryStart(key, now)) return false;
+        var isPaceable = _keys.Count > 0 && paced.Request is Get or WriteRequest { Context.IsEmpty: false };
+        if (!isPaceable && !paced.MayAddSibling) return false;
+
+        var row = RowId.Of(paced.Request.Key);
+        var key = Find(row, isAdded: paced.MayAddSibling && _running.CountOf(row.Token) >= ManySiblings);
+        if (key is null || (key.Count == 0 && TryStart(key, paced, paced.ArrivedAt)))
+        {
+            if (paced.MayAddSibling) _running.Begin(paced.Ticket, row.Token);
+            return false;
+        }
 
         if (key.Count == 0) _backlogged.Add(key);
-        (paced is Get ? key.Reads : key.Writes).Enqueue(new PacedRequest(ticket, paced, deadline, now));
+        (paced.Request is Get ? key.Reads : key.Writes).Enqueue(paced);
         _waitingCount++;
         return true;
     }
@@ -84,8 +90,10 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     {
         foreach (var key in _backlogged)
         {
-            if (!TryStart(key, now)) continue;
-            request = Dequeue(key, key.Writes.Count > 0 ? key.Writes : key.Reads);
+            var queue = key.Writes.Count > 0 ? key.Writes : key.Reads;
+            if (!TryStart(key, queue.Peek(), now)) continue;
+            request = Dequeue(key, queue);
+            if (request.MayAddSibling) _running.Begin(request.Ticket, key.Row.Token);
             return true;
         }
 
@@ -124,8 +132,17 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     private static bool IsLate(Queue<PacedRequest> queue, long now) =>
         queue.TryPeek(out var oldest) && now >= Math.Min(oldest.Deadline, oldest.ArrivedAt + LongestWaitMilliseconds);
 
-    private bool TryStart(PacedKey key, long now)
+    private PacedKey? Find(RowId row, bool isAdded)
     {
+        if (_keys.TryGetValue(row, out var key) || !isAdded || _keys.Count == KeyLimit) return key;
+        key = new PacedKey(RowId.Of(row.Key.ToArray()));
+        _keys.Add(key.Row, key);
+        return key;
+    }
+
+    private bool TryStart(PacedKey key, in PacedRequest request, long now)
+    {
+        if (request.MayAddSibling && _running.CountOf(key.Row.Token) >= ManySiblings) return false;
         if (now >= key.PacedUntil) return true;
         if (now < key.NextAt) return false;
         key.NextAt = Math.Max(key.NextAt, now - BurstMilliseconds) + rate.MillisecondsFor(sizeOf(key.Row) ?? 0, now);

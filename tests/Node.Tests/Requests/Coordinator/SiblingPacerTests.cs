@@ -30,9 +30,21 @@ public sealed class SiblingPacerTests
     }
 
     [Fact]
+    public void Burst_of_writes_should_wait_for_those_that_are_running()
+    {
+        Assert.Equal(400 - SiblingPacer.ManySiblings, Hold(Write, count: 400, mayAddSibling: true));
+        Assert.Equal(0, Hold(Write with { Key = "other"u8.ToArray() }, count: 1, mayAddSibling: true));
+        Assert.Empty(TakeUntil(Start, TurnMilliseconds));
+
+        _pacer.OnResponse(ticket: 1, Write, new Written(default, "", ""), Start);
+
+        Assert.Equal([SiblingPacer.ManySiblings + 1UL], TakeUntil(Start, TurnMilliseconds));
+    }
+
+    [Fact]
     public void Key_at_its_sibling_limit_should_be_paced()
     {
-        _pacer.OnResponse(Write, new TooManySiblings(100), Start);
+        _pacer.OnResponse(ticket: 0, Write, new TooManySiblings(100), Start);
 
         Assert.Equal(9, Hold(Read, count: 10));
     }
@@ -110,11 +122,11 @@ public sealed class SiblingPacerTests
     }
 
     private void ReportSiblings(int siblings, long now) =>
-        _pacer.OnResponse(Write, new Written(default, "", "") { Siblings = siblings }, now);
+        _pacer.OnResponse(ticket: 0, Write, new Written(default, "", "") { Siblings = siblings }, now);
 
     /// <summary>Returns the number of requests that must wait.</summary>
-    private int Hold(ClientRequest request, int count) =>
-        Enumerable.Range(0, count).Count(_ => _pacer.TryHold(++_lastTicket, request, deadline: Start + 5_000, Start));
+    private int Hold(ClientRequest request, int count, bool mayAddSibling = false) => Enumerable.Range(0, count).Count(_ =>
+        _pacer.TryHold(new PacedRequest(++_lastTicket, request, Deadline: Start + 5_000, Start) { MayAddSibling = mayAddSibling }));
 
     private List<ulong> TakeUntil(long from, int milliseconds)
     {

@@ -1,0 +1,111 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Starts requests at a <see cref="Coordinator"/>, and makes those with large rows wait. Not thread-safe.</summary>
+/// <remarks>A request passes the <see cref="SiblingPacer"/> and then the <see cref="LargeReadWindow"/>. Most wait in neither.</remarks>
+internal sealed class CoordinatorQueue
+{
+    private readonly Coordinator _coordinator;
+    private readonly ICoordinatorPort _port;
+    private readonly Admission _admission;
+    private readonly Func<RowId, int?> _localBytesOf;
+    private readonly SiblingPacer _pacer;
+    private readonly LargeReadWindow _largeReads;
+
+    /// <summary>The ticket of the large read that is starting; otherwise null.</summary>
+    private ulong? _startingRead;
+
+    /// <param name="coordinator">Runs the requests.</param>
+    /// <param name="port">Responds to rejected requests.</param>
+    /// <param name="admission">The node's requests in flight, which include those that wait here.</param>
+    /// <param name="localBytesOf">Estimates the size of a row in the local store; null if it is unknown.</param>
+    /// <param name="rate">The rate of keys with many siblings.</param>
+    /// <param name="largeReadBytes">The limit of the <see cref="LargeReadWindow"/>.</param>
+    public CoordinatorQueue(
+        Coordinator coordinator, ICoordinatorPort port, Admission admission, Func<RowId, int?> localBytesOf, SpareRate rate,
+        long largeReadBytes)
+    {
+        _coordinator = coordinator;
+        _port = port;
+        _admission = admission;
+        _localBytesOf = localBytesOf;
+        _pacer = new SiblingPacer(EstimateBytes, rate, coordinator.Environment.RequestLimit);
+        _largeReads = new LargeReadWindow(largeReadBytes, coordinator.Environment.RequestLimit);
+    }
+
+    /// <summary>True if requests wait for time to pass.</summary>
+    public bool HasPacedRequests => _pacer.HasWaiting;
+
+    /// <inheritdoc cref="Coordinator.Start"/>
+    public void Add(ulong ticket, IProtocolMessage request, long deadline)
+    {
+        if (request is ClientRequest single && _coordinator.Ring is { } ring)
+        {
+            var paced = new PacedRequest(ticket, single, deadline, _coordinator.Now)
+            {
+                MayAddSibling = single is WriteRequest write && SiblingWrites.MayAddSibling(write, ring),
+            };
+            if (_pacer.TryHold(paced)) return;
+        }
+
+        StartUnlessLarge(ticket, request, deadline);
+    }
+
+    /// <summary>Starts or rejects the waiting requests whose time has come. Call it after every event.</summary>
+    public void Advance()
+    {
+        if (_pacer.HasWaiting) AdvancePacedRequests();
+        while (_largeReads.HasWaiting && _largeReads.TryStart(_coordinator.Now, out var read))
+        {
+            _startingRead = read.Ticket;
+            _coordinator.Start(read.Ticket, read.Request, read.Deadline);
+            _startingRead = null;
+        }
+    }
+
+    public void Sweep() => _pacer.Sweep(_coordinator.Now);
+
+    /// <summary>The coordinator has sent a request to a replica.</summary>
+    public void OnSent(ulong number)
+    {
+        if (_startingRead is { } ticket) _largeReads.OnSent(ticket, number);
+    }
+
+    public void OnReplicaResponse(ulong number, ReplicaReply reply) => _largeReads.OnResponse(number, reply);
+
+    /// <summary>A client has its response.</summary>
+    public void OnAnswered(ulong ticket, IProtocolMessage request, ClientReply reply)
+    {
+        _largeReads.OnAnswered(ticket);
+        _pacer.OnResponse(ticket, request, reply, _coordinator.Now);
+    }
+
+    private void AdvancePacedRequests()
+    {
+        var now = _coordinator.Now;
+        while (_pacer.TryTake(now, out var paced)) StartUnlessLarge(paced.Ticket, paced.Request, paced.Deadline);
+        var isNodeFull = _admission.Count >= _admission.Limit * 3 / 4;
+        while (_pacer.TryShed(now, isNodeFull, out var excess)) _port.Reply(excess.Ticket, Overloaded.Of(OverloadReason.HotKey));
+    }
+
+    private void StartUnlessLarge(ulong ticket, IProtocolMessage request, long deadline)
+    {
+        var bytes = request is ClientRequest read && LargeReadWindow.AppliesTo(read)
+            ? EstimateBytes(RowId.Of(read.Key)) ?? _coordinator.Environment.ValueBytesLimit
+            : 0;
+        if (bytes < Admission.LargeBytes)
+            _coordinator.Start(ticket, request, deadline);
+        else if (!_largeReads.TryEnqueue(new LargeRead(ticket, request, deadline, bytes)))
+            _port.Reply(ticket, Overloaded.Of(OverloadReason.Reads));
+    }
+
+    /// <summary>Null unless the local replica owns the row and knows its size. One that is catching up may lack a large row.</summary>
+    private int? EstimateBytes(RowId row)
+    {
+        var environment = _coordinator.Environment;
+        var isOwner = _coordinator.Ring is { } ring && ring.OwnerIdsOf(ring.PartitionOf(row.Token)).Contains(environment.Self);
+        var bytes = isOwner ? _localBytesOf(row) : null;
+        return bytes == 0 && environment.IsCatchingUp(row.Token) ? null : bytes;
+    }
+}

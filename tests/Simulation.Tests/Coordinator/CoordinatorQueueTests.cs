@@ -1,0 +1,60 @@
+using AkkaKv.Node;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>The replicas never respond, so every write that has started stays in flight.</summary>
+public sealed class CoordinatorQueueTests : ICoordinatorPort
+{
+    private const int Writers = 100;
+
+    private readonly ScriptedCluster _cluster = new();
+    private readonly List<ClientReply> _replies = [];
+    private readonly Coordinator _coordinator;
+    private readonly CoordinatorQueue _queue;
+    private ulong _lastTicket;
+
+    public CoordinatorQueueTests()
+    {
+        var time = new NodeClock(new EventQueue());
+        var environment = new CoordinatorEnvironment(_cluster["A"].Id, _ => true, _ => false, time, 1 << 20, RequestLimit: 1_000, 50);
+        _coordinator = new Coordinator(environment, this) { Ring = _cluster.Simulation.Ring };
+        var admission = new Admission(1_000, TimeSpan.FromSeconds(1), time);
+        _queue = new CoordinatorQueue(_coordinator, this, admission, _ => 0, new SpareRate(() => TimeSpan.Zero), largeReadBytes: 1 << 20);
+    }
+
+    [Theory]
+    [InlineData("cart", true, SiblingPacer.ManySiblings)]
+    [InlineData("each-cart", false, SiblingPacer.ManySiblings)]
+    [InlineData("cart", false, Writers)]
+    [InlineData("last-cart", true, Writers)]
+    public void Only_writes_that_add_siblings_should_wait_for_each_other(string key, bool hasContext, int started)
+    {
+        var context = hasContext ? _cluster.Send<NotFound>("A", ScriptedCluster.Get(key)).Context : default;
+
+        for (var writer = 0; writer < Writers; writer++) Put(key, context);
+        Assert.Equal(started, _coordinator.Count);
+
+        Put("other", context: default);
+        Assert.Equal(started + 1, _coordinator.Count);
+        Assert.Empty(_replies);
+    }
+
+    void ICoordinatorPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
+    {
+    }
+
+    bool ICoordinatorPort.TryReadCached(RowId row, long ringEpoch, out CachedRecord record)
+    {
+        record = default;
+        return false;
+    }
+
+    void ICoordinatorPort.Reply(ulong ticket, ClientReply reply) => _replies.Add(reply);
+
+    private void Put(string key, ReadOnlyMemory<byte> context)
+    {
+        _queue.Add(++_lastTicket, new Put(key, "value") { Context = context, WriteId = _cluster.NextId() }, _coordinator.Now + 5_000);
+        _queue.Advance();
+    }
+}
