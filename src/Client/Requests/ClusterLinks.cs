@@ -115,7 +115,7 @@ internal sealed class ClusterLinks
             if (now < link.AvoidUntil || previous == link || link.IsSilent) return false;
             slow ??= link;
             var isLagging = now < link.LagsUntil && (isRead || link is HttpLink);
-            return !isLagging && link.SlowStart.Admits(token, now) && link.DataCenter == slow.DataCenter;
+            return !isLagging && link.SlowStart.Admits(token, isRead, now) && link.DataCenter == slow.DataCenter;
         }
     }
 

@@ -124,7 +124,10 @@ public sealed class LaneOutbox
     public IReadOnlyList<ulong> Close()
     {
         Session = 0;
-        var dropped = _small.Select(small => small.Number).Concat(_large.Select(large => large.Item.Number)).ToList();
+        // This runs on an event loop when a peer fails. LINQ over structs would first have to be compiled.
+        List<ulong> dropped = [];
+        foreach (var small in _small) dropped.Add(small.Number);
+        foreach (var large in _large) dropped.Add(large.Item.Number);
         _small.Clear();
         _smallBodies.Clear();
         _large.Clear();
@@ -176,8 +179,15 @@ public sealed class LaneOutbox
         {
             _isWithdrawn = [];
             // A queued response may have the same number, because the peer chose that one.
-            foreach (var small in _small.Where(small => IsWrite(small.Kind))) _isWithdrawn[small.Number] = false;
-            foreach (var large in _large.Where(large => IsWrite(large.Item.Kind))) _isWithdrawn[large.Item.Number] = false;
+            foreach (var small in _small)
+            {
+                if (IsWrite(small.Kind)) _isWithdrawn[small.Number] = false;
+            }
+
+            foreach (var large in _large)
+            {
+                if (IsWrite(large.Item.Kind)) _isWithdrawn[large.Item.Number] = false;
+            }
         }
 
         if (!_isWithdrawn.ContainsKey(number)) return false;

@@ -33,15 +33,18 @@ public sealed class SlowStartTests
     }
 
     [Theory]
-    [InlineData(0, 0, 0)]
-    [InlineData(SlowStart.RampMilliseconds / 2, 450, 550)]
-    [InlineData(SlowStart.RampMilliseconds, 1_000, 1_000)]
-    public void Keys_should_return_gradually(long now, int least, int most)
+    [InlineData(true, 0, 0, 0)]
+    [InlineData(true, SlowStart.RampMilliseconds / 2, 450, 550)]
+    [InlineData(true, SlowStart.RampMilliseconds, 1_000, 1_000)]
+    [InlineData(false, SlowStart.WriteDelayMilliseconds, 0, 0)]
+    [InlineData(false, SlowStart.WriteDelayMilliseconds + SlowStart.RampMilliseconds, 1_000, 1_000)]
+    public void Keys_should_return_gradually(bool isRead, long now, int least, int most)
     {
         var start = new SlowStart();
         start.Update(prefersOthers: true, now: 0);
         start.Update(prefersOthers: false, now: 0);
 
-        Assert.InRange(Enumerable.Range(0, 1_000).Count(key => start.Admits(Token.Of(BitConverter.GetBytes(key)), now)), least, most);
+        var admitted = Enumerable.Range(0, 1_000).Count(key => start.Admits(Token.Of(BitConverter.GetBytes(key)), isRead, now));
+        Assert.InRange(admitted, least, most);
     }
 }

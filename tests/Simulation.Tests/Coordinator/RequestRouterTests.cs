@@ -19,6 +19,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     private readonly List<ulong> _withdrawn = [];
     private readonly HashSet<ReplicaId> _lost = [];
     private readonly HashSet<ReplicaId> _hung = [];
+    private readonly HashSet<ReplicaId> _starting = [];
     private readonly RingDocument _ring;
     private readonly RequestRouter<int> _router;
     private readonly string _key;
@@ -33,7 +34,10 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         _router = new RequestRouter<int>(
             new RequestRouterEnvironment(
                 cluster["D"].Id, IsReachable, IsReachable, _ => false, () => null, time, 1 << 20, TimeSpan.FromSeconds(1),
-                new Admission(10, TimeSpan.FromSeconds(1), time)),
+                new Admission(10, TimeSpan.FromSeconds(1), time))
+            {
+                IsStarting = (peer, _, _) => _starting.Contains(peer),
+            },
             this)
         {
             Ring = cluster.Simulation.Ring,
@@ -52,6 +56,26 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     void IRequestRouterPort<int>.Withdraw(RoutedRequest<int> request) => _withdrawn.Add(request.Number);
 
     void IRequestRouterPort<int>.Reply(int client, ClientReply reply) => _replies.Add(client, reply);
+
+    [Fact]
+    public void Write_should_avoid_an_owner_that_has_just_restarted()
+    {
+        _starting.Add(A);
+
+        Put();
+
+        Assert.Equal(B, Assert.Single(_sent).Target);
+    }
+
+    [Fact]
+    public void Write_should_go_to_its_first_owner_if_all_have_just_restarted()
+    {
+        _starting.UnionWith([A, B, C]);
+
+        Put();
+
+        Assert.Equal(A, Assert.Single(_sent).Target);
+    }
 
     [Fact]
     public void Hedged_write_should_be_withdrawn_from_its_lane() => Assert.Equal([PutAtHungOwner().Number], _withdrawn);

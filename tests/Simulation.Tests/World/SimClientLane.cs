@@ -11,6 +11,7 @@ internal sealed class SimClientLane
     private readonly int _incarnation;
     private readonly Action<IProtocolMessage> _toClient;
     private readonly RequestEntry _entry;
+    private readonly Admission _admission;
     private readonly LaneInbox _inbox = new();
     private readonly LaneOutbox _outbox = new(new LaneSettings());
     private readonly FrameDelay _delay = new();
@@ -19,7 +20,9 @@ internal sealed class SimClientLane
     public SimClientLane(SimNode node, LaneHello hello, Action<IProtocolMessage> toClient)
     {
         (_node, _incarnation, _toClient) = (node, node.Incarnation, toClient);
-        _entry = new RequestEntry(SimRouterPort.EnvironmentOf(node));
+        var environment = SimRouterPort.EnvironmentOf(node);
+        _entry = new RequestEntry(environment);
+        _admission = environment.Admission;
         _inbox.Open(hello.Session);
         _outbox.Open(hello.Session);
         var self = new LaneHello(node.Ring.Document.ClusterId, node.Id, node.Name, hello.Session, node.Ring.Epoch, 1);
@@ -63,13 +66,20 @@ internal sealed class SimClientLane
     {
         var isDirect = _entry.DirectTokenOf(request, _node.Ring) is not null;
         if (request is WriteRequest { WriteId.IsRetry: true }) _node.Simulation.Checker.Cover("client resent a write");
-        if ((isDirect ? _entry.Admit(request) : _entry.PrepareForRouter(request, _node.Ring)) is { } failure)
+        var permit = default(AdmissionPermit);
+        if ((isDirect ? _entry.Admit(request, ref permit) : _entry.PrepareForRouter(request, _node.Ring)) is { } failure)
             respond(failure);
         else if (isDirect)
-            _node.Coordinate(request, (long)remaining.TotalMilliseconds, reply => respond(_entry.Complete(request, reply, _node.Ring)));
+            _node.Coordinate(request, (long)remaining.TotalMilliseconds, Complete);
         else
             _node.Router.Accept(request, new SimCaller(new Call { Request = request }, respond), remaining);
         _node.Sweep();
+
+        void Complete(ClientReply reply)
+        {
+            _admission.Release(permit);
+            respond(_entry.Complete(request, reply, _node.Ring));
+        }
     }
 
     private void Respond(ulong number, ClientReply reply)

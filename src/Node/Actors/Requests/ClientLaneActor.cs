@@ -64,23 +64,14 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     private long _lastAckAt;
     private bool _isPumpScheduled;
 
-    /// <summary>The number of requests in flight that went directly to coordinators.</summary>
-    private int _inFlight;
-
     /// <summary>
     /// The pending acknowledgment. It is withheld while the node is at its admission limit or many requests wait here, which keeps
     /// the client's window full and so applies backpressure.
     /// </summary>
     private LaneAck? _heldAck;
 
-    /// <summary>The large requests in flight, by number.</summary>
-    private readonly Dictionary<ulong, (int Bytes, long AdmittedAt)> _large = [];
-
     /// <summary>The bytes in this lane's outbox that are already counted in <see cref="Traffic.Unread"/>.</summary>
     private int _unread;
-
-    /// <summary>The one request whose duration is being sampled for <see cref="Admission"/>.</summary>
-    private (ulong Number, long AdmittedAt) _sample;
     private long _lastWarning = long.MinValue / 2;
 
     /// <summary>Opens the lane of a client.</summary>
@@ -205,11 +196,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     protected override void PostStop()
     {
         _connection?.Dispose();
-        _requests?.Connection.Dispose();
+        _requests?.Close();
         _watches.CancelAll();
         _uploads.ReleaseAll();
-        _traffic.Admission.Leave(_inFlight);
-        foreach (var (bytes, _) in _large.Values) _traffic.Admission.Return(bytes);
         _traffic.Unread.Add(-_unread);
     }
 
@@ -280,18 +269,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
             var upload = item is { Kind: MessageKind.Transact, Body.Length: > LaneInbox.MaximumMessageBytes }
                 ? _uploads.Complete(item.Number)
                 : null;
-            if (upload is null && item.Body.Length >= Admission.LargeBytes && !_large.ContainsKey(item.Number))
-            {
-                if (!_traffic.Admission.TryTake(item.Body.Length))
-                {
-                    Requests.Connection.SourceOf(_login.Caller, _login.Source).Count(new Usage(1, item.Body.Length, Errors: 1, 0));
-                    Refuse(item.Number, Overloaded.Of(OverloadReason.LargeValues));
-                    continue;
-                }
-
-                _large.Add(item.Number, (item.Body.Length, Now));
-            }
-
             try
             {
                 OnRequest(item, Decode(item, upload));
@@ -320,13 +297,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         return false;
     }
 
-    /// <summary>A large transaction leaves admission control, which would mistake its duration for overload.</summary>
-    private IProtocolMessage Decode(in LaneItem item, TransactMemory? upload)
+    private static IProtocolMessage Decode(in LaneItem item, TransactMemory? upload)
     {
         var request = ProtocolCodec.Decode(item.Kind, item.Body);
-        if (request is not Transact transaction || !TransactionLimits.IsLarge(transaction)) return request;
-        if (_large.Remove(item.Number, out var admitted)) _traffic.Admission.Return(admitted.Bytes);
-        return transaction with { Memory = upload };
+        return request is Transact transaction && TransactionLimits.IsLarge(transaction) ? transaction with { Memory = upload } : request;
     }
 
     private void OnRequest(in LaneItem item, IProtocolMessage request)
@@ -335,7 +309,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         else if (_login.Check(request) is { } denial) Deny(item.Number, request, denial);
         else if (request is ClientRingQuery) SendResponse(item.Number, ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf));
         else if (request is WatchKeys watch) StartWatch(item, watch);
-        else Admit(new LaneRequest(item.Number, request, item.Remaining == TimeSpan.Zero ? null : item.Remaining));
+        else Admit(item, request);
     }
 
     /// <summary>A request that only arrived before its password was verified is resent, and does not count.</summary>
@@ -347,7 +321,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 
     private void StartWatch(in LaneItem item, WatchKeys watch)
     {
-        // A large request stays admitted until its response, which for a watch never comes. No valid watch is that large.
+        // Admission control does not count the bytes of a watch. No valid watch is large.
         var invalid = item.Body.Length >= Admission.LargeBytes ? new RequestTooLarge(item.Body.Length, Admission.LargeBytes) : null;
         if ((RequestLimits.Validate(watch, 0) ?? invalid ?? _watches.Start(item.Number, watch)) is { } failure)
             Reject(item.Number, failure);
@@ -366,35 +340,33 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _heldAck = null;
     }
 
-    private void Admit(in LaneRequest request)
+    private void Admit(in LaneItem item, IProtocolMessage message)
     {
-        var message = request.Message;
         if (message is WriteRequest write && _frameDelay is { } delay)
             (write.ReceivedAt, write.DelayMilliseconds) = (_lastReceivedAt, delay);
-        var ticket = Requests.Arrive(message, _login.Caller, _login.Source);
-        if (_traffic.Monitor.CheckRate(ticket) is { } limited) Reject(request.Number, limited);
-        else if (Requests.MustWait(ticket) && _entry.CanWait(message, _node.Ring!)) Requests.Hold(request, ticket);
-        else Requests.Start(request, ticket);
+
+        // Admission control would mistake the duration of a large transaction for overload.
+        var bytes = message is Transact transaction && TransactionLimits.IsLarge(transaction) ? 0 : item.Body.Length;
+        var request = new LaneRequest(item.Number, message, item.Remaining == TimeSpan.Zero ? null : item.Remaining);
+        Requests.Admit(request, Requests.Arrive(message, _login.Caller, _login.Source), bytes);
     }
+
+    public bool CanWait(IProtocolMessage request) => _entry.CanWait(request, _node.Ring!);
 
     public void Reject(ulong number, RequestFailure failure) => SendResponse(number, failure);
 
-    public void Run(in LaneRequest request)
+    public RequestFailure? Run(in LaneRequest request, ref AdmissionPermit permit)
     {
         var (message, ring) = (request.Message, _node.Ring!);
         var direct = _entry.DirectTokenOf(message, ring);
-        if ((direct is null ? _entry.PrepareForRouter(message, ring) : _entry.Admit(message)) is { } failure)
-            Reject(request.Number, failure);
-        else if (direct is { } token)
-            Coordinate(request, token);
-        else
-            _toRouter.Add(_path.Routers.Of(message), new RouterRequest(request.Number, message, request.Remaining));
+        if ((direct is null ? _entry.PrepareForRouter(message, ring) : _entry.Admit(message, ref permit)) is { } failure) return failure;
+        if (direct is { } token) Coordinate(request, token);
+        else _toRouter.Add(_path.Routers.Of(message), new RouterRequest(request.Number, message, request.Remaining));
+        return null;
     }
 
     private void Coordinate(in LaneRequest request, Token token)
     {
-        _inFlight++;
-        if (_sample.Number == 0) _sample = (request.Number, Now);
         var deadline = Now + (long)(request.Remaining ?? _node.Settings.RequestTimeout).TotalMilliseconds;
         _toCoordinators.Add(_path.CoordinatorOf(token), new CoordinatorWork(request.Number, request.Message, deadline));
     }
@@ -411,22 +383,12 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         var isFromCoordinator = _path.Coordinators.Contains(Sender);
         foreach (var (number, message) in responses)
             SendResponse(number, isFromCoordinator ? Complete(number, (ClientReply)message) : message);
+        Acknowledge();
     }
 
     /// <summary>A coordinator has responded to a request that this lane admitted.</summary>
-    private ClientReply Complete(ulong number, ClientReply reply)
-    {
-        _inFlight--;
-        reply = _entry.Complete(reply is RequestFailure ? Requests.RequestOf(number) : null, reply, _node.Ring!);
-        if (number == _sample.Number)
-        {
-            _traffic.Admission.RecordLatency(Now - _sample.AdmittedAt);
-            _sample = default;
-        }
-
-        Acknowledge();
-        return reply;
-    }
+    private ClientReply Complete(ulong number, ClientReply reply) =>
+        _entry.Complete(reply is RequestFailure ? Requests.RequestOf(number) : null, reply, _node.Ring!);
 
     private void Refuse(ulong number, Overloaded rejection) => SendResponse(number, MessageBody.Of(_node.Meters.Refuse(rejection)));
 
@@ -438,7 +400,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 
     private void SendResponse(ulong number, in MessageBody reply)
     {
-        if (_large.Count > 0 && _large.Remove(number, out var large)) _traffic.Admission.Return(large.Bytes, Now - large.AdmittedAt);
         _uploads.Release(number);
         var isFull = _outbox.QueuedBytes > Admission.LargeBytes
             && !_traffic.Unread.Memory.HasRoomFor(reply.MaximumBytes, _unread);

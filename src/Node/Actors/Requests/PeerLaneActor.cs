@@ -280,6 +280,7 @@ internal sealed class PeerLaneActor : LaneActor
         _handshake.RecordHello(welcome.Self);
         _peer.ReceivedAt = Now;
         _peer.Starts = welcome.Self.Starts;
+        _peers.Restarted.OnConnected(_peer.ReplicaId, _peer.Starts);
         _peer.SupportsGossip = welcome.Self.Features.Contains(NodeFeature.Gossip);
         _peer.Activity.Open(Now);
         _frameSentAt = Now - LaneActivity.KeepAliveMilliseconds;

@@ -78,18 +78,17 @@ internal static class RequestBody
     /// <summary>One request's reservation in <see cref="Admission"/>.</summary>
     private sealed class Reservation(NodeParts node) : IDisposable
     {
+        private AdmissionPermit _permit;
         private long? _completeAt;
 
-        public long Bytes { get; private set; }
+        public long Bytes => _permit.Bytes;
 
         private long Now => Monotonic.Milliseconds(node.Context.Time);
 
         public void Take(long bytes)
         {
-            if (!node.Traffic.Admission.TryTake(bytes))
+            if (!node.Traffic.Admission.TryTake(ref _permit, bytes))
                 throw new BadHttpInput(node.Context.Meters.Refuse(Overloaded.Of(OverloadReason.LargeValues, 1_000)));
-
-            Bytes += bytes;
         }
 
         /// <summary>
@@ -99,10 +98,10 @@ internal static class RequestBody
 
         public void Cancel()
         {
-            node.Traffic.Admission.Return(Bytes);
-            Bytes = 0;
+            node.Traffic.Admission.Release(_permit);
+            _permit = default;
         }
 
-        public void Dispose() => node.Traffic.Admission.Return(Bytes, Now - _completeAt);
+        public void Dispose() => node.Traffic.Admission.Release(_permit, Now - _completeAt);
     }
 }

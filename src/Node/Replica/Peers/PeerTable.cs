@@ -90,6 +90,8 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// <summary>Tracks the keys for which this node may have missed writes.</summary>
     public CatchUp CatchUp { get; } = new(disk.Directory.IsRestart);
 
+    public RestartedPeers Restarted { get; } = new(peer => disk.Hints.HoldsFor(peer), context.Time);
+
     /// <summary>The replicas that any local coordinator considers slow, each with the highest median read latency reported.</summary>
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow => _slow.Values.SelectMany(slow => slow)
         .GroupBy(slow => slow.Replica).Select(slow => (slow.Key, slow.Max(one => one.Milliseconds)));
@@ -134,6 +136,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         List<ReplicaId> members = [.. ring.Members.Select(member => member.ReplicaId)];
         Addresses.OnRing(before, ring);
         Space.Retain(members);
+        Restarted.Retain(members);
         CatchUp.Use(members.Where(member => member != context.Self));
         Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time));
         Progress.Use(ring.Document.Generation);

@@ -13,19 +13,23 @@ internal readonly record struct LaneRequest(ulong Number, IProtocolMessage Messa
 /// <summary>What <see cref="LaneRequests"/> needs from its lane.</summary>
 internal interface ILaneRequestPort
 {
-    /// <summary>Passes a request to a coordinator or a router.</summary>
-    void Run(in LaneRequest request);
+    /// <summary>Passes a request to a coordinator or a router, or returns its rejection.</summary>
+    RequestFailure? Run(in LaneRequest request, ref AdmissionPermit permit);
+
+    /// <inheritdoc cref="RequestEntry.CanWait"/>
+    bool CanWait(IProtocolMessage request);
 
     void Reject(ulong number, RequestFailure failure);
 }
 
-/// <summary>Measures the requests of one client lane, and holds those that wait for fair admission. Not thread-safe.</summary>
+/// <summary>Holds the tickets of one client lane's requests, and the requests that wait for fair admission. Not thread-safe.</summary>
 internal sealed class LaneRequests : IBacklogPort<ulong>
 {
     /// <summary>From this size, the lane withholds acknowledgments, so a client adds at most its window.</summary>
     private const int BackpressureBytes = 256 * 1024;
 
     private readonly MessageGate _gate;
+    private readonly RequestMonitor _monitor;
     private readonly ILaneRequestPort _port;
     private readonly TimeSpan _defaultTimeout;
     private readonly RequestBacklog<ulong> _backlog;
@@ -34,6 +38,7 @@ internal sealed class LaneRequests : IBacklogPort<ulong>
     public LaneRequests(Traffic traffic, ClientConnection connection, IActorRef lane, ILaneRequestPort port, TimeSpan defaultTimeout)
     {
         _gate = traffic.Messages;
+        _monitor = traffic.Monitor;
         _port = port;
         _defaultTimeout = defaultTimeout;
         _backlog = new RequestBacklog<ulong>(traffic, lane, this);
@@ -47,17 +52,22 @@ internal sealed class LaneRequests : IBacklogPort<ulong>
     public RequestTicket Arrive(IProtocolMessage request, Caller caller, IPAddress? address) =>
         _gate.Arrive(Connection.SourceOf(caller, address), request);
 
-    public bool MustWait(in RequestTicket ticket) => _backlog.MustWait(ticket);
-
-    public void Start(in LaneRequest request, in RequestTicket ticket, bool hasWaited = false)
+    /// <summary>Starts, holds or rejects a request.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="ticket">From <see cref="Arrive"/>.</param>
+    /// <param name="bytes">Its size for admission control.</param>
+    public void Admit(in LaneRequest request, RequestTicket ticket, int bytes)
     {
-        var started = _gate.Start(ticket, request.Message, hasWaited);
-        _started[request.Number] = started;
-        _port.Run(request with { Message = started.Request });
+        var (number, message, remaining) = request;
+        if (_monitor.CheckRate(ticket) is { } limited)
+            _port.Reject(number, limited);
+        else if (!_monitor.TryTakeBytes(ref ticket, bytes))
+            _port.Reject(number, _gate.Reject(ticket, message, Overloaded.Of(OverloadReason.LargeValues)));
+        else if (_backlog.MustWait(ticket) && _port.CanWait(message))
+            _backlog.Hold(new HeldRequest<ulong>(number, message, remaining ?? _defaultTimeout, ticket));
+        else
+            Start(request, ticket, hasWaited: false);
     }
-
-    public void Hold(in LaneRequest request, in RequestTicket ticket) =>
-        _backlog.Hold(new HeldRequest<ulong>(request.Number, request.Message, request.Remaining ?? _defaultTimeout, ticket));
 
     /// <summary>Null unless a request with that number is running.</summary>
     public IProtocolMessage? RequestOf(ulong number) => _started.TryGetValue(number, out var started) ? started.Request : null;
@@ -74,8 +84,29 @@ internal sealed class LaneRequests : IBacklogPort<ulong>
         if (_started.Count == 0) _started.TrimExcess();
     }
 
+    /// <summary>Releases all requests when the lane has stopped.</summary>
+    public void Close()
+    {
+        Connection.Dispose();
+        _backlog.Abandon();
+        foreach (var started in _started.Values) _monitor.Abandon(started.Ticket);
+        _started.Clear();
+    }
+
     void IBacklogPort<ulong>.Resume(in HeldRequest<ulong> request, TimeSpan remaining) =>
         Start(new LaneRequest(request.Client, request.Message, remaining), request.Ticket, hasWaited: true);
 
     void IBacklogPort<ulong>.Reject(ulong client, RequestFailure failure) => _port.Reject(client, failure);
+
+    private void Start(in LaneRequest request, in RequestTicket ticket, bool hasWaited)
+    {
+        // A client may resend a request under its number before the first response.
+        if (_started.Remove(request.Number, out var earlier)) _monitor.Abandon(earlier.Ticket);
+
+        var started = _gate.Start(ticket, request.Message, hasWaited);
+        var permit = ticket.Admitted;
+        var failure = _port.Run(request with { Message = started.Request }, ref permit);
+        _started.Add(request.Number, started with { Ticket = started.Ticket with { Admitted = permit } });
+        if (failure is not null) _port.Reject(request.Number, failure);
+    }
 }

@@ -73,8 +73,11 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
     }
 
     /// <summary>Ends a request that has not started, because it was denied or has waited in vain.</summary>
-    public RequestFailure Reject(in RequestTicket ticket, IProtocolMessage request, RequestFailure failure)
+    public RequestFailure Reject(RequestTicket ticket, IProtocolMessage request, RequestFailure failure)
     {
+        // The duration of such a request says nothing about the node's queues.
+        monitor.Abandon(ticket);
+        ticket = ticket with { Admitted = default };
         if (failure is not Overloaded overloaded)
         {
             monitor.Finish(ticket, response: default, isError: true, ticket.ArrivedAt);

@@ -53,6 +53,12 @@ internal sealed class RequestBacklog<TClient>(Traffic traffic, IActorRef owner, 
         if (_held.Count == 1) WaitForTurn();
     }
 
+    /// <summary>Drops the waiting requests when their connection has closed.</summary>
+    public void Abandon()
+    {
+        while (_held.TryDequeue(out var held)) traffic.Monitor.Abandon(held.Ticket);
+    }
+
     /// <summary>Large requests are bounded by admission control on a lane, and by the frame size of Akka.Remote.</summary>
     private static int BytesOf(in RequestTicket ticket) => RequestOverheadBytes + Math.Min(ticket.Size.Bytes, Admission.LargeBytes);
 

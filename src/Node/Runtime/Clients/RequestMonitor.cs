@@ -24,7 +24,8 @@ internal readonly record struct ResponseSize(long Bytes, int Rows)
     public long Cost => (Bytes / FairAdmission.BytesPerCost) + (Rows / RowsPerCost);
 }
 
-/// <summary>A client request between its arrival and its response.</summary>
+/// <summary>A client request between its arrival and its response, with all that it holds of the node's limits.</summary>
+/// <remarks><see cref="RequestMonitor.Finish"/> releases it. A request that needs a router is counted there, once for each key.</remarks>
 /// <param name="Source">The sender.</param>
 /// <param name="Size">Its size.</param>
 /// <param name="ArrivedAt">A timestamp of the node's clock.</param>
@@ -33,7 +34,10 @@ internal readonly record struct RequestTicket(RequestSource Source, RequestSize 
     /// <summary>Later than <see cref="ArrivedAt"/> only if the request has waited for admission or a rate limit.</summary>
     public long StartedAt { get; init; } = ArrivedAt;
 
+    /// <summary>Its part of its tenant's window.</summary>
     public Permit Permit { get; init; }
+
+    public AdmissionPermit Admitted { get; init; }
 
     /// <summary>The cost of earlier requests that this one carries out.</summary>
     public int DeferredCost { get; init; }
@@ -52,11 +56,13 @@ internal readonly record struct RequestTicket(RequestSource Source, RequestSize 
 internal sealed class RequestMonitor : IDisposable
 {
     private readonly NodeContext _node;
+    private readonly Admission _admission;
     private readonly long _slowTimestamps;
 
     public RequestMonitor(NodeContext node, Admission admission)
     {
         _node = node;
+        _admission = admission;
         _slowTimestamps = (long)(node.Settings.Telemetry.SlowRequest.TotalSeconds * node.Time.TimestampFrequency);
         Clients = new ClientRegistry(node.Time);
         Fairness = new FairAdmission(admission, node.Time);
@@ -80,6 +86,15 @@ internal sealed class RequestMonitor : IDisposable
 
     public RateLimiter? LimiterOf(RequestSource source) => source.Tenant.LimiterUnder(_node.Access.Policy);
 
+    /// <summary>Counts a request toward the limit for large requests; false if there is no room.</summary>
+    public bool TryTakeBytes(ref RequestTicket ticket, int bytes)
+    {
+        var permit = ticket.Admitted;
+        if (!_admission.TryTake(ref permit, bytes)) return false;
+        ticket = ticket with { Admitted = permit };
+        return true;
+    }
+
     /// <summary>Counts a request toward its tenant's window.</summary>
     public RequestTicket Start(in RequestTicket ticket, bool hasWaited) => ticket with
     {
@@ -91,12 +106,17 @@ internal sealed class RequestMonitor : IDisposable
     public void Finish(in RequestTicket ticket, ResponseSize response, bool isError, long now)
     {
         Fairness.Leave(ticket.Share, ticket.Permit, ticket.Size.IsSplit ? null : now - ticket.StartedAt, response);
+        var took = Time.GetElapsedTime(ticket.StartedAt, now);
+        _admission.Release(ticket.Admitted, (long)took.TotalMilliseconds);
         var keys = ticket.Size.Keys;
         var throttled = ticket.StartedAt > ticket.ArrivedAt ? keys : 0;
-        var microseconds = (long)(keys * Time.GetElapsedTime(ticket.StartedAt, now).TotalMicroseconds);
+        var microseconds = (long)(keys * took.TotalMicroseconds);
         ticket.Source.Count(new Usage(keys, ticket.Size.Bytes + response.Bytes, isError ? 1 : 0, throttled, microseconds));
         if (response.Bytes > 0) LimiterOf(ticket.Source)?.Reserve(0, response.Bytes, Monotonic.Milliseconds(Time));
     }
+
+    /// <summary>Ends a request that will get no response. Its part of its tenant's window expires by itself.</summary>
+    public void Abandon(in RequestTicket ticket) => _admission.Release(ticket.Admitted);
 
     /// <summary>Charges a request to its user's rate limit. If that rejects it, the request has ended.</summary>
     public RateLimited? CheckRate(in RequestTicket ticket)

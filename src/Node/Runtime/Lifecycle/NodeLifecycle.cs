@@ -40,7 +40,7 @@ internal sealed class NodeLifecycle
     public NodeLifecycle(NodeContext context, NodeDisk disk, PeerTable peers)
     {
         (_context, _disk, _peers) = (context, disk, peers);
-        _readiness = new Readiness(context, peers);
+        _readiness = new Readiness(context, peers, disk.Directory.IsRestart);
         // Each node has a different seed, so nodes that were downed together do not rejoin at the same moment.
         RejoinBackoff = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
     }

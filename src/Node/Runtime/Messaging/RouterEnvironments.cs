@@ -18,6 +18,7 @@ internal static class RouterEnvironments
             WhyReadOnly = () => disk.WhyReadOnly is { } outage ? $"On {settings.Name}, {outage}." : null,
             FailoverAfterMilliseconds = (long)settings.FailoverAfter.TotalMilliseconds,
             HedgeFloorMilliseconds = (long)settings.HedgeAfter.TotalMilliseconds / 10,
+            IsStarting = peers.Restarted.Avoids,
             SilenceChanged = peers.SetSilent,
             Meters = node.Meters,
         };

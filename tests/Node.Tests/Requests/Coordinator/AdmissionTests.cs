@@ -28,9 +28,24 @@ public sealed class AdmissionTests
         Assert.True(admission.TryTake(200_000));
         Assert.Equal((true, false), (admission.IsFull, admission.TryTake(20_000)));
         Assert.True(admission.TryTake(Admission.LargeBytes - 1));
-        admission.Return(200_000);
+        admission.Release(new AdmissionPermit(Requests: 0, Bytes: 200_000));
         Assert.Equal([true, true, false], Enumerable.Range(0, 3).Select(_ => admission.TryTake(50_000)));
         Assert.Equal(100_000, admission.Bytes);
+    }
+
+    [Fact]
+    public void Permit_should_release_only_what_it_was_granted()
+    {
+        var admission = new Admission(maximum: 1, TimeSpan.FromMilliseconds(200), _time, bytesLimit: 100_000);
+        var (first, second) = (default(AdmissionPermit), default(AdmissionPermit));
+        Assert.True(admission.TryTake(ref first, 60_000) && admission.TryEnter(ref first));
+        Assert.True(admission.TryTake(ref second, 40_000));
+        Assert.False(admission.TryTake(ref second, 20_000) || admission.TryEnter(ref second));
+
+        admission.Release(second);
+        Assert.Equal((1, 60_000), (admission.Count, admission.Bytes));
+        admission.Release(first);
+        Assert.Equal((0, 0), (admission.Count, admission.Bytes));
     }
 
     [Fact]
@@ -92,6 +107,11 @@ public sealed class AdmissionTests
     private void Pass(params int[] milliseconds)
     {
         _time.Advance(TimeSpan.FromMilliseconds(100));
-        foreach (var took in milliseconds) _admission.RecordLatency(took);
+        foreach (var took in milliseconds)
+        {
+            var permit = default(AdmissionPermit);
+            _admission.TryEnter(ref permit, isExempt: true);
+            _admission.Release(permit, took);
+        }
     }
 }

@@ -2,12 +2,17 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
+/// <summary>What a request holds of its node's <see cref="Admission"/>. The default holds nothing.</summary>
+/// <param name="Requests">Its part of the request limit.</param>
+/// <param name="Bytes">Its part of the limit for large requests.</param>
+internal readonly record struct AdmissionPermit(int Requests, long Bytes);
+
 /// <summary>Admission control: rejects client requests immediately when the node has more in flight than it can serve promptly.</summary>
 /// <remarks>
 /// <para>A fixed limit would have to suit the slowest disk and the smallest machine, so the limit adapts to latency
 /// (<see cref="AdaptiveLimit"/>). Without a limit, an overloaded node would work only on requests whose clients have timed out.</para>
-/// <para>A few large values cost as much as thousands of small ones, so their bytes have a separate limit, which is checked before a value
-/// is read from its connection. Thread-safe.</para>
+/// <para>A few large values cost as much as thousands of small ones, so their bytes have a separate limit, which HTTP checks before it
+/// reads a value from its connection. Thread-safe.</para>
 /// </remarks>
 internal sealed class Admission
 {
@@ -60,38 +65,51 @@ internal sealed class Admission
         _ => false,
     };
 
-    /// <summary>Admits a request, or returns false.</summary>
+    /// <summary>Adds one request to a permit, or returns false.</summary>
+    /// <param name="permit">The request's permit.</param>
     /// <param name="isExempt">True for a request that counts toward the limit, but is never rejected.</param>
-    public bool TryEnter(bool isExempt = false)
+    public bool TryEnter(ref AdmissionPermit permit, bool isExempt = false)
     {
-        if (Interlocked.Increment(ref _count) <= Limit || isExempt) return true;
-        Interlocked.Decrement(ref _count);
-        return false;
+        if (Interlocked.Increment(ref _count) > Limit && !isExempt)
+        {
+            Interlocked.Decrement(ref _count);
+            return false;
+        }
+
+        permit = permit with { Requests = permit.Requests + 1 };
+        return true;
     }
 
-    /// <summary>Releases admitted requests that have completed or were abandoned.</summary>
-    public void Leave(int count = 1) => Interlocked.Add(ref _count, -count);
-
-    /// <summary>Records the latency of an admitted request. Sampling is sufficient.</summary>
-    public void RecordLatency(long milliseconds) => _requests.RecordLatency(milliseconds, Count);
-
-    /// <summary>Admits the bytes of a request, or returns false. Only large requests count.</summary>
-    public bool TryTake(long bytes)
+    /// <summary>Adds bytes to a permit, or returns false. Only large requests count.</summary>
+    public bool TryTake(ref AdmissionPermit permit, long bytes)
     {
         if (bytes < LargeBytes) return true;
         var others = Interlocked.Add(ref _bytes, bytes) - bytes;
-        if (others == 0 || others + bytes <= _large.Limit) return true;
-        Interlocked.Add(ref _bytes, -bytes);
-        return false;
+        if (others > 0 && others + bytes > _large.Limit)
+        {
+            Interlocked.Add(ref _bytes, -bytes);
+            return false;
+        }
+
+        permit = permit with { Bytes = permit.Bytes + bytes };
+        return true;
     }
 
-    /// <summary>Releases admitted bytes.</summary>
-    /// <param name="bytes">The size of the request.</param>
-    /// <param name="milliseconds">Its latency; null if it was never fully received.</param>
-    public void Return(long bytes, long? milliseconds = null)
+    /// <summary>Releases a permit, and adapts the limits that it has used to its request's latency.</summary>
+    /// <param name="permit">The permit.</param>
+    /// <param name="milliseconds">The latency; null if the request was abandoned.</param>
+    public void Release(AdmissionPermit permit, long? milliseconds = null)
     {
-        if (bytes < LargeBytes) return;
-        if (milliseconds is { } took) _large.RecordLatency(took, Bytes);
-        Interlocked.Add(ref _bytes, -bytes);
+        if (permit.Requests > 0)
+        {
+            var others = Interlocked.Add(ref _count, -permit.Requests);
+            if (milliseconds is { } took) _requests.RecordLatency(took, others);
+        }
+
+        if (permit.Bytes > 0)
+        {
+            if (milliseconds is { } took) _large.RecordLatency(took, Bytes);
+            Interlocked.Add(ref _bytes, -permit.Bytes);
+        }
     }
 }

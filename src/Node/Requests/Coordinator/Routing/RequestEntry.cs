@@ -23,10 +23,11 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
         ?? RequestCheck.ValidateFeatures(request, environment.AllNodesSupport)
         ?? RequestCheck.ValidateRetry(request, ring);
 
-    /// <summary>Counts a valid request as in flight until <see cref="Complete"/>, or returns its rejection.</summary>
-    public Overloaded? Admit(IProtocolMessage request) => environment.Admission.TryEnter(Admission.IsExempt(request))
-        ? null
-        : environment.Meters.Refuse(Overloaded.Of(OverloadReason.Requests));
+    /// <summary>Adds a valid request to its permit, or returns its rejection.</summary>
+    public Overloaded? Admit(IProtocolMessage request, ref AdmissionPermit permit) =>
+        environment.Admission.TryEnter(ref permit, Admission.IsExempt(request))
+            ? null
+            : environment.Meters.Refuse(Overloaded.Of(OverloadReason.Requests));
 
     /// <summary>The token of a valid request that this node coordinates. Null for any other request, which a router must handle.</summary>
     public Token? DirectTokenOf(IProtocolMessage request, Ring ring)
@@ -61,13 +62,12 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
         return null;
     }
 
-    /// <summary>Ends an admitted request, and returns the response for its client.</summary>
+    /// <summary>Counts the outcome of an admitted request, and returns the response for its client.</summary>
     /// <param name="request">Needed only to explain a failure.</param>
     /// <param name="reply">The coordinator's or the router's response.</param>
     /// <param name="ring">The current ring.</param>
     public ClientReply Complete(IProtocolMessage? request, ClientReply reply, Ring ring)
     {
-        environment.Admission.Leave();
         if (SloppyReads.IsSloppy(reply)) environment.Meters.SloppyReads.Add(1);
         return reply switch
         {

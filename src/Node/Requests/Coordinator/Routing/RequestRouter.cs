@@ -79,6 +79,7 @@ internal sealed class RequestRouter<TClient>
     private readonly SilenceDetector<ReplicaId> _silence;
     private readonly Func<ReplicaId, bool> _isEligible;
     private readonly Func<ReplicaId, bool> _isResponsive;
+    private readonly Func<ReplicaId, bool> _isWarm;
     private readonly RegisterWriters _writers;
     private Ring? _ring;
     private ulong _lastNumber;
@@ -93,6 +94,7 @@ internal sealed class RequestRouter<TClient>
         _entry = new RequestEntry(environment);
         _isEligible = IsEligible;
         _isResponsive = replica => IsEligible(replica) && !IsAvoided(replica, _routing!);
+        _isWarm = replica => _isResponsive(replica) && !IsStarting(replica, _routing!);
         _hedging = new HedgePolicy(environment.HedgeFloorMilliseconds);
         _silence = new SilenceDetector<ReplicaId>(environment.FailoverAfterMilliseconds, ConnectedPeers, SendProbe, OnSilenceChanged);
         _writers = new RegisterWriters(environment.Time);
@@ -134,7 +136,8 @@ internal sealed class RequestRouter<TClient>
     /// <param name="remaining">The client's remaining timeout; null for the node's default.</param>
     public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining)
     {
-        var failure = _entry.Validate(request, _ring) ?? _writers.Validate(request, _ring!) ?? _entry.Admit(request);
+        var permit = default(AdmissionPermit);
+        var failure = _entry.Validate(request, _ring) ?? _writers.Validate(request, _ring!) ?? _entry.Admit(request, ref permit);
         _environment.Meters.Limits.ReportIfValueTooLarge(failure);
         if (failure is not null)
         {
@@ -147,6 +150,7 @@ internal sealed class RequestRouter<TClient>
         {
             Request = request,
             Client = client,
+            Permit = permit,
             Token = Routing.TokenOf(request)!.Value,
             ReceivedAt = now,
             Deadline = now + (long)(remaining ?? _environment.Timeout).TotalMilliseconds,
@@ -219,6 +223,11 @@ internal sealed class RequestRouter<TClient>
 
     private bool IsAvoided(ReplicaId replica, RoutedRequest<TClient> routed) =>
         _silence.IsSilent(replica) || (_overtaken.Contains(replica) && IsOrdinaryRead(routed));
+
+    /// <summary>Nodes do not agree on when a key returns to a peer, so the coordinators of a strong key would compete.</summary>
+    private bool IsStarting(ReplicaId replica, RoutedRequest<TClient> routed) =>
+        routed.Request is ClientRequest request && _environment.IsStarting(replica, routed.Token, request is Get)
+        && !_ring!.Conflicts.IsStrong(request.Key.Span);
 
     /// <summary>A read does not leave a data center only to be faster: a local quorum elsewhere could miss its client's writes.</summary>
     private bool AreNeighbors(ReplicaId one, ReplicaId other) => _ring!.DataCenterOf(one) == _ring.DataCenterOf(other);
@@ -393,15 +402,23 @@ internal sealed class RequestRouter<TClient>
             // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries
             // all owners, so after a few have failed the next would fail too.
             isOwnersOnly: routed.Failure is Overloaded || routed.Tried?.Count > 2 * _ring!.Document.Replicas);
-        if (selected is not { } replica || !IsAvoided(replica, routed) || SelectResponsiveOwner(routed) is not { } other) return selected;
-        return _silence.IsSilent(replica) || AreNeighbors(replica, other) ? other : replica;
+        if (selected is not { } replica) return null;
+        if (IsAvoided(replica, routed) && SelectResponsiveOwner(routed) is { } responsive
+            && (_silence.IsSilent(replica) || AreNeighbors(replica, responsive)))
+        {
+            replica = responsive;
+        }
+
+        return IsStarting(replica, routed) && SelectOwner(routed, _isWarm) is { } warm && AreNeighbors(replica, warm) ? warm : replica;
     }
 
-    private ReplicaId? SelectResponsiveOwner(RoutedRequest<TClient> routed)
+    private ReplicaId? SelectResponsiveOwner(RoutedRequest<TClient> routed) => SelectOwner(routed, _isResponsive);
+
+    private ReplicaId? SelectOwner(RoutedRequest<TClient> routed, Func<ReplicaId, bool> isSuitable)
     {
         _routing = routed;
         return Routing.SelectCoordinator(
-            _ring!, routed.Token, routed.Request, _environment.Self, _isResponsive, _environment.IsBehind, isOwnersOnly: true);
+            _ring!, routed.Token, routed.Request, _environment.Self, isSuitable, _environment.IsBehind, isOwnersOnly: true);
     }
 
     /// <summary>Any owner can serve an uncontended strong read, which saves a hop and does not depend on the first owner.</summary>
@@ -580,7 +597,7 @@ internal sealed class RequestRouter<TClient>
         if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         if (reply is RequestFailure && routed.Sloppy is { } sloppy) reply = sloppy.Reply;
         reply = _entry.Complete(routed.Request, reply, _ring!);
-        _environment.Admission.RecordLatency(Now - routed.ReceivedAt);
+        _environment.Admission.Release(routed.Permit, Now - routed.ReceivedAt);
         _port.Reply(routed.Client, reply);
     }
 }

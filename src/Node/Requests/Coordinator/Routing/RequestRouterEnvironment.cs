@@ -49,6 +49,9 @@ internal sealed record RequestRouterEnvironment(
     /// <summary>Whether the node has served <see cref="SilenceDetector{TNode}.WarmUpRequests"/>.</summary>
     public Func<bool> IsWarm { get; init; } = () => true;
 
+    /// <inheritdoc cref="RestartedPeers.Avoids"/>
+    public Func<ReplicaId, Token, bool, bool> IsStarting { get; init; } = (_, _, _) => false;
+
     /// <summary>Called with true when a peer becomes silent, and with false when it no longer is.</summary>
     public Action<ReplicaId, bool> SilenceChanged { get; init; } = (_, _) => { };
 

@@ -13,6 +13,8 @@ internal sealed class RoutedRequest<TClient>
 
     public required TClient Client { get; init; }
 
+    public AdmissionPermit Permit { get; init; }
+
     /// <summary>The key's hash, which determines its owners.</summary>
     public required Token Token { get; init; }
 
