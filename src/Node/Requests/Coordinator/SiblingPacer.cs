@@ -29,6 +29,9 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     /// <summary>A key that is only read is paced from this many siblings, at which its writers are warned by default.</summary>
     public const int ManyReadSiblings = 25;
 
+    /// <summary>The most writes that go before a waiting read.</summary>
+    public const int WritesPerRead = 4;
+
     /// <summary>A request that waits longer is rejected, well before a client would resend it.</summary>
     public const int LongestWaitMilliseconds = 1_000;
 
@@ -90,9 +93,10 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     {
         foreach (var key in _backlogged)
         {
-            var queue = key.Writes.Count > 0 ? key.Writes : key.Reads;
+            var queue = IsTurnOfRead(key) ? key.Reads : key.Writes;
             if (!TryStart(key, queue.Peek(), now)) continue;
             request = Dequeue(key, queue);
+            key.WritesSinceRead = queue == key.Reads ? 0 : key.WritesSinceRead + 1;
             if (request.MayAddSibling) _running.Begin(request.Ticket, key.Row.Token);
             return true;
         }
@@ -140,9 +144,16 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
         return key;
     }
 
+    /// <summary>Writers that never read would otherwise starve the read that could merge their siblings.</summary>
+    private bool IsTurnOfRead(PacedKey key) =>
+        key.Reads.Count > 0 && (!key.Writes.TryPeek(out var write) || key.WritesSinceRead >= WritesPerRead || WaitsForWrites(key, write));
+
+    private bool WaitsForWrites(PacedKey key, in PacedRequest request) =>
+        request.MayAddSibling && _running.CountOf(key.Row.Token) >= ManySiblings;
+
     private bool TryStart(PacedKey key, in PacedRequest request, long now)
     {
-        if (request.MayAddSibling && _running.CountOf(key.Row.Token) >= ManySiblings) return false;
+        if (WaitsForWrites(key, request)) return false;
         if (now >= key.PacedUntil) return true;
         if (now < key.NextAt) return false;
         key.NextAt = Math.Max(key.NextAt, now - BurstMilliseconds) + rate.MillisecondsFor(sizeOf(key.Row) ?? 0, now);
@@ -165,6 +176,8 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
         public Queue<PacedRequest> Writes { get; } = new();
 
         public int Count => Reads.Count + Writes.Count;
+
+        public int WritesSinceRead { get; set; }
 
         public long PacedUntil { get; set; }
 

@@ -94,6 +94,25 @@ public sealed class SiblingPacerTests
         Assert.Equal([4UL, 2, 3], TakeUntil(Start, 3 * TurnMilliseconds));
     }
 
+    [Fact]
+    public void Read_should_pass_a_backlog_of_writes()
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start);
+        Hold(Write, count: 100);
+        Hold(Read, count: 1);
+
+        Assert.Equal(SiblingPacer.WritesPerRead, TakeUntil(Start, 10 * TurnMilliseconds).IndexOf(_lastTicket));
+    }
+
+    [Fact]
+    public void Read_should_not_wait_for_running_writes()
+    {
+        Hold(Write, count: 2 * SiblingPacer.ManySiblings, mayAddSibling: true);
+        Hold(Read, count: 1);
+
+        Assert.Equal([_lastTicket], TakeUntil(Start, 0));
+    }
+
     [Theory]
     [InlineData(0, 0)]
     [InlineData(2, 9)]
