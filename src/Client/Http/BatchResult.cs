@@ -15,6 +15,9 @@ internal abstract record BatchResult
     /// <summary>A node rejected the client's credentials, or requires some. Nothing was executed.</summary>
     public sealed record Denied(RequestFailure Failure) : BatchResult;
 
+    /// <summary>A node had no room for the batch. Nothing was executed.</summary>
+    public sealed record Busy(Overloaded Rejection) : BatchResult;
+
     /// <summary>Some requests have no response.</summary>
     /// <param name="Reason">A clause for error messages.</param>
     /// <param name="MayHaveExecuted">False only if it is certain that no node executed them.</param>

@@ -93,6 +93,11 @@ internal sealed class HttpTransport : IDisposable
             if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge)
                 return new BatchResult.TooLarge { IsFromNode = error is not null };
             if (DenialOf(response, error) is { } denial) return new BatchResult.Denied(denial);
+            if (error?.Code == nameof(Overloaded))
+            {
+                var retryAfter = response.Headers.RetryAfter?.Delta ?? TimeSpan.FromSeconds(1);
+                return new BatchResult.Busy(new Overloaded(retryAfter) { ClientMessage = error.Message });
+            }
 
             // A node sends 503 only before it starts a batch. A proxy may send any 5xx status after it has forwarded one.
             var wasRejected = (int)response.StatusCode < 500

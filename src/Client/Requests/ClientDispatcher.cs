@@ -153,6 +153,13 @@ internal sealed class ClientDispatcher
     {
         var now = Now;
         Links.BatchEnded(link, batch, result, now);
+        if (result is BatchResult.Busy busy)
+        {
+            link.Window.Adapt(busy.Rejection, link.RequestsInFlight, now);
+            link.AvoidUntil = now + AvoidMilliseconds;
+            _earlyHedges.OnOverloaded();
+        }
+
         foreach (var item in batch)
         {
             if (_hedged.TryGetValue(item.Number, out var hedged) && hedged.Hedged!.Reply is null) ForgetHedged(hedged);
@@ -162,6 +169,11 @@ internal sealed class ClientDispatcher
                 case BatchResult.Failed failed:
                     (link.AvoidUntil, request.TransportError) = (now + AvoidMilliseconds, failed.Reason);
                     if (failed.MayHaveExecuted) Abandon(request);
+                    request.DiscountLostAttempt(now);
+                    RetryAt(request, now + BackOffOf(request));
+                    break;
+                // The retry budget does not apply, because a batch is rejected for its size, whatever its requests are.
+                case BatchResult.Busy:
                     request.DiscountLostAttempt(now);
                     RetryAt(request, now + BackOffOf(request));
                     break;
@@ -322,6 +334,13 @@ internal sealed class ClientDispatcher
             SendAgain(request, isCertain: failure is not RequestTimeout);
             // The same node is the best choice, because it orders the key's writes.
             request.Link = null;
+            return;
+        }
+
+        // The first attempt waits for the same key. Further retries would only leave the outcome unknown.
+        if (failure is Overloaded { IsForOneKey: true } && request is { IsUncertain: true, Hedged: not null })
+        {
+            WithdrawHedge(request);
             return;
         }
 

@@ -201,7 +201,10 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         if (request.Body.Length > limit) return new RequestTooLarge(request.Body.Length, limit);
         if (Interlocked.Increment(ref _requests) <= _settings.RequestsInFlight + _settings.RequestsWaiting) return null;
         Interlocked.Decrement(ref _requests);
-        return new Overloaded(TimeSpan.FromMilliseconds(100));
+        return new Overloaded(TimeSpan.FromMilliseconds(100))
+        {
+            ClientMessage = "This client has too many unfinished requests. Wait for some of them before you send more.",
+        };
     }
 
     private void Submit(PendingRequest request)

@@ -93,6 +93,24 @@ public sealed class ClusterLinksTests
     }
 
     [Fact]
+    public void Batches_that_a_node_has_no_room_for_should_be_retried_and_end_as_overload()
+    {
+        Connect();
+        var rejection = new Overloaded(TimeSpan.FromSeconds(1));
+        var put = _nodes.Put(0, 2);
+
+        for (var step = 0; step < 10_000 && !put.IsCompleted; step++)
+        {
+            if (_nodes.Batches.Count > 0) _nodes.EndBatch(new BatchResult.Busy(rejection));
+            _nodes.Advance(TimeSpan.FromMilliseconds(10));
+        }
+
+        Assert.Equal(rejection.RetryAfter, Assert.IsType<Overloaded>(FakeNodes.ReplyOf(put)).RetryAfter);
+        Assert.InRange(_nodes.TakeSent().Count, 4, 100);
+        Assert.True(_nodes.Dispatcher.Links.IsConnected);
+    }
+
+    [Fact]
     public void Batches_should_be_bounded_and_shrink_when_a_proxy_rejects_their_size()
     {
         Connect();

@@ -56,6 +56,21 @@ public sealed class EarlyHedgesTests
     }
 
     [Fact]
+    public void Write_should_stay_certain_if_a_hot_key_rejects_it_and_its_hedge()
+    {
+        _ = _nodes.Put(0, 2);
+        var id = FakeNodes.IdOf(_nodes.Next<Put>());
+        _nodes.AdvanceWith(220);
+        Assert.Equal(id.AsRetry(), FakeNodes.IdOf(_nodes.Next<Put>()));
+
+        _nodes.RespondToBatch(Overloaded.Of(OverloadReason.HotKey));
+        _nodes.RespondToBatch(Overloaded.Of(OverloadReason.HotKey));
+        _nodes.AdvanceWith(150);
+
+        Assert.Equal(id, FakeNodes.IdOf(_nodes.Next<Put>()));
+    }
+
+    [Fact]
     public void Hedges_should_stay_within_the_budget()
     {
         for (var write = 0; write < 50; write++) _ = _nodes.Put(0, 2);

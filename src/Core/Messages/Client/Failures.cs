@@ -119,8 +119,9 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
     public override bool IsTransient => true;
 
     /// <inheritdoc/>
-    public override string Message =>
-        ClientMessage ?? Text($"The node is overloaded. {Cause}Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node.");
+    public override string Message => ClientMessage ?? (IsForOneKey
+        ? Text($"{Cause}Try again in {RetryAfter.TotalMilliseconds:0} ms, and let fewer clients write it at once.")
+        : Text($"The node is overloaded. {Cause}Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node."));
 
     internal OverloadReason Reason { get; init; }
 
@@ -136,7 +137,7 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
         OverloadReason.Memory => "Its memory for requests is in use. ",
         OverloadReason.Transactions => "Too many transactions are running. ",
         OverloadReason.Backups => "Too many backup requests are running. ",
-        OverloadReason.Watches => "A watch has fallen behind. ",
+        OverloadReason.Watches => "A new watch waited too long for its first read. ",
         OverloadReason.HotKey => "Too many requests are waiting for this key, which has many siblings. ",
         _ => "",
     };
