@@ -1,4 +1,3 @@
-using AkkaKv.Node;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
