@@ -144,6 +144,8 @@ public sealed class AkkaKvNode : IAsyncDisposable
             var loggers = app.Services.GetRequiredService<ILoggerFactory>();
             redis = await RedisListener.StartAsync(node, loggers).ConfigureAwait(false);
             systems = await NodeSystems.StartAsync(node, loggers, cancellationToken).ConfigureAwait(false);
+            // A failed warm-up only makes the first requests slower.
+            await node.Lifecycle.WarmUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             early.Open();
             return new AkkaKvNode(settings, app, systems, redis);
         }

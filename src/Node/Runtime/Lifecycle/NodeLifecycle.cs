@@ -40,7 +40,7 @@ internal sealed class NodeLifecycle
     public NodeLifecycle(NodeContext context, NodeDisk disk, PeerTable peers)
     {
         (_context, _disk, _peers) = (context, disk, peers);
-        _readiness = new Readiness(context, peers, disk.Directory.IsRestart);
+        _readiness = new Readiness(context, peers);
         // Each node has a different seed, so nodes that were downed together do not rejoin at the same moment.
         RejoinBackoff = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
     }
@@ -86,6 +86,9 @@ internal sealed class NodeLifecycle
     /// <summary>Completes when the current actor system has been downed or quarantined, and it is this node's turn to rejoin.</summary>
     public Task<NodeDowned> WhenDowned => _downed.Task;
 
+    /// <summary>The <see cref="CoordinatorWarmUp"/>, which begins with the first ring. A restarted node has that ring on disk.</summary>
+    public Task WarmUp { get; private set; } = Task.CompletedTask;
+
     /// <summary>The backoff before this node rejoins after being downed.</summary>
     public RejoinBackoff RejoinBackoff { get; }
 
@@ -124,6 +127,7 @@ internal sealed class NodeLifecycle
         _context.Access.Use(ring.Document.Access);
         _context.Ring = ring;
         if (before is not null) _context.Events.Add(before, ring);
+        else WarmUp = Task.Run(() => CoordinatorWarmUp.Run(ring, _context.Time));
         _disk.Identity.Use(others);
         ServeIfConfirmed();
     }

@@ -17,7 +17,6 @@ namespace AkkaKv.Node;
 /// <para>Both waits are bounded, so no member can keep this node out of service indefinitely: the first by <see cref="ReachTimeout"/>, the
 /// second by <c>akkakv.http.catch-up-time</c>. Once ready, the node stays ready regardless of other members. Otherwise, the failure of many
 /// nodes would also take the survivors out of service.</para>
-/// <para>Every node runs a <see cref="CoordinatorWarmUp"/>. A restarted one waits for it, because clients return once it is ready.</para>
 /// <para>A node that replaces a lost member also waits, without a limit, until it has that member's partitions. They are one replica short
 /// until then, so stopping another node would make them unavailable. A node that is leaving the ring is not ready either: it exits as soon
 /// as it has been removed, so load balancers must stop using it before then.</para>
@@ -25,7 +24,7 @@ namespace AkkaKv.Node;
 /// waits for that restart, for at most <see cref="RejoinTimeout"/>.</para>
 /// <para>Polled once per interval by <see cref="LivenessActor"/>, and by the HTTP API. Thread-safe.</para>
 /// </remarks>
-internal sealed class Readiness(NodeContext node, PeerTable peers, bool isRestart)
+internal sealed class Readiness(NodeContext node, PeerTable peers)
 {
     /// <summary>After this time, a node becomes ready even if it cannot reach some members, and serves what it can.</summary>
     private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(10);
@@ -35,7 +34,6 @@ internal sealed class Readiness(NodeContext node, PeerTable peers, bool isRestar
     private readonly Lock _gate = new();
     private volatile bool _wasReady;
     private volatile AkkaView? _akka;
-    private Task? _warmUp;
     private long? _servesSince;
     private long? _apartSince;
 
@@ -57,14 +55,12 @@ internal sealed class Readiness(NodeContext node, PeerTable peers, bool isRestar
                 return "it is about to join the Akka cluster of the other members";
             }
 
-            _warmUp ??= Task.Run(() => CoordinatorWarmUp.Run(ring, node.Time));
             _servesSince ??= node.Time.GetTimestamp();
             var waited = node.Time.GetElapsedTime(_servesSince.Value);
             if ((waited < ReachTimeout ? Unreached(ring) : null) is { } unreached) return unreached;
             if (LostPredecessor(ring) is { } lost) return $"it is receiving the partitions of the lost member {lost.Name}";
             if (waited < node.Settings.CatchUpTime && peers.CatchUp.LacksFrom(peers.IsReachable))
                 return "it is receiving hints for the writes that it missed";
-            if (isRestart && !_warmUp.IsCompleted) return "it is warming up";
             _wasReady = true;
             return null;
         }
