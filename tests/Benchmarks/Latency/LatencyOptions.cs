@@ -7,7 +7,7 @@ internal sealed record LatencyOptions
 {
     public const string Usage = """
         latency [--events A,B] [--keys A,B] [--rate N] [--rows N] [--value-bytes N] [--calm N] [--seconds N] [--rounds N] [--http]
-                [--program PATH] [--release PATH] [--etcd] [--plot FILE] [--json FILE] [--directory DIR]
+                [--program PATH] [--release PATH] [--etcd] [--plot FILE] [--samples FILE] [--json FILE] [--directory DIR]
           --events       Any of calm, pauses, hang, backup, hot-key (80 writers of one key), hotter-key (800), restart and
                          nice-restart, in the order to run (default: all)
           --keys         ordinary, strong or both (default: both)
@@ -22,6 +22,7 @@ internal sealed record LatencyOptions
           --release      Add the column "AkkaKv release": the nodes and the client of another build
           --etcd         Add the column "etcd"; the pauses and the hang affect a follower
           --plot         Write the first round's latency over time to an SVG file
+          --samples      Append every request to a CSV file: system, event, due time (monotonic seconds), kind, milliseconds, failure
           --json         Also write the results to a JSON file
           --directory    Data directory (default: the temporary directory)
         """;
@@ -52,6 +53,8 @@ internal sealed record LatencyOptions
 
     public string? PlotFile { get; init; }
 
+    public string? SamplesFile { get; init; }
+
     public string? JsonFile { get; init; }
 
     public string Directory { get; init; } = Path.GetTempPath();
@@ -76,6 +79,7 @@ internal sealed record LatencyOptions
                 "--program" => options with { Program = ExistingFile(Next()) },
                 "--release" => options with { ReleaseProgram = ExistingFile(Next()) },
                 "--plot" => options with { PlotFile = Next() },
+                "--samples" => options with { SamplesFile = Next() },
                 "--json" => options with { JsonFile = Next() },
                 "--directory" => options with { Directory = Next() },
                 _ => throw new ArgumentException($"Unknown option {args[at]}.\n{Usage}"),

@@ -8,7 +8,7 @@ internal sealed record LatencyPhase(string Name, long From, long Until)
 
     public IEnumerable<Figure> FiguresOf(IEnumerable<LatencySample> all)
     {
-        var samples = all.Where(sample => sample.DueAt >= From && sample.DueAt < Until).ToList();
+        var samples = all.Where(Contains).ToList();
         foreach (var kind in samples.GroupBy(sample => sample.IsWrite ? "put" : "get", sample => sample.Milliseconds).OrderBy(kind => kind.Key))
         {
             yield return Percentile($"{kind.Key} p50", kind, perThousand: 500);
@@ -20,6 +20,12 @@ internal sealed record LatencyPhase(string Name, long From, long Until)
         yield return new Figure($"{Name}: duration", (Until - From) / 1e9, "s", MoreIsBetter: false);
         if (HotWritesPerSecond is { } rate) yield return new Figure($"{Name}: writes of that key", rate, "ops/s", MoreIsBetter: true);
     }
+
+    public IEnumerable<string> CsvLinesOf(string system, IEnumerable<LatencySample> all) =>
+        all.Where(Contains).OrderBy(sample => sample.DueAt).Select(sample => FormattableString.Invariant(
+            $"{system},{Name},{sample.DueAt / 1e9:0.000},{(sample.IsWrite ? "put" : "get")},{sample.Milliseconds:0.00},{sample.Failure}"));
+
+    private bool Contains(LatencySample sample) => sample.DueAt >= From && sample.DueAt < Until;
 
     /// <summary>Uses the nearest rank.</summary>
     private Figure Percentile(string label, IEnumerable<float> milliseconds, long perThousand)

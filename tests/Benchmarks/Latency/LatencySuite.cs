@@ -83,6 +83,7 @@ internal sealed class LatencySuite
         foreach (var figure in phases.SelectMany(phase => phase.FiguresOf(samples))) _report.Add(keys, system, figure);
         foreach (var (failure, count) in samples.Select(sample => sample.Failure).OfType<string>().CountBy(failure => failure))
             _report.AddFailure(keys, system, "requests", $"{count} failed with {failure}");
+        if (_options.SamplesFile is { } csv) await File.AppendAllLinesAsync(csv, phases.SelectMany(phase => phase.CsvLinesOf(system, samples)), stop);
         if (!isPlotted || _options.PlotFile is not { } file) return;
         _plot.Add($"{system}, {keys} keys", phases, samples);
         _plot.Save(file);
