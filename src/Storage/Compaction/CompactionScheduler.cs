@@ -359,19 +359,21 @@ internal sealed class CompactionScheduler(
         _writtenBytes += outputs.Sum(output => output.Table.Info.FileBytes);
     }
 
-    /// <summary>Freeing a large file keeps the file system's journal busy, so a paced store frees one at a time.</summary>
+    /// <summary>Freeing a large file keeps the disk busy, so a paced store rests after each piece.</summary>
     private void DeleteObsoleteTables()
     {
         var pacer = new WorkPacer(bytesPerCommittedByte: 0, () => 0, TimeProvider.System);
-        versions.DeleteObsoleteTables(limit: IsUrgent() ? int.MaxValue : 1);
+        versions.DeleteObsoleteTables(limit: IsUrgent() ? int.MaxValue : 1, Rest);
         if (versions.HasObsoleteTables)
-            pacer.Rest(bytes: 0, IsUrgent);
+            Rest();
+
+        void Rest() => pacer.Rest(bytes: 0, IsUrgent);
     }
 
     private bool IsUrgent()
     {
         lock (_gate)
-            return !options.IsPaced || _requests.Count > 0 || IsSpaceLow || Backlog > options.LevelZeroTables + 1L;
+            return !options.IsPaced || _isStopping || _requests.Count > 0 || IsSpaceLow || Backlog > options.LevelZeroTables + 1L;
     }
 
     private void Move(CompactionPick pick)

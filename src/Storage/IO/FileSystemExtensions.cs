@@ -13,8 +13,9 @@ internal static class FileSystemExtensions
 
     /// <summary>
     /// Deletes obsolete files. Errors are harmless and ignored: nothing references the files, and the next recovery retries.
+    /// <paramref name="pause"/> is called between the pieces of a large file.
     /// </summary>
-    public static int DeleteUnneeded(this IFileSystem files, string directory, IReadOnlyCollection<string> names)
+    public static int DeleteUnneeded(this IFileSystem files, string directory, IReadOnlyCollection<string> names, Action? pause = null)
     {
         if (names.Count == 0)
             return 0;
@@ -24,7 +25,7 @@ internal static class FileSystemExtensions
         {
             foreach (var name in names)
             {
-                files.Delete(Path.Combine(directory, name));
+                files.DeleteGradually(Path.Combine(directory, name), pause);
                 deleted++;
             }
 

@@ -50,6 +50,12 @@ public interface IFileSystem
     /// <summary>Deletes a file if it exists. Durable after <see cref="SyncDirectory"/>.</summary>
     void Delete(string path);
 
+    /// <summary>
+    /// Like <see cref="Delete"/>, but may free the space in pieces, and then calls <paramref name="pause"/> after each. Hard links and open
+    /// readers keep the whole file.
+    /// </summary>
+    void DeleteGradually(string path, Action? pause) => Delete(path);
+
     /// <summary>Makes creations, renames and deletions in this directory durable.</summary>
     void SyncDirectory(string directory);
 

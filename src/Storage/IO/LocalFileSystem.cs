@@ -65,6 +65,9 @@ public sealed class LocalFileSystem : IFileSystem
     public void Delete(string path) => ChangeEntry(() => DirectoryEntries.Delete(path));
 
     /// <inheritdoc/>
+    public void DeleteGradually(string path, Action? pause) => ChangeEntry(() => GradualDeletion.Run(path, pause));
+
+    /// <inheritdoc/>
     public void SyncDirectory(string directory) => DiskSync.Directory(directory);
 
     /// <inheritdoc/>
@@ -157,7 +160,7 @@ public sealed class LocalFileSystem : IFileSystem
             return false;
         }
 
-        public void Truncate() => RandomAccess.SetLength(handle, Length);
+        public void Truncate() => GradualDeletion.Truncate(handle, Length);
 
         public void Sync()
         {

@@ -7,6 +7,7 @@ namespace AkkaKv.Storage;
 internal static partial class PosixSpace
 {
     private const int CurrentDirectory = -100;
+    private const int EmptyPath = 0x1000;
     private const uint LinksMask = 4;
 
     /// <summary>
@@ -17,12 +18,17 @@ internal static partial class PosixSpace
         OperatingSystem.IsLinux() && FileAllocate(file, mode: 0, offset: 0, bytes) == 0;
 
     /// <summary>The file's hard link count, or null if it cannot be determined.</summary>
-    public static uint? CountNames(string path)
+    public static uint? CountNames(string path) => CountNames(CurrentDirectory, path, flags: 0);
+
+    /// <summary>The hard link count of a file that the caller keeps open, or null if it cannot be determined.</summary>
+    public static uint? CountNames(SafeFileHandle file) => CountNames((int)file.DangerousGetHandle(), "", EmptyPath);
+
+    private static uint? CountNames(int descriptor, string path, int flags)
     {
         try
         {
             return OperatingSystem.IsLinux()
-                && FileStatus(CurrentDirectory, path, 0, LinksMask, out var status) == 0
+                && FileStatus(descriptor, path, flags, LinksMask, out var status) == 0
                 && (status.Mask & LinksMask) != 0
                 ? status.Links
                 : null;

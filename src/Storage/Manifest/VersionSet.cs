@@ -253,12 +253,13 @@ internal sealed class VersionSet : IDisposable
 
     /// <summary>Runs on the compaction thread, so that commits and reads never wait for large files to be deleted.</summary>
     /// <param name="limit">The maximum number of files.</param>
-    public void DeleteObsoleteTables(int limit)
+    /// <param name="pause">Called between the pieces of a file.</param>
+    public void DeleteObsoleteTables(int limit, Action pause)
     {
-        var numbers = new List<ulong>();
-        while (numbers.Count < limit && _obsoleteTables.TryDequeue(out var number))
-            numbers.Add(number);
-        _directory.Delete(FileKind.Table, numbers);
+        var names = new List<string>();
+        while (names.Count < limit && _obsoleteTables.TryDequeue(out var number))
+            names.Add(FileNames.Of(FileKind.Table, number));
+        _directory.Files.DeleteUnneeded(_directory.Location, names, pause);
     }
 
     /// <summary>Call only after the store's threads have exited. Reads that hold a view continue.</summary>

@@ -26,6 +26,8 @@ internal sealed class LoopCheckedFileSystem(IFileSystem files, BlockingIo blocki
 
     public void Delete(string path) => Checked(path).Delete(path);
 
+    public void DeleteGradually(string path, Action? pause) => Checked(path).DeleteGradually(path, pause);
+
     public void SyncDirectory(string directory) => Checked(directory).SyncDirectory(directory);
 
     public IDisposable Lock(string path) => Checked(path).Lock(path);
