@@ -14,6 +14,8 @@ internal sealed class Coordinator : IRegisterPort
     private const int RepairLimit = 1_024;
     private const long RepairMilliseconds = 1_000;
 
+    private static readonly ReplicaRefusal ConnectionLost = new(RefusalReason.Unreachable, "the connection was lost");
+
     private readonly ICoordinatorPort _port;
     private readonly Dictionary<ulong, PendingReplicaRequest> _pending = [];
 
@@ -29,6 +31,7 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>A sample of the requests to each peer, which shows when the peer stops responding.</summary>
     private readonly AwaitedResponses _samples = new();
 
+    private readonly LostRequests _lost = new();
     private readonly List<Operation> _due = [];
     private readonly RecentLatencies _readLatencies = new();
     private RegisterCoordinator? _registers;
@@ -198,10 +201,20 @@ internal sealed class Coordinator : IRegisterPort
     public void OnPeerLost(ReplicaId replica)
     {
         _registers?.OnPeerLost(replica);
-        foreach (var number in _probes.Where(probe => probe.Value.Replica == replica).Select(probe => probe.Key).ToList())
-            _probes.Remove(number);
-        foreach (var number in _pending.Where(pending => pending.Value.Replica == replica).Select(pending => pending.Key).ToList())
-            OnResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "the connection was lost"));
+        foreach (var (number, probe) in _probes)
+        {
+            if (probe.Replica == replica) _probes.Remove(number);
+        }
+
+        List<ulong> failing = [];
+        foreach (var (number, pending) in _pending)
+        {
+            if (pending.Replica != replica) continue;
+            if (pending.Operation.HasResponded && failing.Count >= LostRequests.SmallestBatch) _lost.Add(number);
+            else failing.Add(number);
+        }
+
+        FailLost(failing);
     }
 
     /// <summary>Delivers ticks and deadlines. Called every few milliseconds.</summary>
@@ -209,6 +222,7 @@ internal sealed class Coordinator : IRegisterPort
     {
         var now = Now;
         _registers?.Sweep();
+        if (!_lost.IsEmpty) FailLost(_lost.TakeBatch());
         foreach (var sample in _samples.Expire(now - Environment.QuietAfterMilliseconds)) Environment.PeerQuiet(sample.Replica);
         foreach (var read in Speeds.Overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds)) RecordLatency(read.Replica, read.SentAt);
         Operations.FindDue(now, _due);
@@ -221,6 +235,11 @@ internal sealed class Coordinator : IRegisterPort
 
         _due.Clear();
         Operations.Recycle();
+    }
+
+    private void FailLost(List<ulong> numbers)
+    {
+        foreach (var number in numbers) OnResponse(number, ConnectionLost);
     }
 
     private void Begin(Operation operation)
