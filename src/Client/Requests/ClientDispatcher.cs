@@ -50,6 +50,7 @@ internal sealed class ClientDispatcher
     private readonly Dictionary<ulong, PendingRequest> _hedged = [];
     private readonly SilenceDetector<LaneLink> _silence;
     private readonly EarlyHedges _earlyHedges;
+    private readonly KeyWindows _keyWindows;
     private readonly long _responseLimit;
 
     /// <summary>No request reaches its deadline or its response limit before this time.</summary>
@@ -67,6 +68,7 @@ internal sealed class ClientDispatcher
         Links = new ClusterLinks(contacts, settings, port, random, Requeue);
         Watches = new ClientWatches(Links);
         _earlyHedges = new EarlyHedges(settings, Links, _pending);
+        _keyWindows = new KeyWindows(settings.Time, _waiting.Enqueue);
         _silence = new SilenceDetector<LaneLink>(
             (long)settings.FailoverAfter.TotalMilliseconds, () => Links.OpenLanes, lane => lane.Probe(), OnSilenceChanged);
     }
@@ -302,6 +304,7 @@ internal sealed class ClientDispatcher
     private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
     {
         link.Window.Adapt(reply, link.RequestsInFlight, link.LastReceivedAt);
+        _keyWindows.OnReply(request, reply);
         if (reply is Overloaded { IsForOneKey: false } or RateLimited) _earlyHedges.OnOverloaded();
         if (request.Hedged is { Reply: null } first && !AcceptHedgeReply(request, first, reply)) return;
         if (reply is RateLimited limited && link.IsOpen)
@@ -349,7 +352,7 @@ internal sealed class ClientDispatcher
         var isForCaller = failure is RequestTimeout or DiskFull or NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt }
             || request.ConfirmsOutage(failure);
         if (!failure.IsTransient || isForCaller || now + wait >= request.Deadline
-            || (failure is Overloaded && !MayRetryOverload(link, now)))
+            || (failure is Overloaded { IsForOneKey: false } && !MayRetryOverload(link, now)))
         {
             if (request is { IsUncertain: true, Hedged: not null } && failure.Outcome == AttemptOutcome.NotApplied) WithdrawHedge(request);
             else End(request, WriteRetries.Report(failure, request.IsUncertain));
@@ -435,6 +438,7 @@ internal sealed class ClientDispatcher
     {
         if (request.IsSent || request.IsUncertain) return new RequestTimeout(0, 0);
         if ((request.TransportError ?? Links.OutageReason) is { } reason) return NotReady.Unreachable(reason);
+        if (KeyWindows.RejectionOf(request, now) is { } paced) return paced;
         foreach (var link in Links.All)
         {
             if (link.RateBackoff.RecentRejection(now) is { } limited) return limited;
@@ -522,6 +526,13 @@ internal sealed class ClientDispatcher
             return true;
         }
 
+        if (KeyWindows.RejectionOf(request, now) is { } paced)
+        {
+            End(request, paced);
+            return true;
+        }
+
+        if (_keyWindows.TryHold(request)) return true;
         if (!link.Window.Allows(link.RequestsInFlight) || !link.RateBackoff.Allows(link.RequestsInFlight, now)) return false;
         var body = request.Trace?.Prepend(request.Body) ?? request.Body;
         if (!link.TryEnqueue(request.Number, request.Kind, body, request.DeadlineOfAttempt(now), now)) return false;
@@ -551,6 +562,7 @@ internal sealed class ClientDispatcher
     {
         Remove(request);
         ForgetHedged(request);
+        _keyWindows.OnEnded(request);
         _endedCount++;
         _port.Complete(request, reply);
     }

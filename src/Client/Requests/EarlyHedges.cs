@@ -47,6 +47,8 @@ internal sealed class EarlyHedges(ClientSettings settings, ClusterLinks links, D
 
     private Attempts? AttemptsOf(PendingRequest request)
     {
+        // A paced key is slow at every owner.
+        if (request.Turn != KeyTurn.None) return null;
         if (request.Kind == MessageKind.Get) return _reads;
         return request is { Link: HttpLink, WritesOneKey: true } ? _httpWrites : null;
     }

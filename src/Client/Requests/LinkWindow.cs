@@ -47,9 +47,6 @@ internal sealed class LinkWindow(int initial, int largest)
     /// The failure for a waiting request that has only a quarter of its time left during an overload; otherwise null. If such requests were
     /// sent, a lasting overload would make all of them time out.
     /// </summary>
-    public Overloaded? RejectionOf(PendingRequest request, long now)
-    {
-        var isLate = 4 * (request.Deadline - now) < request.Deadline - request.TakenAt;
-        return isLate && !request.IsUncertain && now - _rejectedAt < OverloadMilliseconds ? _rejection : null;
-    }
+    public Overloaded? RejectionOf(PendingRequest request, long now) =>
+        request.IsLate(now) && !request.IsUncertain && now - _rejectedAt < OverloadMilliseconds ? _rejection : null;
 }

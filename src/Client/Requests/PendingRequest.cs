@@ -82,6 +82,8 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     public byte OverdueCount { get; set; }
 
+    public KeyTurn Turn { get; set; }
+
     /// <summary>True if the caller is no longer waiting.</summary>
     public bool IsCanceled => _cancellationToken.IsCancellationRequested;
 
@@ -94,6 +96,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     private bool IsWrite =>
         WritesOneKey || (Kind == MessageKind.Transact && ProtocolCodec.Decode(Kind, Body) is Transact { IsReadOnly: false });
+
+    /// <summary>True if less than a quarter of its time is left.</summary>
+    public bool IsLate(long now) => 4 * (Deadline - now) < Deadline - TakenAt;
 
     /// <summary>When the client stops waiting for an attempt that is sent at this time.</summary>
     public long DeadlineOfAttempt(long sentAt) =>

@@ -17,7 +17,7 @@ internal sealed class DefaultClientDriver(IEnumerable<string> endpoints, bool is
     public async ValueTask<Answer> GetAsync(int lane, ReadOnlyMemory<byte> key, int r)
     {
         var reply = await _client.SendAsync(new Get(key)).ConfigureAwait(false);
-        return reply is Found found ? new Answer(found.Value, null) : AkkaKvDriver.AnswerOf(reply);
+        return reply is Found found ? new Answer(found.Versions[0].Value, null) : AkkaKvDriver.AnswerOf(reply);
     }
 
     public ValueTask DisposeAsync() => _client.DisposeAsync();

@@ -60,7 +60,7 @@ public sealed class LinkWindowTests
         _ = _nodes.Get(0, 2);
         _nodes.Respond(_nodes.Next<Get>(), Overloaded.Of(OverloadReason.HotKey));
 
-        for (var put = 0; put < NodeLimit; put++) _ = _nodes.Put(0, 2);
+        for (var put = 0; put < NodeLimit; put++) _ = _nodes.Put(1, 2);
 
         Assert.Equal(NodeLimit, _nodes.TakeSent().Count);
     }

@@ -321,6 +321,24 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Fact]
+    public void Requests_for_a_paced_key_should_have_a_limit_of_their_own()
+    {
+        Put();
+        Answer(A, Done with { Siblings = PacedKeys.ManySiblings });
+        _replies.Clear();
+
+        for (var client = 0; client < 100; client++) _router.Accept(new Get(_key), client, remaining: null);
+        for (var client = 100; client < 110; client++) _router.Accept(new Get("other"), client, remaining: null);
+
+        Assert.Equal(Enumerable.Range(2, 98), _replies.Keys.Order());
+        Assert.All(_replies.Values, reply => Assert.Equal(OverloadReason.HotKey, Assert.IsType<Overloaded>(reply).Reason));
+
+        Answer(A, new NotFound(default));
+        _router.Accept(new Get(_key), client: 110, remaining: null);
+        Assert.DoesNotContain(110, _replies.Keys);
+    }
+
+    [Fact]
     public void Slow_strong_write_should_not_get_a_third_coordinator()
     {
         _router.Ring = new Ring(_ring with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });

@@ -387,8 +387,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     }
 
     /// <summary>A coordinator has responded to a request that this lane admitted.</summary>
-    private ClientReply Complete(ulong number, ClientReply reply) =>
-        _entry.Complete(reply is RequestFailure ? Requests.RequestOf(number) : null, reply, _node.Ring!);
+    private ClientReply Complete(ulong number, ClientReply reply) => _entry.Complete(Requests.RequestOf(number), reply, _node.Ring!);
 
     private void Refuse(ulong number, Overloaded rejection) => SendResponse(number, MessageBody.Of(_node.Meters.Refuse(rejection)));
 

@@ -171,7 +171,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        _traffic.Admission.Release(new AdmissionPermit(_router.Count, Bytes: 0));
+        _router.Close();
         _peers.ClearSilent();
         _actors.Close();
     }

@@ -18,7 +18,7 @@ internal sealed class CoordinatorQueue
 
     /// <param name="coordinator">Runs the requests.</param>
     /// <param name="port">Responds to rejected requests.</param>
-    /// <param name="admission">The node's requests in flight, which include those that wait here.</param>
+    /// <param name="admission">The node's requests in flight, which include the first ones that wait here for a key.</param>
     /// <param name="localBytesOf">Estimates the size of a row in the local store; null if it is unknown.</param>
     /// <param name="rate">The rate of keys with many siblings.</param>
     /// <param name="largeReadBytes">The limit of the <see cref="LargeReadWindow"/>.</param>
@@ -40,12 +40,10 @@ internal sealed class CoordinatorQueue
     /// <inheritdoc cref="Coordinator.Start"/>
     public void Add(ulong ticket, IProtocolMessage request, long deadline)
     {
-        if (request is ClientRequest single && _coordinator.Ring is { } ring)
+        var mayAddSibling = request is WriteRequest write && _coordinator.Ring is { } ring && SiblingWrites.MayAddSibling(write, ring);
+        if ((mayAddSibling || _pacer.HasKeys) && request is ClientRequest single)
         {
-            var paced = new PacedRequest(ticket, single, deadline, _coordinator.Now)
-            {
-                MayAddSibling = single is WriteRequest write && SiblingWrites.MayAddSibling(write, ring),
-            };
+            var paced = new PacedRequest(ticket, single, deadline, _coordinator.Now) { MayAddSibling = mayAddSibling };
             if (_pacer.TryHold(paced)) return;
         }
 

@@ -24,7 +24,7 @@ internal readonly record struct PacedRequest(ulong Ticket, ClientRequest Request
 internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int waitingLimit)
 {
     /// <summary>Pacing begins when a write leaves this many siblings.</summary>
-    public const int ManySiblings = 8;
+    public const int ManySiblings = PacedKeys.ManySiblings;
 
     /// <summary>A key that is only read is paced from this many siblings, at which its writers are warned by default.</summary>
     public const int ManyReadSiblings = 25;
@@ -52,6 +52,8 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     private readonly List<PacedKey> _backlogged = [];
     private int _waitingCount;
 
+    public bool HasKeys => _keys.Count > 0;
+
     public bool HasWaiting => _waitingCount > 0;
 
     /// <summary>Begins or continues to pace a key if a response shows siblings.</summary>
@@ -71,12 +73,12 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     /// <summary>Returns false if a request may start now. A write that replaces all siblings always may.</summary>
     public bool TryHold(in PacedRequest paced)
     {
-        var isPaceable = _keys.Count > 0 && paced.Request is Get or WriteRequest { Context.IsEmpty: false };
+        var isPaceable = HasKeys && paced.Request is Get or WriteRequest { Context.IsEmpty: false };
         if (!isPaceable && !paced.MayAddSibling) return false;
 
         var row = RowId.Of(paced.Request.Key);
         var key = Find(row, isAdded: paced.MayAddSibling && _running.CountOf(row.Token) >= ManySiblings);
-        if (key is null || (key.Count == 0 && TryStart(key, paced, paced.ArrivedAt)))
+        if (key is null || TryStartNew(key, paced))
         {
             if (paced.MayAddSibling) _running.Begin(paced.Ticket, row.Token);
             return false;
@@ -151,10 +153,19 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     private bool WaitsForWrites(PacedKey key, in PacedRequest request) =>
         request.MayAddSibling && _running.CountOf(key.Row.Token) >= ManySiblings;
 
+    /// <summary>Once pacing has ended, new reads pass the waiting ones, so that a popular key cannot keep its backlog forever.</summary>
+    private bool TryStartNew(PacedKey key, in PacedRequest request)
+    {
+        if (request.Request is Get && request.ArrivedAt >= key.PacedUntil) return true;
+        return key.Count == 0 && TryStart(key, request, request.ArrivedAt);
+    }
+
     private bool TryStart(PacedKey key, in PacedRequest request, long now)
     {
         if (WaitsForWrites(key, request)) return false;
-        if (now >= key.PacedUntil) return true;
+
+        // Reads that have waited keep their pace. Together, they would get one context, and each of their writes would add a sibling.
+        if (now >= key.PacedUntil && request.Request is not Get) return true;
         if (now < key.NextAt) return false;
         key.NextAt = Math.Max(key.NextAt, now - BurstMilliseconds) + rate.MillisecondsFor(sizeOf(key.Row) ?? 0, now);
         return true;

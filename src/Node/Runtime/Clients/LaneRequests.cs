@@ -100,11 +100,11 @@ internal sealed class LaneRequests : IBacklogPort<ulong>
 
     private void Start(in LaneRequest request, in RequestTicket ticket, bool hasWaited)
     {
-        // A client may resend a request under its number before the first response.
-        if (_started.Remove(request.Number, out var earlier)) _monitor.Abandon(earlier.Ticket);
-
         var started = _gate.Start(ticket, request.Message, hasWaited);
         var permit = ticket.Admitted;
+
+        // A client may resend a request under its number before the first response. Both attempts count until then.
+        if (_started.Remove(request.Number, out var earlier)) permit = permit.Plus(earlier.Ticket.Admitted);
         var failure = _port.Run(request with { Message = started.Request }, ref permit);
         _started.Add(request.Number, started with { Ticket = started.Ticket with { Admitted = permit } });
         if (failure is not null) _port.Reject(request.Number, failure);

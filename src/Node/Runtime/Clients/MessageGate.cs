@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 internal readonly record struct StartedMessage(RequestTicket Ticket, IProtocolMessage Request, Activity? Span);
 
 /// <summary>Passes the messages of HTTP, lanes and actors through the <see cref="RequestMonitor"/>, and traces them. Thread-safe.</summary>
-internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
+internal sealed class MessageGate(NodeContext node, RequestMonitor monitor, Admission admission)
 {
     /// <summary>Bounds a tenant's waiting requests.</summary>
     private const int WaitingCostLimit = 16_384;
@@ -40,7 +40,7 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
     };
 
     public RequestTicket Arrive(RequestSource source, IProtocolMessage request) =>
-        new(source, MessageSizes.Of(request), node.Time.GetTimestamp());
+        new(source, MessageSizes.Of(request), node.Time.GetTimestamp()) { IsPaced = admission.IsPaced(request) };
 
     /// <param name="ticket">The request's ticket.</param>
     /// <param name="request">The request.</param>
@@ -48,7 +48,8 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
     /// <param name="header">The parent in an HTTP header, for a request that carries none itself.</param>
     public StartedMessage Start(in RequestTicket ticket, IProtocolMessage request, bool hasWaited, TraceParent? header = null)
     {
-        var started = monitor.Start(ticket, hasWaited);
+        // The key may have become paced during the wait.
+        var started = monitor.Start(hasWaited ? ticket with { IsPaced = admission.IsPaced(request) } : ticket, hasWaited);
         if ((TraceParent.In(request) ?? header) is not { } parent) return new StartedMessage(started, request, null);
         var span = StartSpan(started, request, parent);
         return new StartedMessage(started, TraceParent.Attach(request, TraceParent.Of(span)), span);
@@ -101,7 +102,8 @@ internal sealed class MessageGate(NodeContext node, RequestMonitor monitor)
     {
         var ticket = Arrive(source, request);
         if (monitor.CheckRate(ticket) is { } limited) return Task.FromResult<ClientReply>(limited);
-        if (!monitor.Fairness.MayEnter(ticket.Share, ticket.ArrivedAt)) return SendInTurnAsync(ticket, request, timeout, send, header);
+        if (!ticket.IsPaced && !monitor.Fairness.MayEnter(ticket.Share, ticket.ArrivedAt))
+            return SendInTurnAsync(ticket, request, timeout, send, header);
         var started = Start(ticket, request, hasWaited: false, header);
         return FinishAsync(started, send(started.Request, timeout));
     }

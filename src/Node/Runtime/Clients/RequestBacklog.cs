@@ -38,7 +38,8 @@ internal sealed class RequestBacklog<TClient>(Traffic traffic, IActorRef owner, 
     public long Bytes { get; private set; }
 
     /// <summary>True if a new request must wait for its turn.</summary>
-    public bool MustWait(in RequestTicket ticket) => !_fairness.MayEnter(ticket.Share, ticket.ArrivedAt) || _held.Count > 0;
+    public bool MustWait(in RequestTicket ticket) =>
+        !ticket.IsPaced && (!_fairness.MayEnter(ticket.Share, ticket.ArrivedAt) || _held.Count > 0);
 
     public void Hold(in HeldRequest<TClient> request)
     {

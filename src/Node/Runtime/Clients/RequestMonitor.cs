@@ -39,6 +39,9 @@ internal readonly record struct RequestTicket(RequestSource Source, RequestSize 
 
     public AdmissionPermit Admitted { get; init; }
 
+    /// <summary>True if its key's coordinator paces it (<see cref="PacedKeys"/>), which takes the place of fair admission.</summary>
+    public bool IsPaced { get; init; }
+
     /// <summary>The cost of earlier requests that this one carries out.</summary>
     public int DeferredCost { get; init; }
 
@@ -98,7 +101,7 @@ internal sealed class RequestMonitor : IDisposable
     /// <summary>Counts a request toward its tenant's window.</summary>
     public RequestTicket Start(in RequestTicket ticket, bool hasWaited) => ticket with
     {
-        Permit = Fairness.Enter(ticket.Share, ticket.Cost, ticket.Size.IsSplit),
+        Permit = ticket.IsPaced ? default : Fairness.Enter(ticket.Share, ticket.Cost, ticket.Size.IsSplit),
         StartedAt = hasWaited ? Time.GetTimestamp() : ticket.ArrivedAt,
     };
 

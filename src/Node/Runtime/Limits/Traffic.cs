@@ -33,7 +33,7 @@ internal sealed class Traffic : IEventLoops, IDisposable
         Load = new RecentLoad(time);
         HotKeys = new HotKeys(time);
         Monitor = new RequestMonitor(context, Admission);
-        Messages = new MessageGate(context, Monitor);
+        Messages = new MessageGate(context, Monitor, Admission);
     }
 
     /// <summary>The threads that run the actors of the request path. Each store, and so each key, belongs to one of them.</summary>

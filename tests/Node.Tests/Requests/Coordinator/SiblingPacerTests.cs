@@ -108,9 +108,22 @@ public sealed class SiblingPacerTests
     public void Read_should_not_wait_for_running_writes()
     {
         Hold(Write, count: 2 * SiblingPacer.ManySiblings, mayAddSibling: true);
+        Assert.Equal(0, Hold(Read, count: 1));
+
+        ReportSiblings(SiblingPacer.ManySiblings, Start);
         Hold(Read, count: 1);
 
         Assert.Equal([_lastTicket], TakeUntil(Start, 0));
+    }
+
+    [Fact]
+    public void Waiting_reads_should_keep_their_pace_when_pacing_ends()
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start - 999);
+        Hold(Read, count: 400);
+
+        Assert.Equal(5, TakeUntil(Start, 5 * TurnMilliseconds).Count);
+        Assert.False(_pacer.TryHold(new PacedRequest(++_lastTicket, Read, Deadline: Start + 5_000, Start + (5 * TurnMilliseconds))));
     }
 
     [Theory]

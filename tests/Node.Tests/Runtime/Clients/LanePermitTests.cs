@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaKv.Protocol;
+using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Node.Tests;
 
@@ -22,10 +23,10 @@ public sealed class LanePermitTests
         Assert.Equal(3 * Bytes, traffic.Admission.Bytes);
 
         Send(number: 3);
-        Assert.Equal(3 * Bytes, traffic.Admission.Bytes);
+        Assert.Equal(4 * Bytes, traffic.Admission.Bytes);
 
-        requests.Finish(1, new RequestTimeout(0, 0));
-        requests.Finish(1, new RequestTimeout(0, 0));
+        requests.Finish(3, new RequestTimeout(0, 0));
+        requests.Finish(3, new RequestTimeout(0, 0));
         Assert.Equal(2 * Bytes, traffic.Admission.Bytes);
 
         requests.Close();
@@ -37,6 +38,23 @@ public sealed class LanePermitTests
             var put = new Put("key", "value");
             requests.Admit(new LaneRequest(number, put, null), requests.Arrive(put, Caller.Anonymous, null), Bytes);
         }
+    }
+
+    [Fact]
+    public async Task Request_for_a_paced_key_should_not_use_the_window_of_its_tenant()
+    {
+        await using var cluster = await OneNode.StartAsync();
+        var parts = cluster[0].Running.Parts;
+        var admission = new Admission(maximum: 100, TimeSpan.FromSeconds(1), new FakeTimeProvider());
+        admission.Paced.Observe(Token.Of("hot"u8), Overloaded.Of(OverloadReason.HotKey));
+        var gate = new MessageGate(parts.Context, parts.Traffic.Monitor, admission);
+        using var connection = parts.Traffic.Monitor.Clients.Open("lane", ClientRegistry.LocalAddress, () => { });
+        using var overload = await NodeOverload.BeginAsync(cluster);
+
+        Assert.Equal(1, CostOf(new Get("other")));
+        Assert.Equal(0, CostOf(new Get("hot")));
+
+        int CostOf(Get get) => gate.Start(gate.Arrive(connection.SourceOf(Caller.Anonymous, null), get), get, hasWaited: false).Ticket.Permit.Cost;
     }
 
     private sealed class AdmittingPort(Admission admission) : ILaneRequestPort

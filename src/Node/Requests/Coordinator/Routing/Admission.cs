@@ -5,14 +5,21 @@ namespace AkkaKv.Node;
 /// <summary>What a request holds of its node's <see cref="Admission"/>. The default holds nothing.</summary>
 /// <param name="Requests">Its part of the request limit.</param>
 /// <param name="Bytes">Its part of the limit for large requests.</param>
-internal readonly record struct AdmissionPermit(int Requests, long Bytes);
+/// <param name="PacedRequests">Its part of the limit for paced keys.</param>
+internal readonly record struct AdmissionPermit(int Requests, long Bytes, int PacedRequests = 0)
+{
+    public AdmissionPermit Plus(AdmissionPermit other) =>
+        new(Requests + other.Requests, Bytes + other.Bytes, PacedRequests + other.PacedRequests);
+}
 
 /// <summary>Admission control: rejects client requests immediately when the node has more in flight than it can serve promptly.</summary>
 /// <remarks>
 /// <para>A fixed limit would have to suit the slowest disk and the smallest machine, so the limit adapts to latency
 /// (<see cref="AdaptiveLimit"/>). Without a limit, an overloaded node would work only on requests whose clients have timed out.</para>
 /// <para>A few large values cost as much as thousands of small ones, so their bytes have a separate limit, which HTTP checks before it
-/// reads a value from its connection. Thread-safe.</para>
+/// reads a value from its connection.</para>
+/// <para>The requests for <see cref="PacedKeys"/> mostly wait, which says nothing about the node's load. They have a fixed limit of
+/// their own, so that they cannot keep out the others. Thread-safe.</para>
 /// </remarks>
 internal sealed class Admission
 {
@@ -29,7 +36,9 @@ internal sealed class Admission
 
     private readonly AdaptiveLimit _requests;
     private readonly AdaptiveLimit _large;
+    private readonly int _pacedLimit;
     private int _count;
+    private int _pacedCount;
     private long _bytes;
 
     /// <summary>Starts at the maximum limits.</summary>
@@ -41,9 +50,13 @@ internal sealed class Admission
     {
         _requests = new AdaptiveLimit(MinimumRequests, maximum, queueTime, time);
         _large = new AdaptiveLimit(MinimumBytes, bytesLimit, LargeFactor * queueTime, time);
+        _pacedLimit = Math.Max(1, maximum / 4);
+        Paced = new PacedKeys(time);
     }
 
-    /// <summary>Requests in flight.</summary>
+    public PacedKeys Paced { get; }
+
+    /// <summary>Requests in flight, except those for paced keys.</summary>
     public int Count => Volatile.Read(ref _count);
 
     public int Limit => (int)_requests.Limit;
@@ -65,6 +78,9 @@ internal sealed class Admission
         _ => false,
     };
 
+    public bool IsPaced(IProtocolMessage request) =>
+        !Paced.IsEmpty && request is ClientRequest single && Paced.Contains(Token.Of(single.Key.Span));
+
     /// <summary>Adds one request to a permit, or returns false.</summary>
     /// <param name="permit">The request's permit.</param>
     /// <param name="isExempt">True for a request that counts toward the limit, but is never rejected.</param>
@@ -77,6 +93,19 @@ internal sealed class Admission
         }
 
         permit = permit with { Requests = permit.Requests + 1 };
+        return true;
+    }
+
+    /// <summary>Adds one request for a paced key to a permit, or returns false.</summary>
+    public bool TryEnterPaced(ref AdmissionPermit permit)
+    {
+        if (Interlocked.Increment(ref _pacedCount) > _pacedLimit)
+        {
+            Interlocked.Decrement(ref _pacedCount);
+            return false;
+        }
+
+        permit = permit with { PacedRequests = permit.PacedRequests + 1 };
         return true;
     }
 
@@ -100,6 +129,7 @@ internal sealed class Admission
     /// <param name="milliseconds">The latency; null if the request was abandoned.</param>
     public void Release(AdmissionPermit permit, long? milliseconds = null)
     {
+        if (permit.PacedRequests > 0) Interlocked.Add(ref _pacedCount, -permit.PacedRequests);
         if (permit.Requests > 0)
         {
             var others = Interlocked.Add(ref _count, -permit.Requests);

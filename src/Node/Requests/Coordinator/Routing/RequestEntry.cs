@@ -24,10 +24,12 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
         ?? RequestCheck.ValidateRetry(request, ring);
 
     /// <summary>Adds a valid request to its permit, or returns its rejection.</summary>
-    public Overloaded? Admit(IProtocolMessage request, ref AdmissionPermit permit) =>
-        environment.Admission.TryEnter(ref permit, Admission.IsExempt(request))
-            ? null
-            : environment.Meters.Refuse(Overloaded.Of(OverloadReason.Requests));
+    public Overloaded? Admit(IProtocolMessage request, ref AdmissionPermit permit)
+    {
+        var admission = environment.Admission;
+        if (admission.IsPaced(request)) return admission.TryEnterPaced(ref permit) ? null : Refuse(OverloadReason.HotKey);
+        return admission.TryEnter(ref permit, Admission.IsExempt(request)) ? null : Refuse(OverloadReason.Requests);
+    }
 
     /// <summary>The token of a valid request that this node coordinates. Null for any other request, which a router must handle.</summary>
     public Token? DirectTokenOf(IProtocolMessage request, Ring ring)
@@ -63,12 +65,14 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
     }
 
     /// <summary>Counts the outcome of an admitted request, and returns the response for its client.</summary>
-    /// <param name="request">Needed only to explain a failure.</param>
+    /// <param name="request">Null if it is no longer known.</param>
     /// <param name="reply">The coordinator's or the router's response.</param>
     /// <param name="ring">The current ring.</param>
     public ClientReply Complete(IProtocolMessage? request, ClientReply reply, Ring ring)
     {
         if (SloppyReads.IsSloppy(reply)) environment.Meters.SloppyReads.Add(1);
+        if (PacedKeys.ShowsContention(reply) && request is ClientRequest single)
+            environment.Admission.Paced.Observe(Token.Of(single.Key.Span), reply);
         return reply switch
         {
             Overloaded overloaded => environment.Meters.Refuse(overloaded),
@@ -79,6 +83,8 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
 
     private static bool IsOrdinaryWrite(IProtocolMessage request, Ring ring) =>
         request is WriteRequest write && !ring.Conflicts.IsStrong(write.Key.Span);
+
+    private Overloaded Refuse(OverloadReason reason) => environment.Meters.Refuse(Overloaded.Of(reason));
 
     private NotEnoughReplicas Explain(NotEnoughReplicas failure, IProtocolMessage request, Ring ring)
     {

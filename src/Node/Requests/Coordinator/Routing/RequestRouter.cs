@@ -71,32 +71,22 @@ internal sealed class RequestRouter<TClient>
 
     /// <summary>The peers that have not answered a probe since <see cref="OnPeerQuiet"/>.</summary>
     private readonly HashSet<ReplicaId> _quiet = [];
-
-    /// <summary>The reads that a hedge has overtaken. Further reads prefer other coordinators until these are answered.</summary>
-    private readonly AwaitedResponses _overtaken = new();
     private readonly List<RoutedRequest<TClient>> _slowReads = [];
     private readonly HedgePolicy _hedging;
     private readonly SilenceDetector<ReplicaId> _silence;
-    private readonly Func<ReplicaId, bool> _isEligible;
-    private readonly Func<ReplicaId, bool> _isResponsive;
-    private readonly Func<ReplicaId, bool> _isWarm;
+    private readonly CoordinatorSelector<TClient> _selector;
     private readonly RegisterWriters _writers;
     private Ring? _ring;
     private ulong _lastNumber;
-
-    /// <summary>The request being routed, held in a field so that <see cref="_isEligible"/> needs no closure.</summary>
-    private RoutedRequest<TClient>? _routing;
 
     public RequestRouter(RequestRouterEnvironment environment, IRequestRouterPort<TClient> port)
     {
         _environment = environment;
         _port = port;
         _entry = new RequestEntry(environment);
-        _isEligible = IsEligible;
-        _isResponsive = replica => IsEligible(replica) && !IsAvoided(replica, _routing!);
-        _isWarm = replica => _isResponsive(replica) && !IsStarting(replica, _routing!);
         _hedging = new HedgePolicy(environment.HedgeFloorMilliseconds);
         _silence = new SilenceDetector<ReplicaId>(environment.FailoverAfterMilliseconds, ConnectedPeers, SendProbe, OnSilenceChanged);
+        _selector = new CoordinatorSelector<TClient>(environment, _silence);
         _writers = new RegisterWriters(environment.Time);
     }
 
@@ -167,7 +157,7 @@ internal sealed class RequestRouter<TClient>
     {
         if (_inFlight.TryGetValue(number, out var routed)) HandleResponse(routed, response);
         else if (_hedged.TryGetValue(number, out routed)) OnHedgedResponse(routed, response);
-        else if (!_overtaken.TryRemove(number, out _) && response is ReplicaReply reply) OnProbeResponse(number, reply);
+        else if (!_selector.Overtaken.TryRemove(number, out _) && response is ReplicaReply reply) OnProbeResponse(number, reply);
     }
 
     /// <summary>
@@ -212,32 +202,25 @@ internal sealed class RequestRouter<TClient>
         _silence.Tick(now);
     }
 
+    /// <summary>Releases the permits of the requests in flight, which get no response. This must be the last call.</summary>
+    public void Close()
+    {
+        foreach (var routed in _inFlight.Values) _environment.Admission.Release(routed.Permit);
+    }
+
     private static bool IsReadResult(IProtocolMessage response) =>
         response is ClientReply and not (RequestFailure or ContendedRead) && !SloppyReads.IsSloppy(response);
 
-    /// <summary>A second coordinator of a strong key could start a competing Paxos round.</summary>
-    private bool IsOrdinaryRead(RoutedRequest<TClient> routed) => routed.Request is Get get && !_ring!.Conflicts.IsStrong(get.Key.Span);
-
+    /// <summary>False for a paced key, which is slow at every owner.</summary>
     private bool IsFirstForwardedRead(RoutedRequest<TClient> routed) =>
-        routed.Tried is null && routed.Target != _environment.Self && IsOrdinaryRead(routed);
-
-    private bool IsAvoided(ReplicaId replica, RoutedRequest<TClient> routed) =>
-        _silence.IsSilent(replica) || (_overtaken.Contains(replica) && IsOrdinaryRead(routed));
-
-    /// <summary>Nodes do not agree on when a key returns to a peer, so the coordinators of a strong key would compete.</summary>
-    private bool IsStarting(ReplicaId replica, RoutedRequest<TClient> routed) =>
-        routed.Request is ClientRequest request && _environment.IsStarting(replica, routed.Token, request is Get)
-        && !_ring!.Conflicts.IsStrong(request.Key.Span);
-
-    /// <summary>A read does not leave a data center only to be faster: a local quorum elsewhere could miss its client's writes.</summary>
-    private bool AreNeighbors(ReplicaId one, ReplicaId other) => _ring!.DataCenterOf(one) == _ring.DataCenterOf(other);
+        routed is { Tried: null, Permit.PacedRequests: 0 } && routed.Target != _environment.Self && routed.IsOrdinaryRead(_ring!);
 
     private void HedgeSlowReads(long now)
     {
-        _overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds);
+        _selector.Overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds);
         foreach (var routed in _slowReads)
         {
-            var hasNeighbor = CanHedge(routed) && AreNeighbors(routed.Target, SelectResponsiveOwner(routed)!.Value);
+            var hasNeighbor = CanHedge(routed) && _selector.HasResponsiveNeighbor(routed, _ring!);
             if (hasNeighbor && _hedging.TryHedge(now - routed.ReceivedAt)) Hedge(routed);
         }
 
@@ -309,7 +292,7 @@ internal sealed class RequestRouter<TClient>
                 break;
             case ClientReply reply:
                 if (reply is not Overloaded && IsFirstForwardedRead(routed)) _hedging.RecordLatency(Now - routed.ReceivedAt);
-                if (routed is { Request: Get, Hedged: { Response: null } lost }) _overtaken.TryAdd(lost.Target, lost.Number, Now);
+                if (routed is { Request: Get, Hedged: { Response: null } lost }) _selector.Overtaken.TryAdd(lost.Target, lost.Number, Now);
                 Finish(routed, reply);
                 break;
         }
@@ -363,7 +346,7 @@ internal sealed class RequestRouter<TClient>
             return;
         }
 
-        while (SelectCoordinator(routed) is { } target)
+        while (_selector.Select(routed, _ring) is { } target)
         {
             routed.Target = PrepareLocalRead(routed, target) ? _environment.Self : target;
             if (routed.NeedsProbe && routed.Target != _environment.Self && !_silence.IsSilent(routed.Target))
@@ -384,57 +367,14 @@ internal sealed class RequestRouter<TClient>
         else Finish(routed, NoCoordinatorLeft(routed));
     }
 
-    private ReplicaId? SelectCoordinator(RoutedRequest<TClient> routed)
-    {
-        // A listing reads from all nodes, so forwarding it would gain nothing. This node coordinates it even if its own stores are down.
-        // A vectored read, a local reservation and a condition on a tag cannot be sent to another node.
-        if (routed.Request is ListKeys or ReadKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
-            return routed.Tried is { Count: > 0 } ? null : _environment.Self;
-        _routing = routed;
-        if (routed.Request is StepVector)
-        {
-            var owner = Routing.FirstOwnerOf(_ring!, routed.Token);
-            return routed.Tried is null && _isResponsive(owner) ? owner : null;
-        }
-
-        var selected = Routing.SelectCoordinator(
-            _ring!, routed.Token, routed.Request, _environment.Self, _isEligible, _environment.IsBehind,
-            // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries
-            // all owners, so after a few have failed the next would fail too.
-            isOwnersOnly: routed.Failure is Overloaded || routed.Tried?.Count > 2 * _ring!.Document.Replicas);
-        if (selected is not { } replica) return null;
-        if (IsAvoided(replica, routed) && SelectResponsiveOwner(routed) is { } responsive
-            && (_silence.IsSilent(replica) || AreNeighbors(replica, responsive)))
-        {
-            replica = responsive;
-        }
-
-        return IsStarting(replica, routed) && SelectOwner(routed, _isWarm) is { } warm && AreNeighbors(replica, warm) ? warm : replica;
-    }
-
-    private ReplicaId? SelectResponsiveOwner(RoutedRequest<TClient> routed) => SelectOwner(routed, _isResponsive);
-
-    private ReplicaId? SelectOwner(RoutedRequest<TClient> routed, Func<ReplicaId, bool> isSuitable)
-    {
-        _routing = routed;
-        return Routing.SelectCoordinator(
-            _ring!, routed.Token, routed.Request, _environment.Self, isSuitable, _environment.IsBehind, isOwnersOnly: true);
-    }
-
     /// <summary>Any owner can serve an uncontended strong read, which saves a hop and does not depend on the first owner.</summary>
     private bool PrepareLocalRead(RoutedRequest<TClient> routed, ReplicaId coordinator)
     {
         if (routed.Request is not (ClientRequest read and (Get or ReadKey))) return false;
-        var self = _environment.Self;
-        var isLocal = !routed.IsContended && coordinator != self
-            && _ring!.OwnerIdsOf(_ring.PartitionOf(routed.Token)).Contains(self) && IsEligible(self);
+        var isLocal = !routed.IsContended && coordinator != _environment.Self && _selector.IsLocalOwnerEligible(routed, _ring!);
         if (read.IsForwardable != isLocal) routed.Request = read with { IsForwardable = isLocal };
         return isLocal;
     }
-
-    private bool IsEligible(ReplicaId replica) =>
-        (_routing!.Request is WriteRequest or StepVector ? _environment.IsReachable(replica) : _environment.IsReadable(replica))
-        && _routing.Tried?.Contains(replica) != true;
 
     /// <summary>Routes a request from scratch under a newer ring.</summary>
     private void Restart(RoutedRequest<TClient> routed)
@@ -521,8 +461,8 @@ internal sealed class RequestRouter<TClient>
     private bool CanHedge(RoutedRequest<TClient> routed) =>
         routed.IsPending && Now < routed.Deadline
         && (routed.IsForStrongKey == true || routed.Request is not WriteRequest { WriteId.IsRetry: true })
-        && (routed.HedgeCount < MostSilentOwners(routed) || IsOrdinaryRead(routed))
-        && SelectResponsiveOwner(routed) is not null;
+        && (routed.HedgeCount < MostSilentOwners(routed) || routed.IsOrdinaryRead(_ring!))
+        && _selector.HasResponsiveOwner(routed, _ring!);
 
     /// <summary>With more silent owners, there is no majority, and another coordinator would only compete with slow ones.</summary>
     private int MostSilentOwners(RoutedRequest<TClient> routed) =>

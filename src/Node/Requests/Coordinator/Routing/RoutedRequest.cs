@@ -68,6 +68,9 @@ internal sealed class RoutedRequest<TClient>
 
     /// <summary>The first response to a read that had a sloppy quorum; usually null.</summary>
     public SloppyResponse? Sloppy { get; set; }
+
+    /// <summary>True if a second coordinator is harmless. That of a strong key could start a competing Paxos round.</summary>
+    public bool IsOrdinaryRead(Ring ring) => Request is Get get && !ring.Conflicts.IsStrong(get.Key.Span);
 }
 
 /// <summary>The response that a client gets if no coordinator finds a quorum of owners by a time, in monotonic milliseconds.</summary>

@@ -1,0 +1,98 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Chooses the node for a routed request's next attempt: by <see cref="Routing"/>, but around slow and starting nodes.</summary>
+/// <remarks>Not thread-safe.</remarks>
+internal sealed class CoordinatorSelector<TClient>
+{
+    private readonly RequestRouterEnvironment _environment;
+    private readonly SilenceDetector<ReplicaId> _silence;
+    private readonly Func<ReplicaId, bool> _isEligible;
+    private readonly Func<ReplicaId, bool> _isResponsive;
+    private readonly Func<ReplicaId, bool> _isWarm;
+
+    // The arguments of the current call, held in fields so that the predicates need no closure.
+    private RoutedRequest<TClient> _routed = null!;
+    private Ring _ring = null!;
+
+    public CoordinatorSelector(RequestRouterEnvironment environment, SilenceDetector<ReplicaId> silence)
+    {
+        _environment = environment;
+        _silence = silence;
+        _isEligible = IsEligible;
+        _isResponsive = replica => IsEligible(replica) && !IsAvoided(replica);
+        _isWarm = replica => _isResponsive(replica) && !IsStarting(replica);
+    }
+
+    /// <summary>The reads that a hedge has overtaken. Further reads prefer other coordinators until these are answered.</summary>
+    public AwaitedResponses Overtaken { get; } = new();
+
+    /// <summary>Null if no node is left to try.</summary>
+    public ReplicaId? Select(RoutedRequest<TClient> routed, Ring ring)
+    {
+        // A listing reads from all nodes, so forwarding it would gain nothing. This node coordinates it even if its own stores are down.
+        // A vectored read, a local reservation and a condition on a tag cannot be sent to another node.
+        if (routed.Request is ListKeys or ReadKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
+            return routed.Tried is { Count: > 0 } ? null : _environment.Self;
+        Use(routed, ring);
+        if (routed.Request is StepVector)
+        {
+            var owner = Routing.FirstOwnerOf(ring, routed.Token);
+            return routed.Tried is null && _isResponsive(owner) ? owner : null;
+        }
+
+        // A fallback coordinator would not relieve overloaded owners, because it forwards the write to them. Each fallback also tries all
+        // owners, so after a few have failed the next would fail too.
+        var isOwnersOnly = routed.Failure is Overloaded || routed.Tried?.Count > 2 * ring.Document.Replicas;
+        if (First(_isEligible, isOwnersOnly) is not { } replica) return null;
+        if (IsAvoided(replica) && First(_isResponsive) is { } other && (_silence.IsSilent(replica) || AreNeighbors(replica, other)))
+            replica = other;
+        return IsStarting(replica) && First(_isWarm) is { } warm && AreNeighbors(replica, warm) ? warm : replica;
+    }
+
+    /// <summary>True if an owner is left that has neither failed the request nor fallen behind.</summary>
+    public bool HasResponsiveOwner(RoutedRequest<TClient> routed, Ring ring)
+    {
+        Use(routed, ring);
+        return First(_isResponsive) is not null;
+    }
+
+    /// <summary>True if the first such owner is in the data center of the current attempt.</summary>
+    public bool HasResponsiveNeighbor(RoutedRequest<TClient> routed, Ring ring)
+    {
+        Use(routed, ring);
+        return First(_isResponsive) is { } owner && AreNeighbors(routed.Target, owner);
+    }
+
+    /// <summary>True if this node owns the key, and may still try the request.</summary>
+    public bool IsLocalOwnerEligible(RoutedRequest<TClient> routed, Ring ring)
+    {
+        Use(routed, ring);
+        return ring.OwnerIdsOf(ring.PartitionOf(routed.Token)).Contains(_environment.Self) && IsEligible(_environment.Self);
+    }
+
+    private void Use(RoutedRequest<TClient> routed, Ring ring)
+    {
+        _routed = routed;
+        _ring = ring;
+    }
+
+    private ReplicaId? First(Func<ReplicaId, bool> isSuitable, bool isOwnersOnly = true) => Routing.SelectCoordinator(
+        _ring, _routed.Token, _routed.Request, _environment.Self, isSuitable, _environment.IsBehind, isOwnersOnly);
+
+    private bool IsEligible(ReplicaId replica) =>
+        (_routed.Request is WriteRequest or StepVector ? _environment.IsReachable(replica) : _environment.IsReadable(replica))
+        && _routed.Tried?.Contains(replica) != true;
+
+    private bool IsAvoided(ReplicaId replica) =>
+        _silence.IsSilent(replica) || (Overtaken.Contains(replica) && _routed.IsOrdinaryRead(_ring));
+
+    /// <summary>Nodes do not agree on when a key returns to a peer, so the coordinators of a strong key would compete.</summary>
+    private bool IsStarting(ReplicaId replica) =>
+        _routed.Request is ClientRequest request && _environment.IsStarting(replica, _routed.Token, request is Get)
+        && !_ring.Conflicts.IsStrong(request.Key.Span);
+
+    /// <summary>A read does not leave a data center only to be faster: a local quorum elsewhere could miss its client's writes.</summary>
+    private bool AreNeighbors(ReplicaId one, ReplicaId other) => _ring.DataCenterOf(one) == _ring.DataCenterOf(other);
+}

@@ -1,0 +1,48 @@
+using Microsoft.Extensions.Time.Testing;
+
+namespace AkkaKv.Protocol.Tests;
+
+public sealed class PacedKeysTests
+{
+    private static readonly Token Key = new(0);
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly PacedKeys _keys;
+
+    public PacedKeysTests() => _keys = new PacedKeys(_time);
+
+    [Fact]
+    public void Few_siblings_and_a_general_overload_should_not_mark_a_key()
+    {
+        _keys.Observe(Key, WithSiblings(PacedKeys.ManySiblings - 1));
+        _keys.Observe(Key, Overloaded.Of(OverloadReason.Requests));
+
+        Assert.True(_keys.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public void Key_should_stay_marked_only_while_writes_leave_siblings(int siblings, bool isMarked)
+    {
+        _keys.Observe(Key, WithSiblings(PacedKeys.ManySiblings));
+        _time.Advance(PacedKeys.Linger / 2);
+        _keys.Observe(Key, WithSiblings(siblings));
+        _time.Advance(PacedKeys.Linger / 2);
+
+        Assert.Equal(isMarked, _keys.Contains(Key));
+        Assert.Equal(!isMarked, _keys.IsEmpty);
+    }
+
+    [Fact]
+    public void Number_of_keys_should_be_bounded()
+    {
+        var tokens = Enumerable.Range(0, 10 * PacedKeys.KeyLimit).Select(number => new Token((ulong)number)).ToList();
+
+        foreach (var token in tokens) _keys.Observe(token, Overloaded.Of(OverloadReason.HotKey));
+
+        Assert.Equal(tokens.Take(PacedKeys.KeyLimit), tokens.Where(_keys.Contains));
+    }
+
+    private static Written WithSiblings(int siblings) => new(default, "e", "v") { Siblings = siblings };
+}
