@@ -35,6 +35,11 @@ internal static class DevCommand
             Description = "Add and remove nodes based on load; each runs in its own process",
             HelpName = "MIN..MAX",
         };
+        var dataCenters = new Option<string?>(DevDataCenters.Option)
+        {
+            Description = "Spread a new cluster over data centers, as in east,west; without --nodes, each gets three nodes",
+            HelpName = "NAMES",
+        };
         var settings = new Option<string[]>("--set")
         {
             Description = "Override a setting on every node, as in --set akkakv.log-level=debug; repeatable",
@@ -51,6 +56,7 @@ internal static class DevCommand
         command.Add(remotePort);
         command.Add(redisPort);
         command.Add(autoscale);
+        command.Add(dataCenters);
         command.Add(settings);
         command.Add(json);
 
@@ -71,7 +77,8 @@ internal static class DevCommand
                 isCountGiven ? parsed.GetValue(nodes) : null,
                 parsed.GetValue(httpPort),
                 parsed.GetValue(remotePort),
-                range is { } between ? new DevScaling(between.Minimum, between.Maximum, listener!.Address, listener.Token) : null) with
+                range is { } between ? new DevScaling(between.Minimum, between.Maximum, listener!.Address, listener.Token) : null,
+                parsed.GetValue(dataCenters) is { } names ? DevDataCenters.Parse(names) : null) with
             {
                 Settings = parsed.GetValue(settings) ?? [],
                 IsTemporary = isTemporary,

@@ -22,14 +22,15 @@ internal sealed record DevPlan
     /// <summary>The number of nodes that form the initial ring. They are the seed nodes for all others.</summary>
     private readonly int _founders;
 
-    private DevPlan(string folder, int? nodes, int httpPort, int remotePort, DevScaling? scaling)
+    private DevPlan(string folder, int? nodes, int httpPort, int remotePort, DevScaling? scaling, string[]? dataCenters)
     {
         (Folder, Scaling, _httpPort, _remotePort) = (folder, scaling, httpPort, remotePort);
         var onDisk = CountNodesOnDisk();
+        DataCenters = onDisk > 0 ? DevDataCenters.Load(folder) : dataCenters ?? [];
         // Include the nodes that the autoscaler added in a previous run.
         var start = scaling is not null
             ? Math.Clamp(onDisk, scaling.Minimum, scaling.Maximum)
-            : nodes ?? (onDisk > 0 ? onDisk : DefaultNodeCount);
+            : nodes ?? (onDisk > 0 ? onDisk : DefaultNodeCount * DataCenterCount);
         _founders = scaling?.Minimum ?? start;
         Nodes = [.. Enumerable.Range(0, start).Select(NodeAt)];
     }
@@ -38,6 +39,9 @@ internal sealed record DevPlan
 
     /// <summary>The nodes to start.</summary>
     public IReadOnlyList<NodePlan> Nodes { get; }
+
+    /// <summary>Empty for a cluster with one data center.</summary>
+    public IReadOnlyList<string> DataCenters { get; }
 
     /// <summary>The limits of the autoscaler; null for a cluster of fixed size.</summary>
     public DevScaling? Scaling { get; }
@@ -61,7 +65,9 @@ internal sealed record DevPlan
         ExamplePrefixes.Where(prefix => !Settings.Any(setting => setting.Contains(prefix, StringComparison.Ordinal)
             && setting.Contains("conflicts", StringComparison.Ordinal)));
 
-    private int Replicas => Math.Min(ReplicasWanted, _founders);
+    private int DataCenterCount => Math.Max(1, DataCenters.Count);
+
+    private int Replicas => Math.Min(ReplicasWanted, _founders / DataCenterCount);
 
     /// <summary>The nodes divide the quarter of the machine's memory that a single node would use.</summary>
     private string MemoryShare => string.Create(CultureInfo.InvariantCulture, $"{25.0 / (Scaling?.Maximum ?? Nodes.Count):0.##}%");
@@ -73,10 +79,13 @@ internal sealed record DevPlan
     /// <param name="httpPort">The HTTP port of the first node.</param>
     /// <param name="remotePort">The Akka port of the first node.</param>
     /// <param name="scaling">The limits of the autoscaler; null for a cluster of fixed size.</param>
-    /// <exception cref="CliException">The port ranges overlap or are too high.</exception>
-    public static DevPlan Create(string folder, int? nodes, int httpPort, int remotePort, DevScaling? scaling = null)
+    /// <param name="dataCenters">The data centers, or null to use those of the cluster in the directory.</param>
+    /// <exception cref="CliException">The port ranges overlap or are too high, or the data centers do not fit.</exception>
+    public static DevPlan Create(
+        string folder, int? nodes, int httpPort, int remotePort, DevScaling? scaling = null, string[]? dataCenters = null)
     {
-        var plan = new DevPlan(Path.GetFullPath(folder), nodes, httpPort, remotePort, scaling);
+        var plan = new DevPlan(Path.GetFullPath(folder), nodes, httpPort, remotePort, scaling, dataCenters);
+        plan.CheckDataCenters(dataCenters);
         var maxNodes = scaling?.Maximum ?? plan.Nodes.Count;
         var lastPort = Math.Max(httpPort, remotePort) + maxNodes - 1;
         if (lastPort > PortLimit)
@@ -114,7 +123,7 @@ internal sealed record DevPlan
         akkakv {
           node {
             name = {{Quote(node.Name)}}
-            data-directory = {{Quote(node.DataDirectory)}}
+            data-directory = {{Quote(node.DataDirectory)}}{{DataCenterLineOf(node)}}
           }
           memory = {{MemoryShare}}
           remote.port = {{node.RemotePort}}
@@ -133,6 +142,25 @@ internal sealed record DevPlan
         {{string.Join('\n', Settings)}}
 
         """;
+
+    private void CheckDataCenters(string[]? requested)
+    {
+        if (requested is not null && !requested.SequenceEqual(DataCenters))
+        {
+            throw CliException.Usage(
+                $"{Folder} contains a cluster with other data centers.",
+                $"Omit {DevDataCenters.Option}, or use another directory with --data.");
+        }
+
+        if (DataCenters.Count > 0 && Scaling is not null) throw CliException.Usage("--autoscale requires a cluster with one data center.");
+        if (Nodes.Count < DataCenters.Count) throw CliException.Usage($"{DataCenters.Count} data centers need at least as many nodes.");
+    }
+
+    private string DataCenterLineOf(NodePlan node)
+    {
+        var index = node.HttpPort - _httpPort;
+        return DataCenters.Count == 0 ? "" : $"\n    data-center = {Quote(DataCenters[index % DataCenters.Count])}";
+    }
 
     // A JSON string is also a valid quoted string in HOCON.
     private static string Quote(string text) => JsonSerializer.Serialize(text);

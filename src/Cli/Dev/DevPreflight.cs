@@ -66,6 +66,7 @@ internal static class DevPreflight
         {
             PrivateFile.CreateFolder(node.Folder);
             plan.Redis.Save(plan);
+            DevDataCenters.Save(plan);
             using var file = new StreamWriter(PrivateFile.Open(node.ConfigPath, FileMode.Create));
             file.Write(plan.ConfigOf(node));
         }

@@ -34,6 +34,29 @@ public sealed class DevPlanTests : IDisposable
     }
 
     [Fact]
+    public void Data_centers_should_get_three_nodes_each_and_be_kept_for_later_runs()
+    {
+        var first = DevPlan.Create(_folder.Path, null, 8081, 4053, dataCenters: DevDataCenters.Parse("east,west"));
+        foreach (var node in first.Nodes) Directory.CreateDirectory(node.DataDirectory);
+        DevDataCenters.Save(first);
+
+        var later = DevPlan.Create(_folder.Path, null, 8081, 4053);
+
+        Assert.Equal(
+            ["n2", "n4", "n6"],
+            later.Nodes.Where(node => later.ConfigOf(node).Contains("data-center = \"west\"", StringComparison.Ordinal)).Select(node => node.Name));
+        Assert.Throws<CliException>(() => DevPlan.Create(_folder.Path, null, 8081, 4053, dataCenters: ["north", "south"]));
+    }
+
+    [Theory]
+    [InlineData("2", 6)]
+    [InlineData("east,east", 6)]
+    [InlineData("east,", 6)]
+    [InlineData("east,west", 1)]
+    public void Invalid_data_centers_should_be_rejected(string names, int nodes) =>
+        Assert.Throws<CliException>(() => DevPlan.Create(_folder.Path, nodes, 8081, 4053, dataCenters: DevDataCenters.Parse(names)));
+
+    [Fact]
     public async Task Dev_should_say_which_port_is_in_use()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
