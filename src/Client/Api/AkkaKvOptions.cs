@@ -38,6 +38,15 @@ public sealed class AkkaKvOptions
     /// </summary>
     public bool DisableDirectConnections { get; set => Set(out field, value); }
 
+    /// <summary>
+    /// The data center that receives the client's requests while it is available; null for that of the first configured address. Ignored if
+    /// the cluster has only one.
+    /// </summary>
+    public string? DataCenter { get; set => Set(out field, value); }
+
+    /// <summary>True to fail requests while the client's data center is unavailable, instead of sending them to another.</summary>
+    public bool DisableDataCenterFailover { get; set => Set(out field, value); }
+
     /// <summary>The TLS options; null for system certificate validation and no client certificate.</summary>
     public SslClientAuthenticationOptions? Tls { get; set => Set(out field, value); }
 

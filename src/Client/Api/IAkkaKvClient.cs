@@ -11,6 +11,11 @@ public interface IAkkaKvClient : IAsyncDisposable
     /// <summary>The client's options, read-only. Setting a property throws <see cref="InvalidOperationException"/>.</summary>
     AkkaKvOptions Options { get; }
 
+    /// <summary>
+    /// The data center that the client uses. Null before it has connected, if the cluster has only one, and for a client inside a node.
+    /// </summary>
+    AkkaKvDataCenter? DataCenter => null;
+
     /// <summary>Sends any request. Failures are returned as replies, not thrown.</summary>
     /// <param name="request">The request.</param>
     /// <param name="cancellationToken">Stops the wait, not the request: a canceled write may still take effect.</param>

@@ -26,6 +26,10 @@ internal sealed class ClientConfiguration
 
     public bool? DisableDirectConnections { get; set; }
 
+    public string? DataCenter { get; set; }
+
+    public bool? DisableDataCenterFailover { get; set; }
+
     /// <summary>Builds options from the container, the configuration and the application's callback. The callback wins.</summary>
     /// <param name="services">The container.</param>
     /// <param name="connectionName">The name of the connection string.</param>
@@ -59,5 +63,7 @@ internal sealed class ClientConfiguration
         options.RequestsWaiting = RequestsWaiting ?? options.RequestsWaiting;
         options.DisableHealthChecks = DisableHealthChecks ?? options.DisableHealthChecks;
         options.DisableDirectConnections = DisableDirectConnections ?? options.DisableDirectConnections;
+        options.DataCenter = DataCenter;
+        options.DisableDataCenterFailover = DisableDataCenterFailover ?? options.DisableDataCenterFailover;
     }
 }

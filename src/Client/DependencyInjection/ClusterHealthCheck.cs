@@ -19,8 +19,10 @@ internal sealed class ClusterHealthCheck(IAkkaKvClient client) : IHealthCheck
         var timeout = client.Options.Timeout < Limit ? client.Options.Timeout : Limit;
         var get = new Get(Key) { Timeout = timeout, IsStrict = true };
         var reply = client is LaneClient network ? network.CheckAsync(get, cancellationToken) : client.SendAsync(get, cancellationToken);
-        return await reply.ConfigureAwait(false) is RequestFailure failure
-            ? new HealthCheckResult(context.Registration.FailureStatus, failure.Message)
+        if (await reply.ConfigureAwait(false) is RequestFailure failure)
+            return new HealthCheckResult(context.Registration.FailureStatus, failure.Message);
+        return client.DataCenter is { IsFailedOver: true } dataCenter
+            ? HealthCheckResult.Degraded($"The client has failed over from data center {dataCenter.Home} to {dataCenter.Current}.")
             : HealthCheckResult.Healthy();
     }
 }

@@ -14,6 +14,9 @@ internal sealed record EndpointInfo(Guid? ClusterId, IReadOnlyList<string> Lanes
     /// <summary>True if the cluster's default write quorum is known to be a majority.</summary>
     public bool HasMajorityWrites { get; init; }
 
+    /// <summary>The node's data center; null if the cluster has only one, or the node runs an earlier release.</summary>
+    public string? DataCenter { get; init; }
+
     /// <exception cref="InvalidDataException">The body is not from a node.</exception>
     public static EndpointInfo Parse(byte[] body)
     {
@@ -31,6 +34,7 @@ internal sealed record EndpointInfo(Guid? ClusterId, IReadOnlyList<string> Lanes
                 root.TryGetProperty("tls", out var tls) && tls.GetBoolean())
             {
                 HasMajorityWrites = root.TryGetProperty("majorityWrites", out var majority) && majority.GetBoolean(),
+                DataCenter = root.TryGetProperty("dataCenter", out var dataCenter) ? dataCenter.GetString() : null,
             };
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)

@@ -64,7 +64,7 @@ internal sealed class ClientDispatcher
     {
         (_settings, _port, _random) = (settings, port, random);
         _responseLimit = (long)settings.AnswerLimit.TotalMilliseconds;
-        Links = new ClusterLinks(contacts, settings, port, random, Requeue);
+        Links = new ClusterLinks(contacts, settings, port, random, Requeue, HasWritesInFlight);
         Watches = new ClientWatches(Links);
         _earlyHedges = new EarlyHedges(settings, Links, _pending);
         _silence = new SilenceDetector<LaneLink>(
@@ -104,6 +104,7 @@ internal sealed class ClientDispatcher
         var now = Now;
         foreach (var link in Links.All)
         {
+            if (!Links.DataCenters.Allows(link)) TakeBackWaiting(link);
             SendFrom(link.RateBackoff.Rejected, link, now);
             SendFrom(link.Waiting, link, now);
         }
@@ -229,6 +230,8 @@ internal sealed class ClientDispatcher
         Links.CloseAll(Now);
     }
 
+    private bool HasWritesInFlight() => _pending.Values.Any(request => request.IsSent && request.WritesOneKey);
+
     private void SendFrom(Queue<PendingRequest> queue, NodeLink link, long now)
     {
         while (HasCapacity(queue, out var request))
@@ -272,6 +275,7 @@ internal sealed class ClientDispatcher
         }
 
         if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
+        else if (item.Number == DataCenterPoll.QueryNumber) link.Poll.Received(reply);
         else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
         else if (ClientWatches.IsWatchNumber(item.Number)) Watches.Received(link, item.Number, reply);
         else if (_hedged.TryGetValue(item.Number, out request)) HandleHedgedReply(request, reply);

@@ -11,6 +11,13 @@ internal static partial class ClientLog
     [LoggerMessage(Level = LogLevel.Information, Message = "No direct connection to {Address}; requests use other routes: {Reason}")]
     public static partial void LaneUnreachable(ILogger log, string address, string reason);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "Data center {Source} is unavailable. Failed over to {Target}, which may lack recent writes")]
+    public static partial void FailedOver(ILogger log, string source, string target);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Failed back to data center {Home}")]
+    public static partial void FailedBack(ILogger log, string home);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The sliding expiration of a cache entry could not be extended: {Reason}")]
     public static partial void CacheEntryNotExtended(ILogger log, string reason);
 }

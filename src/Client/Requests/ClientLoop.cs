@@ -81,6 +81,9 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     /// <summary>Whether a lane was open at the last tick.</summary>
     public bool HasOpenLane => _hasOpenLane;
 
+    /// <inheritdoc cref="IAkkaKvClient.DataCenter"/>
+    public AkkaKvDataCenter? DataCenter => _dispatcher.Links.DataCenters.Selection;
+
     private bool NeedsBlockingHttp => Volatile.Read(ref _blockingRequests) > 0 && _pool.IsStarved;
 
     /// <summary>Sends a request.</summary>

@@ -24,6 +24,13 @@ internal sealed class ClientOwners
         var links = new LaneLink?[ring.Members.Length];
         _owners = [.. ring.Partitions.Select(partition => partition.Owners.Select(LinkOf).OfType<LaneLink>().ToArray())];
         IsPartial = ring.Partitions.Where((partition, index) => partition.Owners.Length > _owners[index].Length).Any();
+        var names = ring.Partitions.SelectMany(partition => partition.Owners).Distinct().Select(DataCenterOf).Distinct().ToList();
+        SpansDataCenters = names.Count > 1;
+        DataCenters = SpansDataCenters ? [.. names.Where(name => ReplicasIn(name) > 0).OrderByDescending(ReplicasIn)] : names;
+
+        string DataCenterOf(int index) => ring.Members[index].DataCenter;
+
+        int ReplicasIn(string name) => ring.Partitions.Min(partition => partition.Owners.Count(index => DataCenterOf(index) == name));
 
         // Only owners get a link. Members that own nothing, such as those that have left, do not.
         LaneLink? LinkOf(int index) => links[index] ??= linkTo(ring.Members[index]);
@@ -33,6 +40,11 @@ internal sealed class ClientOwners
     public bool IsPartial { get; }
 
     public long Epoch { get; }
+
+    public bool SpansDataCenters { get; }
+
+    /// <summary>The data centers that own every partition, those with the most replicas first.</summary>
+    public IReadOnlyList<string> DataCenters { get; }
 
     /// <summary>The links to all nodes that own a partition.</summary>
     public IEnumerable<LaneLink> Links => _owners.SelectMany(owners => owners).Distinct();

@@ -27,6 +27,14 @@ internal sealed record ClientSettings
     /// <summary>The floor of <see cref="HedgePolicy"/>.</summary>
     public TimeSpan HedgeFloor => FailoverAfter / 40;
 
+    /// <summary>How long the home data center must be available before the client returns to it.</summary>
+    public TimeSpan FailbackAfter => SilenceLimit * 5;
+
+    /// <inheritdoc cref="AkkaKvOptions.DataCenter"/>
+    public string? DataCenter { get; init => field = string.IsNullOrEmpty(value) ? null : value; }
+
+    public bool AllowsDataCenterFailover { get; init; } = true;
+
     /// <summary>The bounds of each lane.</summary>
     public required LaneSettings Lane { get; init; }
 
@@ -52,6 +60,8 @@ internal sealed record ClientSettings
         Lane = new LaneSettings(),
         Time = options.TimeProvider,
         AllowsDirectConnections = !options.DisableDirectConnections,
+        DataCenter = options.DataCenter,
+        AllowsDataCenterFailover = !options.DisableDataCenterFailover,
         Credentials = ClientCredentials.Of(options.User, options.Password),
         Log = options.LoggerFactory?.CreateLogger("AkkaKv.Client") ?? NullLogger.Instance,
     };

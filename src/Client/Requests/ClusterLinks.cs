@@ -46,16 +46,20 @@ internal sealed class ClusterLinks
     /// <param name="port">Performs the I/O.</param>
     /// <param name="random">Generates session numbers.</param>
     /// <param name="closed">Called when a link has closed, with the numbers of the requests that it has dropped unsent.</param>
+    /// <param name="hasWritesInFlight">See <see cref="Failback"/>.</param>
     public ClusterLinks(
         IReadOnlyList<string> contacts, ClientSettings settings, IClientPort port, Random random,
-        Action<NodeLink, IReadOnlyList<ulong>> closed)
+        Action<NodeLink, IReadOnlyList<ulong>> closed, Func<bool> hasWritesInFlight)
     {
         (_settings, _port, _random, _closed) = (settings, port, random, closed);
         var byIsUrl = contacts.ToLookup(NodeLink.IsUrl);
         _endpoints = [.. byIsUrl[true].Select(address => new HttpLink(address))];
         _contacts = [.. byIsUrl[false]];
+        DataCenters = new DataCenterSelector(settings, [.. _endpoints, .. _contacts.Select(LaneTo)], hasWritesInFlight);
         UpdateLanes(now: 0);
     }
+
+    public DataCenterSelector DataCenters { get; }
 
     /// <summary>The lanes, followed by the endpoints. Replaced, never modified, when the set changes.</summary>
     public NodeLink[] All { get; private set; } = [];
@@ -67,8 +71,8 @@ internal sealed class ClusterLinks
 
     public bool IsConnected => All.Any(link => link.IsOpen);
 
-    /// <summary>Why no link is open; null if one is, or if a client without endpoints has seen no error.</summary>
-    public string? OutageReason => IsConnected ? null
+    /// <summary>Why no usable link is open; null if one is, or if a client without endpoints has seen no error.</summary>
+    public string? OutageReason => IsConnected ? DataCenters.OutageReason
         : _endpoints.Length == 0 ? LaneError
         : string.Join("; ", _endpoints.Take(3).Select(link => link.FallbackLanes.Count > 0 && LaneError is { } error
             ? $"{link.Error} ({error})"
@@ -76,14 +80,15 @@ internal sealed class ClusterLinks
 
     private string? LaneError => _lanes.Values.Select(lane => lane.Error).FirstOrDefault(error => error is not null);
 
-    public bool HasOpenLane => _lanes.Values.Any(lane => lane.IsOpen);
+    /// <summary>True if a lane to the current data center is open.</summary>
+    public bool HasOpenLane => OpenLanes.Any(DataCenters.Includes);
 
     /// <summary>
     /// The first available owner, else any lane, else an endpoint. The link of the previous attempt and silent links are the last choices.
     /// </summary>
     /// <remarks>
-    /// A write does not avoid a lagging lane, because another node would forward it to the same owner. No request leaves a data center only
-    /// to be faster, because a local quorum elsewhere could miss the client's writes.
+    /// A write does not avoid a lagging lane, because another node would forward it to the same owner. Links to other data centers are
+    /// never chosen (<see cref="DataCenterSelector"/>).
     /// </remarks>
     public NodeLink? Choose(Token token, NodeLink? previous, long now, bool isRead = false)
     {
@@ -110,19 +115,19 @@ internal sealed class ClusterLinks
 
         bool IsPreferred(NodeLink link)
         {
-            if (!link.IsOpen) return false;
+            if (!link.IsOpen || !DataCenters.Allows(link)) return false;
             if (fallback is null || (fallback.IsSilent && !link.IsSilent)) fallback = link;
             if (now < link.AvoidUntil || previous == link || link.IsSilent) return false;
             slow ??= link;
             var isLagging = now < link.LagsUntil && (isRead || link is HttpLink);
-            return !isLagging && link.SlowStart.Admits(token, isRead, now) && link.DataCenter == slow.DataCenter;
+            return !isLagging && link.SlowStart.Admits(token, isRead, now);
         }
     }
 
     /// <summary>True if a hedge may reach another node at once. A single endpoint may be a load balancer.</summary>
     public bool CanHedge(PendingRequest request, long now) =>
         Choose(request.Token, request.Link, now, isRead: true) is { Waiting.Count: 0 } next
-        && (request.Link is HttpLink || (next is LaneLink && next != request.Link && next.DataCenter == request.Link!.DataCenter));
+        && (request.Link is HttpLink || (next is LaneLink && next != request.Link));
 
     /// <summary>
     /// Like <see cref="Choose"/>, but prefers any lane to an endpoint, where each watch needs its own connection. Returns null while lanes
@@ -134,7 +139,7 @@ internal sealed class ClusterLinks
         var isRingDue = _owners is null && _isRingQueryPending && _ringQueriedAt > since;
         if (isRingDue || _ownerLinks.Any(lane => lane.IsConnectingSince(since))) return null;
         var link = Choose(token, previous, now);
-        return link is HttpLink ? OpenLanes.FirstOrDefault() ?? link : link;
+        return link is HttpLink ? OpenLanes.FirstOrDefault(DataCenters.Allows) ?? link : link;
     }
 
     /// <summary>
@@ -149,12 +154,11 @@ internal sealed class ClusterLinks
     public void Tick(long now, bool hasWaitingRequests)
     {
         var silentSince = now - (long)_settings.SilenceLimit.TotalMilliseconds;
-        var hasOpenOwner = _ownerLinks.Any(link => link.IsOpen);
         var hasOpenEndpoint = _endpoints.Any(link => link.IsOpen);
         foreach (var lane in _lanes.Values)
         {
             // A contact that owns nothing, or is another address of an owner.
-            var isSpare = hasOpenOwner && !_ownerLinks.Contains(lane);
+            var isSpare = !_ownerLinks.Contains(lane) && IsReplacedBy(_ownerLinks, lane);
             if (lane.IsOpen && (lane.LastReceivedAt < silentSince || (isSpare && lane.RequestsInFlight == 0))) Close(lane, now);
             if (!isSpare && lane.IsReconnectDue(now, hasOpenEndpoint)) Connect(lane, now);
         }
@@ -162,11 +166,13 @@ internal sealed class ClusterLinks
         foreach (var link in _endpoints)
         {
             if (link is { IsOpen: true, IsBusy: true } && link.LastReceivedAt < silentSince) Close(link);
-            if (!HasOpenLane && link.TryBeginProbe(now, isUrgent: hasWaitingRequests && !hasOpenEndpoint)) _port.Probe(link);
+            if (IsReplacedBy(_lanes.Values, link)) continue;
+            if (link.TryBeginProbe(now, isUrgent: hasWaitingRequests && !hasOpenEndpoint)) _port.Probe(link);
         }
 
         _disconnectedAt = IsConnected ? null : _disconnectedAt ?? now;
         RefreshAddresses(now);
+        DataCenters.Tick(now);
     }
 
     public void Probed(HttpLink link, EndpointInfo info, long now)
@@ -186,6 +192,8 @@ internal sealed class ClusterLinks
             UseCluster(clusterId, link, now);
             link.ProbeSucceeded(now);
             link.HasMajorityWrites = info.HasMajorityWrites;
+            link.DataCenter = info.DataCenter;
+            link.Poll.IsSupported = info.DataCenter is not null;
             link.FallbackLanes = [];
             _allowsDirectConnections = info.AllowsDirectConnections;
             if (!_allowsDirectConnections) _owners = null;
@@ -231,6 +239,9 @@ internal sealed class ClusterLinks
             {
                 lane.Open(now, connection);
                 lane.AcceptsLargeTransactions = node.Features.Contains(NodeFeature.Version030);
+                lane.Poll.IsSupported = node.Features.Contains(NodeFeature.Version040);
+                if (welcome.DataCenter.Length > 0) lane.DataCenter = welcome.DataCenter;
+                DataCenters.Update(All, _owners, now);
                 if (credentials is not null) _port.Send(lane, HelloOf(lane) with { Credentials = credentials.Pair });
                 if (_owners is null || node.RingEpoch > RingEpoch) QueryRing(lane, now);
                 return;
@@ -313,6 +324,7 @@ internal sealed class ClusterLinks
     {
         if (_clusterId == clusterId) return;
         (_clusterId, _owners, _isRingQueryPending) = (clusterId, null, false);
+        DataCenters.Reset();
         foreach (var lane in _lanes.Values.Where(lane => lane.IsOpen)) Close(lane, now);
         foreach (var link in _endpoints.Where(link => link != source)) Close(link);
         UpdateLanes(now);
@@ -329,6 +341,7 @@ internal sealed class ClusterLinks
         }
 
         All = [.. _lanes.Values, .. _endpoints];
+        DataCenters.Update(All, _owners, now);
     }
 
     private LaneLink? LaneToMember(ClientRingMember member)
@@ -351,10 +364,14 @@ internal sealed class ClusterLinks
     private void Close(LaneLink lane, long now)
     {
         _closed(lane, lane.Close(now));
-        if (HasOpenLane) return;
         // The endpoints were idle while lanes carried the requests, so their health is unknown.
-        foreach (var link in _endpoints) Close(link);
+        foreach (var link in _endpoints.Where(link => AreNeighbors(lane, link) && !IsReplacedBy(_lanes.Values, link))) Close(link);
     }
+
+    /// <summary>True if a configured address is not needed, because one of these lanes is open in its data center.</summary>
+    private bool IsReplacedBy(IEnumerable<LaneLink> lanes, NodeLink link) => lanes.Any(lane => lane.IsOpen && AreNeighbors(lane, link));
+
+    private bool AreNeighbors(NodeLink one, NodeLink other) => !DataCenters.IsActive || one.DataCenter == other.DataCenter;
 
     private void Close(HttpLink link)
     {

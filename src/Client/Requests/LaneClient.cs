@@ -22,6 +22,9 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
     public AkkaKvOptions Options { get; }
 
     /// <inheritdoc/>
+    public AkkaKvDataCenter? DataCenter => _loop.DataCenter;
+
+    /// <inheritdoc/>
     public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default) =>
         _requests.SendAsync(request, cancellationToken);
 

@@ -9,8 +9,10 @@ internal abstract class NodeLink(string address, LinkWindow window)
     /// <summary>The host and port for traces; null if a node has advertised an invalid address.</summary>
     public Uri? Peer { get; } = Uri.TryCreate(IsUrl(address) ? address : $"tcp://{address}", UriKind.Absolute, out var uri) ? uri : null;
 
-    /// <summary>Null unless the link leads to a known member of the ring.</summary>
+    /// <summary>The data center that the ring or the node has named; null if neither has.</summary>
     public string? DataCenter { get; set; }
+
+    public DataCenterPoll Poll => field ??= new DataCenterPoll(this);
 
     /// <summary>Requests that wait until this link has capacity.</summary>
     public Queue<PendingRequest> Waiting { get; } = new();

@@ -16,6 +16,9 @@ internal static class ClientTelemetry
         "db.client.operation.duration", "s", "Request duration, including retries.", tags: null,
         new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
 
+    private static readonly Counter<long> DataCenterChanges = Meter.CreateCounter<long>(
+        "akkakv.client.data_center.changes", "{change}", "Failovers and failbacks between data centers.");
+
     /// <summary>The span of a message's sender. It may have ended or be remote, so it cannot be <see cref="Activity.Current"/>.</summary>
     private static readonly AsyncLocal<ActivityContext> SenderSpan = new();
 
@@ -24,6 +27,9 @@ internal static class ClientTelemetry
 
     /// <summary>False if there is no listener, in which case requests skip telemetry.</summary>
     public static bool IsListening => Source.HasListeners() || Duration.Enabled;
+
+    public static void RecordDataCenterChange(string reason, string target) =>
+        DataCenterChanges.Add(1, new TagList { { "reason", reason }, { "data_center", target } });
 
     /// <summary>Sets the parent of the requests that the calling async method makes; the default for none.</summary>
     public static void ContinueTrace(ActivityContext parent)

@@ -29,8 +29,9 @@ internal sealed class ClientWatches(ClusterLinks links)
     private readonly Dictionary<LaneLink, Queue<(ulong Number, MessageKind Kind, byte[] Body)>> _unsent = [];
     private ulong _lastNumber = FirstNumber;
     private long _nextCheckAt;
+    private string? _dataCenter;
 
-    public static bool IsWatchNumber(ulong number) => number is > FirstNumber and < ClusterLinks.RingQueryNumber;
+    public static bool IsWatchNumber(ulong number) => number is > FirstNumber and < DataCenterPoll.QueryNumber;
 
     public void Start(PendingWatch watch, long now)
     {
@@ -71,9 +72,10 @@ internal sealed class ClientWatches(ClusterLinks links)
         }
     }
 
-    /// <summary>Fails the watches whose reply is overdue.</summary>
+    /// <summary>Fails the watches whose reply is overdue, or whose data center the client has left.</summary>
     public void Tick(long now)
     {
+        FollowDataCenter();
         if (now < _nextCheckAt) return;
         _nextCheckAt = now + (ReplyLimitMilliseconds / 10);
         foreach (var watch in _onLanes.Values.Where(one => one.IsReplyDue && now - one.WaitingSince > ReplyLimitMilliseconds).ToList())
@@ -90,6 +92,19 @@ internal sealed class ClientWatches(ClusterLinks links)
         foreach (var (lane, queue) in _unsent)
         {
             while (queue.TryPeek(out var next) && lane.TryEnqueue(next.Number, next.Kind, next.Body, long.MaxValue, now)) queue.Dequeue();
+        }
+    }
+
+    /// <summary>A failed watch resumes in the current data center.</summary>
+    private void FollowDataCenter()
+    {
+        var current = links.DataCenters.Selection?.Current;
+        if (current == _dataCenter) return;
+        _dataCenter = current;
+        foreach (var watch in _onLanes.Values.Where(watch => !links.DataCenters.Includes(watch.Link!)).ToList())
+        {
+            Cancel(watch);
+            Fail(watch, $"the client has moved to data center {current}");
         }
     }
 

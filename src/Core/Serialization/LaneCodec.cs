@@ -45,11 +45,19 @@ internal static class LaneCodec
 
     public static StoreProgress FromWire(Wire.StoreProgress wire) => new(wire.Store, wire.Synced);
 
-    public static Wire.LaneWelcome ToWire(LaneWelcome welcome) =>
-        new() { Session = welcome.Session, Self = ToWire(welcome.Self), HasWitnessedRestart = welcome.HasWitnessedRestart };
+    public static Wire.LaneWelcome ToWire(LaneWelcome welcome) => new()
+    {
+        Session = welcome.Session,
+        Self = ToWire(welcome.Self),
+        HasWitnessedRestart = welcome.HasWitnessedRestart,
+        DataCenter = welcome.DataCenter,
+    };
 
-    public static LaneWelcome FromWire(Wire.LaneWelcome wire) =>
-        new(wire.Session, FromWire(wire.Self ?? new Wire.LaneHello())) { HasWitnessedRestart = wire.HasWitnessedRestart };
+    public static LaneWelcome FromWire(Wire.LaneWelcome wire) => new(wire.Session, FromWire(wire.Self ?? new Wire.LaneHello()))
+    {
+        HasWitnessedRestart = wire.HasWitnessedRestart,
+        DataCenter = wire.DataCenter,
+    };
 
     public static Wire.LaneRefused ToWire(LaneRefused refused) => new()
     {

@@ -286,4 +286,16 @@ public enum MessageKind
 
     /// <summary>The response to <see cref="StepVector"/>.</summary>
     StepResults = 193,
+
+    /// <summary>A client's check of a node's data center.</summary>
+    DataCenterQuery = 200,
+
+    /// <summary>The response to <see cref="DataCenterQuery"/>.</summary>
+    DataCenterStatus = 201,
+
+    /// <summary>A request for the age of a member's undelivered writes.</summary>
+    BacklogQuery = 202,
+
+    /// <summary>The response to <see cref="BacklogQuery"/>.</summary>
+    BacklogReport = 203,
 }

@@ -110,6 +110,9 @@ public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessa
 {
     /// <summary>True if the responding node was connected to the recipient's previous process until that process ended.</summary>
     public bool HasWitnessedRestart { get; init; }
+
+    /// <summary>The responding node's data center, if the recipient is a client and the ring has several; otherwise empty.</summary>
+    internal string DataCenter { get; init; } = "";
 }
 
 /// <summary>Rejects a <see cref="LaneHello"/>, or a frame of an unknown session.</summary>

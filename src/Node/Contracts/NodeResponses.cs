@@ -94,6 +94,9 @@ internal sealed record LanesResponse
     [Description("True if the default write quorum is a majority of the replicas, so that clients can hedge writes over HTTP.")]
     public bool MajorityWrites { get; set; }
 
+    [Description("The responding node's data center. Present if the cluster has several.")]
+    public string? DataCenter { get; set; }
+
     public IReadOnlyList<LaneAddressInfo> Nodes { get; set; } = [];
 }
 

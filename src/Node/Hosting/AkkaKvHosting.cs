@@ -227,6 +227,7 @@ public static class AkkaKvHosting
             Client = client,
             Subscriptions = system.ActorOf(SubscriptionsActor.Props(client), "akkakv-subscriptions"),
             Transactions = node.Transactions,
+            Lag = node.Peers.Lag,
         };
         node.Transactions.Report = failure => system.Log.Log(Akka.Event.LogLevel.ErrorLevel, failure, "A transaction failed unexpectedly");
         node.Transactions.StartSweeping();

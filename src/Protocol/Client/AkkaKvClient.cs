@@ -192,6 +192,9 @@ public sealed class AkkaKvClient : IAkkaKvClient
     AkkaKvOptions IAkkaKvClient.Options => _options;
 
     /// <inheritdoc/>
+    public AkkaKvDataCenter? DataCenter => _loop.DataCenter;
+
+    /// <inheritdoc/>
     Task<ClientReply> IAkkaKvClient.SendAsync(IClientRequest request, CancellationToken cancellationToken) =>
         _requests.SendAsync(request, cancellationToken);
 

@@ -29,6 +29,12 @@ public sealed record AkkaKvClientOptions
     /// </summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <inheritdoc cref="AkkaKvOptions.DataCenter"/>
+    public string? DataCenter { get; init; }
+
+    /// <inheritdoc cref="AkkaKvOptions.DisableDataCenterFailover"/>
+    public bool DisableDataCenterFailover { get; init; }
+
     /// <summary>Flow control limits for each lane (the multiplexed channel between the client and one node).</summary>
     public LaneSettings Lane { get; init; } = new();
 
@@ -60,6 +66,8 @@ public sealed record AkkaKvClientOptions
         Timeout = Timeout,
         RequestsInFlight = RequestsInFlight,
         RequestsWaiting = RequestsWaiting,
+        DataCenter = DataCenter,
+        DisableDataCenterFailover = DisableDataCenterFailover,
         Serializer = Serializer,
         TimeProvider = Time,
     }.Connected();
@@ -71,6 +79,8 @@ public sealed record AkkaKvClientOptions
         RequestsWaiting = RequestsWaiting,
         AnswerLimit = AnswerLimit,
         SilenceLimit = SilenceLimit,
+        DataCenter = DataCenter,
+        AllowsDataCenterFailover = !DisableDataCenterFailover,
         Lane = Lane,
         Time = Time,
         Credentials = ClientCredentials.Of(User, Password),

@@ -54,6 +54,7 @@ public class ProtocolCodecTests
         Transact=180 Transacted=181 ReadKey=182 StageIntent=183 ResolveIntent=184 KeyRead=185
         ForwardCommands=186 ForwardedReplies=187
         RegisterVectorQuery=190 RegisterVector=191 StepVector=192 StepResults=193
+        DataCenterQuery=200 DataCenterStatus=201 BacklogQuery=202 BacklogReport=203
         """.ReplaceLineEndings(" "),
         string.Join(' ', Enum.GetValues<MessageKind>().Select(kind => $"{kind}={(int)kind}")));
 

@@ -16,11 +16,11 @@ internal sealed class ShippedClient : IClientPort
     private readonly Dictionary<PendingRequest, Action<ClientReply>> _callers = [];
     private bool _isClosed;
 
-    public ShippedClient(Simulation simulation)
+    public ShippedClient(Simulation simulation, AkkaKvOptions? options = null)
     {
         _simulation = simulation;
         _writeIds = new WriteIdSource(simulation.Chance.Guid());
-        var settings = ClientSettings.Of(new AkkaKvOptions()) with
+        var settings = ClientSettings.Of(options ?? new AkkaKvOptions()) with
         {
             AnswerLimit = SilenceLimit,
             SilenceLimit = SilenceLimit,
@@ -30,6 +30,8 @@ internal sealed class ShippedClient : IClientPort
         _dispatcher = new ClientDispatcher([.. simulation.Members.Select(node => $"{node.Name}:1")], settings, this, random);
         simulation.Events.After(TickMicroseconds, Tick);
     }
+
+    public AkkaKvDataCenter? DataCenter => _dispatcher.Links.DataCenters.Selection;
 
     public void Send(ClientRequest request, Action<ClientReply> reply)
     {

@@ -25,8 +25,8 @@ internal sealed class SimClientLane
         _admission = environment.Admission;
         _inbox.Open(hello.Session);
         _outbox.Open(hello.Session);
-        var self = new LaneHello(node.Ring.Document.ClusterId, node.Id, node.Name, hello.Session, node.Ring.Epoch, 1);
-        node.Later(TransitMicroseconds, () => Tell(new LaneWelcome(hello.Session, self)));
+        var self = new LaneHello(node.Ring.Document.ClusterId, node.Id, node.Name, hello.Session, node.Ring.Epoch, 1) { Features = [NodeFeature.Version040] };
+        node.Later(TransitMicroseconds, () => Tell(new LaneWelcome(hello.Session, self) { DataCenter = node.Ring.DataCenterOf(node.Id) }));
     }
 
     private long Now => Monotonic.Milliseconds(_node.Time);
@@ -58,6 +58,7 @@ internal sealed class SimClientLane
             var message = ProtocolCodec.Decode(item.Kind, item.Body);
             if (message is WriteRequest write) (write.ReceivedAt, write.DelayMilliseconds) = (Now, delay);
             if (message is ClientRequest request) Run(request, item.Remaining, reply => Respond(item.Number, reply));
+            else if (message is DataCenterQuery query) Respond(item.Number, _node.Lag.StatusFor(query));
             else Respond(item.Number, ClientRing.Of(_node.Ring.Document, _ => 1));
         }
     }

@@ -44,6 +44,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
             AdoptPurge = (range, number) => _replica.Purges.Adopt(TokenRange.Of(range), number),
         };
         _reports = new HintReports(_replica.Hints);
+        node.Lag.Attach(AskAsync);
         _copies = new SimCopies(node, this);
         _hints = new StoredHints([_replica.Engine], SettleAsync);
     }
@@ -158,13 +159,13 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         LookAfter();
     }
 
-    /// <summary>Sends a batch of records to a peer.</summary>
+    /// <summary>Sends a batch of records or a backlog query to a peer.</summary>
     public Task<ReplicaReply> AskAsync(ReplicaId peer, ReplicaRequest request, CancellationToken cancellation)
     {
         var answer = new TaskCompletionSource<ReplicaReply>();
-        var push = (RecordPush)request;
+        var rows = request is RecordPush push ? push.Rows : [];
         _node.Later(AnswerMicroseconds, () => answer.TrySetResult(new ReplicaRefusal(RefusalReason.Expired, "nobody answered")));
-        Ask(peer, push, new Sent { Known = [.. push.Rows.Select(row => _node.Disk.KnownTo(row.Record)!.Value)] }, reply => answer.TrySetResult(reply));
+        Ask(peer, request, new Sent { Known = [.. rows.Select(row => _node.Disk.KnownTo(row.Record)!.Value)] }, reply => answer.TrySetResult(reply));
         return answer.Task;
     }
 

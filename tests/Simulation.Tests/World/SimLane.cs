@@ -63,6 +63,7 @@ internal sealed class SimLane : ILanePort
     {
         number |= SenderMark.Of((int)caller, (byte)_node.Incarnation);
         _node.Sent[number] = sent;
+        _node.Lag.Writes.OnSent(_peer.Id, number, request, deadline);
         if (Simulation.Network.Loses(_node, _peer, request)) return;
         Open();
         Send(new LaneWork(number, request, deadline) { RingEpoch = ringEpoch });
@@ -145,6 +146,7 @@ internal sealed class SimLane : ILanePort
         var caller = SenderMark.SenderOf(answer.Number);
         // Ignore responses addressed to an earlier incarnation.
         if (!SenderMark.IsOf(answer.Number, SenderMark.Of(caller, (byte)_node.Incarnation))) return true;
+        _node.Lag.Writes.OnResponse(_peer.Id, answer.Number, answer.Message);
         _node.Answered((SimAsker)caller, SenderMark.CountOf(answer.Number), _peer, _node.Sent[answer.Number], answer.Message);
         return true;
     }
@@ -154,6 +156,8 @@ internal sealed class SimLane : ILanePort
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{_peer} -> {_node} {Trace.Short(report)}");
         _node.CatchUp.Reported(_peer.Id, report);
     }
+
+    ReplicaReply ILanePort.ReportBacklog(BacklogQuery query) => _node.Lag.ReportTo(_peer.Id, query);
 
     void ILanePort.IsBehind(long ringEpoch)
     {

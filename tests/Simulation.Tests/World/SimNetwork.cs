@@ -22,6 +22,9 @@ internal sealed class SimNetwork
     /// <summary>Set by a scenario to drop selected messages.</summary>
     public Func<SimNode, SimNode, object, bool> Drops { get; set; } = (_, _, _) => false;
 
+    /// <summary>Set by a scenario to delay the frames between data centers.</summary>
+    public long WanMicroseconds { get; set; }
+
     private Faults Faults => _simulation.Faults;
 
     private Chance Chance => _simulation.Chance;
@@ -54,7 +57,8 @@ internal sealed class SimNetwork
     {
         var (kind, bytes) = (ProtocolCodec.KindOf(message), ProtocolCodec.Encode(message));
         var now = _simulation.Events.Now;
-        var arrival = Math.Max(now + Delay(), _arrivals.GetValueOrDefault((from, to)) + 1);
+        var wanDelay = from.DataCenter == to.DataCenter ? 0 : WanMicroseconds;
+        var arrival = Math.Max(now + Delay() + wanDelay, _arrivals.GetValueOrDefault((from, to)) + 1);
         _arrivals[(from, to)] = arrival;
         _simulation.Events.After(arrival - now, () => to.WhenRunning(() => Arrive(from, to, ProtocolCodec.Decode(kind, bytes))));
     }

@@ -107,6 +107,9 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>The hints that peers have reported holding for this node (<see cref="Simulation.TellsHints"/>).</summary>
     public CatchUp CatchUp { get; private set; } = new(isRestart: false);
 
+    /// <summary>Sends queries only while a scenario calls <see cref="LagMonitor.Tick"/>.</summary>
+    public LagMonitor Lag { get; private set; } = null!;
+
     /// <summary>True if the node has been replaced, and never starts again.</summary>
     public bool IsRetired { get; private set; }
 
@@ -122,6 +125,8 @@ internal sealed class SimNode : ICoordinatorPort
         Replica = Simulation.Bug == PlantedBug.None ? new SimStorage(this) : new BuggyStorage(this);
         CatchUp = new CatchUp(Simulation.TellsHints && Incarnation > 0);
         CatchUp.Use(Ring.Members.Select(member => member.ReplicaId).Where(member => member != Id));
+        Lag = new LagMonitor(new LagEnvironment(Id, Time, IsReachable, Replica.Hints.PendingSince));
+        Lag.Use(Ring);
         Coordinator = new Coordinator(
             new CoordinatorEnvironment(Id, IsReachable, IsBehind, Time, 1 << 20, RequestLimit: 1000, HedgeMilliseconds)
             {
@@ -178,6 +183,7 @@ internal sealed class SimNode : ICoordinatorPort
 
         Replica.Take(ring);
         CatchUp.Use(ring.Members.Select(member => member.ReplicaId).Where(member => member != Id));
+        Lag.Use(ring);
         Coordinator.Ring = ring;
         Router.Ring = ring;
         Watches?.Step(hub => hub.UseRing(ring));

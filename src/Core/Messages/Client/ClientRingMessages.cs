@@ -41,7 +41,7 @@ public sealed record ClientRing(long Epoch, ImmutableArray<ClientRingMember> Mem
     internal static ClientRing Of(RingDocument ring, Func<ReplicaId, int> lanePortOf) => new(
         ring.Epoch,
         [
-            .. ring.Members.Select(member => new ClientRingMember(member.ReplicaId, member.Host, member.Port, member.DataCenter)
+            .. ring.Members.Select(member => new ClientRingMember(member.ReplicaId, member.Host, member.Port, DataCenterOf(ring, member))
             {
                 LanePort = lanePortOf(member.ReplicaId),
             }),
@@ -50,4 +50,8 @@ public sealed record ClientRing(long Epoch, ImmutableArray<ClientRingMember> Mem
 
     /// <summary>Formats a summary for logs.</summary>
     public override string ToString() => $"{nameof(ClientRing)} {{ {Epoch}, {Members.Length} members, {Partitions.Length} partitions }}";
+
+    /// <summary>An older ring can treat several data centers as one, and so must its clients.</summary>
+    private static string DataCenterOf(RingDocument ring, RingMember member) =>
+        ring.DataCenters.IsEmpty ? ring.Members[ring.Partitions[0].Readers[0]].DataCenter : member.DataCenter;
 }

@@ -18,7 +18,7 @@ internal sealed record StrayCopiesFound(Token First) : INoSerializationVerificat
 /// <code>
 /// PeerOpened         sends that member a HintReport
 /// StrayCopiesFound   from a purge that they block: hands the copies off to the owners, then removes them
-/// Tick               starts runs for reachable targets, sends changed reports, and collapses hints
+/// Tick               starts runs for reachable targets, sends changed reports, measures the lag, and collapses hints
 /// </code>
 /// </remarks>
 internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
@@ -63,6 +63,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _peers = peers;
         _self = Self;
         _replicaClient = replicaClient.Within(ResponseTimeout);
+        peers.Lag.Attach(_replicaClient.AskAsync);
         _reports = new HintReports(disk.Hints);
         _handoff = new Handoff(
             disk.Hints,
@@ -132,6 +133,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         if (_node.Ring is not { } ring) return;
 
         Report();
+        _peers.Lag.Tick();
         foreach (var target in _disk.Hints.Targets) BeginRun(ring, target, now);
         if (_disk.Hints.Bytes > _node.Settings.Hints.LimitBytes) BeginCollapse(ring);
     }

@@ -119,8 +119,11 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
             _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, _session, RingEpoch, _disk.Directory.Starts)
         {
             LanePort = _peers.Addresses.LanePortOf(_node.Self),
-            Features = [NodeFeature.AccessControl, NodeFeature.Version030],
-        });
+            Features = [NodeFeature.AccessControl, NodeFeature.Version030, NodeFeature.Version040],
+        })
+    {
+        DataCenter = _node.Ring?.DataCenterOf(_node.Self) ?? "",
+    };
 
     /// <summary>Created with the first request, when the client's address is known.</summary>
     private LaneRequests Requests => _requests ??= OpenRequests();
@@ -308,6 +311,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         if (_node.Ring is not { } ring) Reject(item.Number, new NotReady($"it is waiting for {_life.WaitingFor}"));
         else if (_login.Check(request) is { } denial) Deny(item.Number, request, denial);
         else if (request is ClientRingQuery) SendResponse(item.Number, ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf));
+        else if (request is DataCenterQuery query) SendResponse(item.Number, _peers.Lag.StatusFor(query));
         else if (request is WatchKeys watch) StartWatch(item, watch);
         else Admit(item, request);
     }

@@ -13,7 +13,7 @@ internal static class AccessRules
     public static bool Covers(Type message) =>
         message == typeof(Get) || message == typeof(ListKeys) || message == typeof(Scan) || message == typeof(ClientRingQuery)
         || message == typeof(WatchKeys) || message.IsAssignableTo(typeof(WriteRequest)) || message.IsAssignableTo(typeof(MultiRequest))
-        || message == typeof(Transact);
+        || message == typeof(Transact) || message == typeof(DataCenterQuery);
 
     /// <summary>Does not allocate for single-key requests.</summary>
     public static bool Allows(Caller caller, IProtocolMessage message) => message switch
@@ -27,7 +27,7 @@ internal static class AccessRules
         ListKeys list => caller.Has(AccessRight.Read, list.Prefix.Span) || IsReadable(caller, KeyBounds.Of(list)),
         MultiRequest multi => HasLogin(caller) && FirstDenied(caller, multi) is null,
         Transact transaction => HasLogin(caller) && FirstDenied(caller, transaction) is null,
-        ClientRingQuery => HasLogin(caller),
+        ClientRingQuery or DataCenterQuery => HasLogin(caller),
         _ => false,
     };
 

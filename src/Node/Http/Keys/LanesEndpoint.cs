@@ -25,6 +25,7 @@ internal static class LanesEndpoint
             RingEpoch = ring.Document.Epoch,
             Tls = node.Context.Settings.Security.Remote is not null,
             MajorityWrites = 2 * ring.Document.WriteQuorum > ring.Document.Replicas,
+            DataCenter = ring.DataCenters.Length > 1 ? ring.DataCenterOf(node.Context.Self) : null,
             Nodes = [.. nodes],
         });
     }

@@ -36,6 +36,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
 
     /// <summary>A peer appears once for each router that considers it silent.</summary>
     private ImmutableArray<ReplicaId> _silent = [];
+    private LagMonitor? _lag;
 
     /// <summary>The state of the lane to each other member. Written by that lane.</summary>
     public ConcurrentDictionary<ReplicaId, PeerState> States { get; } = new();
@@ -90,6 +91,9 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// <summary>Tracks the keys for which this node may have missed writes.</summary>
     public CatchUp CatchUp { get; } = new(disk.Directory.IsRestart);
 
+    /// <summary>The replication lag between data centers.</summary>
+    public LagMonitor Lag => Volatile.Read(ref _lag) ?? LazyInitializer.EnsureInitialized(ref _lag, CreateLagMonitor);
+
     public RestartedPeers Restarted { get; } = new(peer => disk.Hints.HoldsFor(peer), context.Time);
 
     /// <summary>The replicas that any local coordinator considers slow, each with the highest median read latency reported.</summary>
@@ -138,6 +142,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         Space.Retain(members);
         Restarted.Retain(members);
         CatchUp.Use(members.Where(member => member != context.Self));
+        Lag.Use(ring);
         Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time));
         Progress.Use(ring.Document.Generation);
         Features.Use(ring.Document);
@@ -149,4 +154,10 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         CatchUp.Restart();
         Liveness.Restart();
     }
+
+    private LagMonitor CreateLagMonitor() => new(new LagEnvironment(context.Self, context.Time, IsReachable, disk.Hints.PendingSince)
+    {
+        ReportsBacklog = member => Features.Knows(member, NodeFeature.Version040),
+        MayHoldHints = member => CatchUp.LacksFrom(other => other == member),
+    });
 }

@@ -93,6 +93,15 @@ internal sealed class HintIndex
     /// <summary>True if this node holds hints for the replica, which means that the replica has missed writes.</summary>
     public bool HoldsFor(ReplicaId replica) => Array.IndexOf(_targetIds, replica) >= 0;
 
+    /// <summary>
+    /// Since when a replica has had pending hints without interruption, as Unix time in milliseconds; null if it has none, or only withheld
+    /// ones. Unlike <see cref="Totals"/>, it does not visit the hints.
+    /// </summary>
+    public long? PendingSince(ReplicaId replica)
+    {
+        lock (_gate) return _targets.TryGetValue(replica, out var hints) && !hints.IsIdle ? hints.PendingSince : null;
+    }
+
     /// <summary>The totals for each target.</summary>
     public IReadOnlyList<HintTotals> Totals
     {
@@ -123,6 +132,7 @@ internal sealed class HintIndex
             if (hints.Ranges.Exists(range => range.Contains(token) && !hints.Settling.Contains(range))) return false;
             hints.Tokens.TryGetValue(token.Value, out var before);
             var wasIdle = hints.IsIdle;
+            hints.NotePending(hint.At);
             hints.Withheld.Remove(token.Value);
             var now = new Hint(hint.RecordHash, before.Bytes == 0 ? hint.At : before.At, hint.CopyBytes + RowBytes);
             hints.Tokens[token.Value] = now;
@@ -325,6 +335,7 @@ internal sealed class HintIndex
         lock (_gate)
         {
             var hints = OfTarget(target);
+            hints.NotePending(range.At);
             foreach (var (token, hint) in hints.Tokens.Where(pair => range.Contains(new Token(pair.Key))).ToList())
             {
                 hints.Tokens.Remove(token);
@@ -371,7 +382,9 @@ internal sealed class HintIndex
     {
         lock (_gate)
         {
-            OfTarget(target).Ranges.Add(range);
+            var hints = OfTarget(target);
+            hints.NotePending(range.At);
+            hints.Ranges.Add(range);
             Version++;
         }
     }
@@ -433,6 +446,11 @@ internal sealed class HintIndex
         public List<HintedRange> Settling { get; } = [];
 
         public long Bytes { get; set; }
+
+        public long? PendingSince { get; private set; }
+
+        /// <summary>Called before a hint or range with this creation time is added.</summary>
+        public void NotePending(long at) => PendingSince = IsIdle ? at : Math.Min(at, PendingSince ?? at);
 
         public bool Covers(Token token) => Tokens.ContainsKey(token.Value) || Ranges.Exists(range => range.Contains(token));
 

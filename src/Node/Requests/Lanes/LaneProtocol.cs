@@ -24,6 +24,9 @@ internal interface ILanePort
     /// <summary>The peer's report of its hints for this node.</summary>
     void Reported(HintReport report);
 
+    /// <summary>Describes the writes that this node has not delivered to the peer's data center.</summary>
+    ReplicaReply ReportBacklog(BacklogQuery query);
+
     /// <summary>The peer has a newer ring, which this node must fetch. Called for each frame until this node has that ring.</summary>
     void IsBehind(long ringEpoch);
 
@@ -218,6 +221,9 @@ internal sealed class LaneProtocol
             case HintReport report:
                 _port.Reported(report);
                 Enqueue(number, new ReplicaStored(), long.MaxValue);
+                break;
+            case BacklogQuery query:
+                Enqueue(number, _port.ReportBacklog(query), long.MaxValue);
                 break;
             case RepairRequest request:
                 _port.ToRepair(new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });

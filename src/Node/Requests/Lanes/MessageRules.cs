@@ -26,7 +26,8 @@ internal static class MessageRules
     {
         MessageKind.Put or MessageKind.Delete or MessageKind.Get or MessageKind.Scan or MessageKind.ListKeys or MessageKind.MultiGet
             or MessageKind.MultiPut or MessageKind.Add or MessageKind.AddWithExpiry or MessageKind.Acquire or MessageKind.Release
-            or MessageKind.ClientRingQuery or MessageKind.WatchKeys or MessageKind.Transact => MessageRule.ClientRequest,
+            or MessageKind.ClientRingQuery or MessageKind.WatchKeys or MessageKind.Transact
+            or MessageKind.DataCenterQuery => MessageRule.ClientRequest,
 
         MessageKind.ContinueWatch or MessageKind.CancelWatch => MessageRule.WatchControl,
 
@@ -36,7 +37,7 @@ internal static class MessageRules
         MessageKind.Written or MessageKind.Deleted or MessageKind.Found or MessageKind.NotFound or MessageKind.ScanPage
             or MessageKind.KeyPage or MessageKind.Failure or MessageKind.MultiReply or MessageKind.ClientRing or MessageKind.Added
             or MessageKind.Acquired or MessageKind.WatchBatch or MessageKind.WatchUpdate or MessageKind.LaneWelcome
-            or MessageKind.LaneRefused or MessageKind.Transacted => MessageRule.NodesOnly,
+            or MessageKind.LaneRefused or MessageKind.Transacted or MessageKind.DataCenterStatus => MessageRule.NodesOnly,
 
         // Reservations of strong keys, and the steps of transactions
         MessageKind.Reserve or MessageKind.NoValue or MessageKind.ReadKey or MessageKind.StageIntent or MessageKind.ResolveIntent
@@ -47,7 +48,8 @@ internal static class MessageRules
             or MessageKind.ReplicaRecord or MessageKind.ReplicaStored or MessageKind.ReplicaRows or MessageKind.ReplicaKeys
             or MessageKind.ReplicaRefusal or MessageKind.HintSettled or MessageKind.HintReport or MessageKind.RegisterPrepare
             or MessageKind.RegisterQuery or MessageKind.RegisterAccept or MessageKind.RegisterVote or MessageKind.PartitionPrepare
-            or MessageKind.RegisterVectorQuery or MessageKind.RegisterVector or MessageKind.SignOfLife => MessageRule.NodesOnly,
+            or MessageKind.RegisterVectorQuery or MessageKind.RegisterVector or MessageKind.SignOfLife or MessageKind.BacklogQuery
+            or MessageKind.BacklogReport => MessageRule.NodesOnly,
 
         // The change feed
         MessageKind.ChangeSubscribe or MessageKind.ChangeSubscribed or MessageKind.ChangePoll or MessageKind.ChangeBatch

@@ -24,6 +24,7 @@ internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef 
     /// <param name="ringEpoch">The sender's ring epoch; <see cref="long.MaxValue"/> if the request is valid with any ring.</param>
     public void Enqueue(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
+        path.Lag?.Writes.OnSent(replica, number, request, deadline);
         if (replica == self)
             _toStores.Add(path.StoreOf(request), new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
         else if (path.LaneOf(replica, loop) is { } lane)

@@ -48,6 +48,9 @@ internal sealed class RequestPath
 
     public TransactionsHandle Transactions { get => field ?? throw new InvalidOperationException("There are no transactions."); init; }
 
+    /// <summary>Observes the writes to other data centers, and responds to backlog queries.</summary>
+    public LagMonitor? Lag { get; init; }
+
     public IEnumerable<IActorRef> Lanes => _lanes.Values;
 
     /// <summary>The lane to a member; null if there is none.</summary>

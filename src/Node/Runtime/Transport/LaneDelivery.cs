@@ -53,12 +53,18 @@ internal sealed class LaneDelivery(
         var senders = receivers.Path.Senders;
         if (SenderMark.SenderOf(response.Number) is var sender && sender >= senders.Length) return false;
         peer.Activity.ResponseReceived();
+        receivers.Path.Lag?.Writes.OnResponse(peer.ReplicaId, response.Number, response.Message);
         _toSenders.Add(senders[sender], response);
         return true;
     }
 
     /// <inheritdoc/>
     public void Reported(HintReport report) => catchUp.Reported(peer.ReplicaId, report);
+
+    /// <inheritdoc/>
+    public ReplicaReply ReportBacklog(BacklogQuery query) => receivers.Path.Lag is { } lag
+        ? lag.ReportTo(peer.ReplicaId, query)
+        : new ReplicaRefusal(RefusalReason.Unreachable, "it does not measure replication lag");
 
     /// <inheritdoc/>
     public void IsBehind(long ringEpoch)

@@ -28,7 +28,7 @@ public sealed class AccessControlTests
                 : type == typeof(MultiPut) ? new MultiPut([])
                 : type == typeof(Transact) ? new Transact([], [])
                 : (IProtocolMessage)RuntimeHelpers.GetUninitializedObject(type);
-            var isForClients = message is (IClientRequest and not ReadKey and not StepVector) or ClientRingQuery or WatchKeys;
+            var isForClients = message is (IClientRequest and not ReadKey and not StepVector) or ClientRingQuery or DataCenterQuery or WatchKeys;
             Assert.Equal((isForClients, isForClients), (AccessRules.Covers(type), _access.Check(Caller.AdminToken, message, null) is null));
             Assert.IsType<Unauthorized>(_access.Check(Caller.Anonymous, message, null));
         });

@@ -100,6 +100,8 @@ public sealed class LaneProtocolTests : ILanePort
 
     void ILanePort.Reported(HintReport report) => Assert.Fail("Nobody has told that.");
 
+    ReplicaReply ILanePort.ReportBacklog(BacklogQuery query) => new BacklogReport(0, HasHints: false);
+
     void ILanePort.IsBehind(long ringEpoch) => _ringsWanted.Add(ringEpoch);
 
     void ILanePort.SendSoon()

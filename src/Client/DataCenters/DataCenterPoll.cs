@@ -1,0 +1,38 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>Sends the <see cref="DataCenterQuery"/> of one link, and keeps the latest response.</summary>
+internal sealed class DataCenterPoll(NodeLink link)
+{
+    public const ulong QueryNumber = ClusterLinks.RingQueryNumber - 1;
+
+    private const long TimeoutMilliseconds = 1_000;
+
+    private long _sentAt = long.MinValue / 2;
+
+    /// <summary>False for a node of an earlier release.</summary>
+    public bool IsSupported { get; set; }
+
+    /// <summary>See <see cref="DataCenterStatus"/>. True until the node reports otherwise.</summary>
+    public bool IsServing { get; private set; } = true;
+
+    /// <summary>See <see cref="DataCenterStatus"/>.</summary>
+    public long? CaughtUpThrough { get; private set; }
+
+    public void SendIfDue(string source, bool isUrgent, long intervalMilliseconds, long now)
+    {
+        if (!IsSupported || !link.IsOpen || now - _sentAt < intervalMilliseconds) return;
+        var body = ProtocolCodec.Encode(new DataCenterQuery(source, now, isUrgent));
+        if (link.TryEnqueue(QueryNumber, MessageKind.DataCenterQuery, body, now + TimeoutMilliseconds, now)) _sentAt = now;
+    }
+
+    public void Received(ClientReply reply)
+    {
+        if (reply is NotReady) IsServing = false;
+        if (reply is not DataCenterStatus status) return;
+        IsServing = status.IsServing;
+        CaughtUpThrough = status.CaughtUpThrough;
+
+        // A load balancer that spans data centers belongs to none of them.
+        if (link is HttpLink && status.DataCenter != link.DataCenter) link.DataCenter = null;
+    }
+}

@@ -1,0 +1,127 @@
+namespace AkkaKv.Protocol.Tests;
+
+public sealed class DataCenterSelectorTests
+{
+    private const string East = "east:1";
+    private const string West = "west:1";
+
+    [Theory]
+    [InlineData(null, West)]
+    [InlineData("east", East)]
+    public void Home_should_be_that_of_the_contact_unless_an_option_names_it(string? option, string expected)
+    {
+        var nodes = ConnectToWest(new AkkaKvClientOptions { DataCenter = option });
+
+        _ = nodes.Get(0, 2);
+        _ = nodes.Put(1, 2);
+
+        Assert.Equal([expected, expected], nodes.TakeSent().Select(sent => sent.Node));
+    }
+
+    [Fact]
+    public void First_endpoint_should_decide_even_if_another_responds_sooner()
+    {
+        var nodes = new FakeNodes("http://west", "http://east");
+        nodes.Probes.Enqueue(nodes.Probes.Dequeue());
+        _ = nodes.Get(0, 2);
+
+        nodes.RespondToProbe(EndpointIn("east", nodes));
+        Assert.Empty(nodes.TakeSent());
+        nodes.RespondToProbe(EndpointIn("west", nodes));
+
+        Assert.Equal("http://west", nodes.Next<Get>().Node);
+    }
+
+    [Fact]
+    public void Silent_first_endpoint_should_become_the_home_when_it_responds()
+    {
+        var nodes = new FakeNodes("http://west", "http://east");
+        nodes.Probes.Enqueue(nodes.Probes.Dequeue());
+        nodes.RespondToProbe(EndpointIn("east", nodes));
+        nodes.Advance(TimeSpan.FromSeconds(1.1));
+        Assert.Equal(new AkkaKvDataCenter("east", "east"), SelectionOf(nodes));
+
+        nodes.RespondToProbe(EndpointIn("west", nodes));
+
+        Assert.Equal(new AkkaKvDataCenter("west", "east"), SelectionOf(nodes));
+    }
+
+    [Fact]
+    public void Single_data_center_should_ignore_the_option_and_get_no_queries()
+    {
+        var nodes = new FakeNodes(new AkkaKvClientOptions { DataCenter = "north" }, East) { Features = [NodeFeature.Version040] };
+        nodes.Welcome(East);
+        nodes.Respond(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(1, East));
+        nodes.Advance(TimeSpan.FromSeconds(1.5));
+
+        _ = nodes.Get(0, 2);
+
+        nodes.Next<Get>();
+        Assert.Null(SelectionOf(nodes));
+    }
+
+    [Fact]
+    public void Earlier_release_should_get_no_queries_and_a_minute_to_catch_up()
+    {
+        var nodes = ConnectToWest(new AkkaKvClientOptions());
+        nodes.Lose(West);
+        nodes.AdvanceWith(2_100, East);
+        nodes.Welcome(West);
+        nodes.AdvanceWith(59_000, East, West);
+        Assert.Equal("east", SelectionOf(nodes)!.Current);
+
+        nodes.AdvanceWith(2_000, East, West);
+
+        Assert.Equal("west", SelectionOf(nodes)!.Current);
+        Assert.Empty(nodes.TakeSent());
+    }
+
+    [Fact]
+    public void Pause_should_end_and_not_be_repeated_soon_if_the_home_does_not_catch_up()
+    {
+        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false);
+        var home = new HttpLink("http://west").Poll;
+        home.IsSupported = true;
+        List<long> pausedAt = [];
+        for (var now = 0L; now <= 33_000; now += 1_000)
+        {
+            home.Received(new DataCenterStatus("west", IsServing: true, CaughtUpThrough: now - 1_500));
+            Assert.False(failback.Advance(home, now));
+            if (failback.IsPausing) pausedAt.Add(now);
+        }
+
+        Assert.Equal([10_000, 11_000, 33_000], pausedAt);
+    }
+
+    [Fact]
+    public void Watch_should_end_its_attempt_when_the_client_leaves_its_data_center()
+    {
+        var nodes = ConnectToWest(new AkkaKvClientOptions());
+        nodes.Lose(West);
+        nodes.AdvanceWith(2_100, East);
+        var watch = new PendingWatch([], default, previous: null);
+        nodes.Dispatcher.Watches.Start(watch, nodes.Dispatcher.Now);
+        nodes.Welcome(West);
+        Assert.Equal(East, nodes.Next<WatchKeys>().Node);
+
+        nodes.AdvanceWith(61_000, East, West);
+
+        Assert.Equal(East, nodes.Next<CancelWatch>().Node);
+        Assert.True(watch.Replies.TryRead(out var reply) && reply is RequestFailure { IsTransient: true });
+    }
+
+    private static FakeNodes ConnectToWest(AkkaKvClientOptions options)
+    {
+        var nodes = new FakeNodes(options, West);
+        var ring = FakeNodes.RingOf(1, East, West);
+        nodes.Welcome(West);
+        nodes.Respond(nodes.Next<ClientRingQuery>(), ring with { Members = [.. ring.Members.Select(member => member with { DataCenter = member.Host })] });
+        nodes.Welcome(East);
+        return nodes;
+    }
+
+    private static EndpointInfo EndpointIn(string dataCenter, FakeNodes nodes) =>
+        new(nodes.ClusterId, []) { DataCenter = dataCenter, AllowsDirectConnections = false };
+
+    private static AkkaKvDataCenter? SelectionOf(FakeNodes nodes) => nodes.Dispatcher.Links.DataCenters.Selection;
+}
