@@ -58,6 +58,25 @@ groups:
           summary: "p99 request latency is {{ $value | humanizeDuration }}"
           description: Compare the nodes. An outlier usually has a slow disk (akkakv_storage_log_sync_duration_seconds) or a competing workload.
 
+      - alert: AkkaKvDataCenterDown
+        expr: max by (job, remote) (akkakv_data_center_reachable) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Data center {{ $labels.remote }} is down or cut off"
+          description: Restore the network or restart its nodes. Run `akkakv status` to see what is unavailable.
+
+      - alert: AkkaKvDataCenterLags
+        expr: >-
+          max by (job, remote) (
+            (akkakv_data_center_inbound_lag_seconds > 30 or akkakv_data_center_outbound_lag_seconds > 30)
+            and akkakv_data_center_reachable == 1)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Replication to or from {{ $labels.remote }} lags by {{ $value | humanizeDuration }}"
+          description: Losing a data center now could lose its recent writes. Run `akkakv status` for the direction, and check the link's bandwidth.
+
       - alert: AkkaKvHintsGrowOld
         expr: max by (job, target) (akkakv_hints_oldest_seconds) > 3 * 3600
         labels: { severity: warning }

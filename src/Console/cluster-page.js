@@ -192,7 +192,7 @@ function verdict({ ring, unresponsiveSince, status }) {
 }
 
 /** Background maintenance across all members. */
-function maintenance({ members, moving, estimatedKeys, lastBackup }) {
+function maintenance({ members, moving, estimatedKeys, lastBackup, dataCenters }) {
   const reporting = members.filter(member => member.figures?.repair);
   if (reporting.length === 0) return [];
   const compared = Math.max(...reporting.map(({ figures }) => figures.repair.oldestExchangeSeconds));
@@ -201,6 +201,7 @@ function maintenance({ members, moving, estimatedKeys, lastBackup }) {
   const clocks = Math.max(1, ...reporting.map(({ figures }) => Math.abs(figures.clock.leadMilliseconds)));
   const partitions = moving.pending + moving.moved;
   return [
+    ...dataCenters.filter(({ inboundLagSeconds }) => inboundLagSeconds !== undefined).flatMap(lag),
     ['Last anti-entropy', reporting.some(({ figures }) => figures.repair.enabled) ? `within ${duration(compared)}` : 'disabled'],
     ['Partition moves', partitions === 0 ? 'none' : count(partitions, 'partition')],
     ['Lowest free space', free(fullest) === Infinity ? 'unknown' : `${bytes(free(fullest))} on ${fullest.name}`],
@@ -209,6 +210,11 @@ function maintenance({ members, moving, estimatedKeys, lastBackup }) {
     ['Last backup', lastBackup ? backup(lastBackup) : 'none recorded'],
   ];
 }
+
+const lag = ({ name, inboundLagSeconds, outboundLagSeconds }) => [
+  [`Lag from ${name}`, `up to ${duration(inboundLagSeconds)}`],
+  [`Lag to ${name}`, `up to ${duration(outboundLagSeconds)}`],
+];
 
 const autoscaler = ({ node, isDryRun, reason, desiredNodes, moveSeconds, lastAction, lastActionAt }) => [
   h('h2', {}, isDryRun ? 'Autoscaler (dry run)' : 'Autoscaler'),

@@ -4,7 +4,7 @@ import { h, icon } from './dom.js';
 import { bytes, count, some, time } from './format.js';
 import { linkTo } from './routes.js';
 
-const CRITICAL = new Set(['no-write-quorum', 'disk', 'lost-rows', 'certificate-expired']);
+const CRITICAL = new Set(['data-center-down', 'no-write-quorum', 'disk', 'lost-rows', 'certificate-expired']);
 const NOTE = new Set(['node-waits', 'moves-paused', 'replacement-suspended', 'upgrade-not-finalized']);
 const kindOf = ({ kind }) => CRITICAL.has(kind) ? 'critical' : NOTE.has(kind) ? 'note' : 'warning';
 

@@ -164,7 +164,10 @@ internal static class RingChangeCommands
                     MoveProgressView.Print(progress, console);
                 if (nextStep is not null) terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(nextStep));
                 if (!fields.TryGetProperty("edits", out _)) return;
-                foreach (var step in NextSteps(AdminQuery.Read<PlanResponse>(response)))
+                var plan = AdminQuery.Read<PlanResponse>(response);
+                foreach (var loss in plan.DataCenterLosses ?? [])
+                    console.WriteLine(DataCenterText.Loss(loss));
+                foreach (var step in NextSteps(plan))
                     terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(step));
             });
             return (int)ExitCode.Success;
@@ -198,6 +201,8 @@ internal static class RingChangeCommands
         {
             switch (property.Value.ValueKind)
             {
+                case JsonValueKind.Array when property.Name == "dataCenterLosses":
+                    break;
                 case JsonValueKind.Array when property.Value.GetArrayLength() > 0 && property.Value[0].ValueKind == JsonValueKind.Object:
                     console.Write(TableOf(property.Value));
                     break;

@@ -56,6 +56,10 @@ internal static class StatusCommand
                 Print(warning, console);
             if (status.Upgrade is { Finalized: false } upgrade)
                 Print(upgrade, console);
+            foreach (var line in DataCenterText.Lags(status))
+                console.WriteLine(line);
+            foreach (var loss in status.DataCenterLosses ?? [])
+                console.WriteLine(DataCenterText.Loss(loss));
             foreach (var line in Condition(status))
                 console.MarkupLine(line);
             if (status.Autoscaler is { } autoscaler)

@@ -39,6 +39,9 @@ internal sealed record ClusterStatus
     [Description("Empty if the cluster does not replicate by data center.")]
     public IReadOnlyList<DataCenterInfo>? DataCenters { get; set; }
 
+    [Description("Present if the cluster has several data centers.")]
+    public IReadOnlyList<DataCenterLossInfo>? DataCenterLosses { get; set; }
+
     public int? WriteQuorum { get; set; }
 
     public int? ReadQuorum { get; set; }
@@ -140,12 +143,34 @@ internal sealed record MemberInfo
     public MemberStatistics? Figures { get; set; }
 }
 
-[Description("The replication factor of one data center.")]
+[Description("One data center. Reachability and lag are absent for the responding node's own.")]
 internal sealed record DataCenterInfo
 {
     public string Name { get; set; } = "";
 
     public int Replicas { get; set; }
+
+    [Description("False if the responding node reaches none of its members.")]
+    public bool? IsReachable { get; set; }
+
+    [Description("How far the responding node's data center is behind this one.")]
+    public double? InboundLagSeconds { get; set; }
+
+    [Description("How far this data center is behind that of the responding node.")]
+    public double? OutboundLagSeconds { get; set; }
+}
+
+[Description("What the loss of one data center would stop, once all moves are done and with all other members up.")]
+internal sealed record DataCenterLossInfo
+{
+    public string Name { get; set; } = "";
+
+    public bool StopsOrdinaryKeys { get; set; }
+
+    public bool StopsStrongKeys { get; set; }
+
+    [Description("Includes changes to users.")]
+    public bool StopsRingChanges { get; set; }
 }
 
 [Description("Key prefixes by conflict policy. The longest matching prefix applies.")]
@@ -185,7 +210,7 @@ internal sealed record FindingInfo
     [Description("A stable identifier, such as member-down.")]
     public string Kind { get; set; } = "";
 
-    [Description("The affected node. Absent if the finding concerns the whole cluster.")]
+    [Description("The affected node or data center. Absent if the finding concerns the whole cluster.")]
     public string? Subject { get; set; }
 
     [Description("A description of the condition.")]

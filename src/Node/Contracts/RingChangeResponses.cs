@@ -53,6 +53,9 @@ internal sealed record PlanResponse
     [Description("The highest number of nodes in its data center with which a member will share partitions.")]
     public int? MostPeersAfterward { get; set; }
 
+    [Description("Present if the cluster will have several data centers.")]
+    public IReadOnlyList<DataCenterLossInfo>? DataCenterLosses { get; set; }
+
     [Description("The resulting ring. Present if the request has ring=true.")]
     public ShortRingResponse? Ring { get; set; }
 }

@@ -26,6 +26,26 @@ public sealed class StatusCommandTests
         """{"node":"n1","state":"forming","waitingFor":"1 more node","members":[{"name":"n1","state":"up","isSelf":true}]}""";
 
     [Fact]
+    public async Task Status_should_show_the_lag_and_what_the_loss_of_a_data_center_stops()
+    {
+        const string DataCenters = """
+            "dataCenters":[{"name":"dc1"},{"name":"[dc2]","inboundLagSeconds":0.4,"outboundLagSeconds":95}],
+            "dataCenterLosses":[{"name":"dc1","stopsStrongKeys":true,"stopsRingChanges":true},{"name":"[dc2]"}],"space":{
+            """;
+        await using var server = await ServerAsync(200, Serving.Replace("\"space\":{", DataCenters, StringComparison.Ordinal));
+
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
+
+        Assert.Contains(
+            """
+            Replication lag: up to 1 s from [dc2] to dc1, and 95 s from dc1 to [dc2]
+            Losing dc1 stops strong keys, ring changes and user changes
+            Losing only [dc2] leaves all keys, ring changes and user changes available
+            """,
+            run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_should_show_key_estimates_and_what_blocks_purges()
     {
         const string Estimates = """

@@ -55,6 +55,7 @@ internal static class PlanDescription
             FatalPairShare = risk.FatalShare,
             FatalPairShareAfterward = riskAfterward.FatalShare,
             MostPeersAfterward = riskAfterward.MostPeers,
+            DataCenterLosses = DataCenterLoss.Of(plan.After),
             Ring = withRing ? ShortRing.Of(plan.After) : null,
         };
     }

@@ -59,7 +59,8 @@ internal static class StatusEndpoint
             RingEpoch = document.Epoch,
             Partitions = document.Partitions.Length,
             Replicas = document.Replicas,
-            DataCenters = [.. document.DataCenters.Select(center => new DataCenterInfo { Name = center.Name, Replicas = center.Replicas })],
+            DataCenters = [.. document.DataCenters.Select(center => DescribeDataCenter(center.Name, center.Replicas, view))],
+            DataCenterLosses = DataCenterLoss.Of(document),
             WriteQuorum = document.WriteQuorum,
             ReadQuorum = document.ReadQuorum,
             Conflicts = Describe(document.ConflictRules),
@@ -88,6 +89,19 @@ internal static class StatusEndpoint
             AllFindings = [.. findings.Select(Describe)],
             Warnings = [.. SecurityFindings.OpenListeners(view).Select(Describe)],
             Members = MemberDescriptions.InRing(node, ring, reports),
+        };
+    }
+
+    private static DataCenterInfo DescribeDataCenter(string name, int replicas, ClusterView view)
+    {
+        var remote = view.DataCenters.FirstOrDefault(other => other.Name == name);
+        return new DataCenterInfo
+        {
+            Name = name,
+            Replicas = replicas,
+            IsReachable = remote?.IsReachable,
+            InboundLagSeconds = remote?.Lag.Inbound.TotalSeconds,
+            OutboundLagSeconds = remote?.Lag.Outbound.TotalSeconds,
         };
     }
 

@@ -12,6 +12,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The members that the node cannot reach.</summary>
     public ImmutableArray<AbsentMember> Absent { get; init; } = [];
 
+    /// <summary>The other data centers.</summary>
+    public ImmutableArray<RemoteDataCenter> DataCenters { get; init; } = [];
+
     /// <summary>How far the node's clock is ahead of the peer median, in milliseconds.</summary>
     public long ClockLeadMilliseconds { get; init; }
 
@@ -79,6 +82,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
                 .. ring.Members.Where(member => member.ReplicaId != context.Self && !peers.IsReachable(member.ReplicaId))
                     .Select(member => Absence(node, ring, member)),
             ],
+            DataCenters = [.. RemoteDataCenter.AllOf(node)],
             ClockLeadMilliseconds = context.Clocks.LeadMilliseconds,
             ClocksOff = [.. context.Clocks.SkewedPeers().Select(peer => (ring.NameOf(peer.Peer), peer.LeadMilliseconds))],
             Disks = [.. DisksOf(node, ring)],

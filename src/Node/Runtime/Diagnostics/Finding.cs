@@ -2,7 +2,7 @@ namespace AkkaKv.Node;
 
 /// <summary>A condition in the cluster that needs an operator's attention, with the recommended action.</summary>
 /// <param name="Kind">A stable, machine-readable identifier.</param>
-/// <param name="Subject">The affected node; empty for the whole cluster.</param>
+/// <param name="Subject">The affected node or data center; empty for the whole cluster.</param>
 /// <param name="What">A one-sentence description.</param>
 /// <param name="NextStep">The recommended action, in full sentences.</param>
 internal sealed record Finding(string Kind, string Subject, string What, string NextStep)

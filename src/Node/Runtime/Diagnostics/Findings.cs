@@ -21,9 +21,10 @@ internal static class Findings
 
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
+        .. DataCenterFindings.Outages(view),
         .. Keys(view), .. Members(view), .. Disks(view), .. RestoreFindings.Of(view), .. Clocks(view), .. Failures(view),
         .. Copies(view.Ring.Document), .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view),
-        .. ReplacementFindings.Of(view), .. Waiting(view), .. KeyIndexes(view),
+        .. DataCenterFindings.Lags(view), .. ReplacementFindings.Of(view), .. Waiting(view), .. KeyIndexes(view),
     ];
 
     /// <summary>Reports data centers that have fewer replicas than configured.</summary>
@@ -67,7 +68,10 @@ internal static class Findings
             WithDiskAdvice(view, StartMembers));
     }
 
-    private static IEnumerable<Finding> Members(ClusterView view) => view.Absent.Select(member => member.IsDown
+    private static IEnumerable<Finding> Members(ClusterView view) =>
+        DataCenterFindings.OtherAbsentMembers(view).Select(member => Member(view, member));
+
+    private static Finding Member(ClusterView view, AbsentMember member) => member.IsDown
         ? new Finding(
             "member-down", member.Name, $"{member.Name} is down{By(member.Witnesses)}{Because(member)}.",
             "Restart it; other nodes keep hints for it. "
@@ -81,7 +85,7 @@ internal static class Findings
             $"Check the network between {view.Name} and {member.Name}.")
         {
             Since = member.Since,
-        });
+        };
 
     private static IEnumerable<Finding> Disks(ClusterView view) => DiskFindings.Of(view).Concat(view.OutdatedDisks
         .Where(disk => view.Now - disk.RejectedAt < OutdatedDiskRetention)

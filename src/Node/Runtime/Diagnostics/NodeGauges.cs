@@ -11,6 +11,7 @@ internal static class NodeGauges
         var meter = parts.Context.Meters.Meter;
         ShowRequests(meter, parts);
         ShowMembers(meter, parts);
+        ShowDataCenters(meter, parts);
         ShowRing(meter, parts);
         ShowHints(meter, parts);
         ShowRepair(meter, parts);
@@ -74,6 +75,22 @@ internal static class NodeGauges
             "akkakv.lane.open",
             () => parts.Peers.States.Select(peer => new Measurement<int>(peer.Value.IsOpen ? 1 : 0, Of(parts, "peer", peer.Key))),
             "1", "1 if the lane to a member is open, otherwise 0");
+    }
+
+    private static void ShowDataCenters(Meter meter, NodeParts parts)
+    {
+        meter.CreateObservableGauge(
+            "akkakv.data_center.reachable", () => ByDataCenter(remote => remote.IsReachable ? 1 : 0),
+            "{data_center}", "1 if this node reaches any member of another data center, otherwise 0");
+        meter.CreateObservableGauge(
+            "akkakv.data_center.inbound_lag", () => ByDataCenter(remote => remote.Lag.Inbound.TotalSeconds),
+            "s", "How far this node's data center is behind another");
+        meter.CreateObservableGauge(
+            "akkakv.data_center.outbound_lag", () => ByDataCenter(remote => remote.Lag.Outbound.TotalSeconds),
+            "s", "How far another data center is behind this node's");
+
+        IEnumerable<Measurement<double>> ByDataCenter(Func<RemoteDataCenter, double> measure) => RemoteDataCenter.AllOf(parts)
+            .Select(remote => new Measurement<double>(measure(remote), new KeyValuePair<string, object?>("remote", remote.Name)));
     }
 
     private static void ShowRing(Meter meter, NodeParts parts)
