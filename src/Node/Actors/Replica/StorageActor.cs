@@ -149,8 +149,10 @@ internal sealed class StorageActor : ActorBase, IStorePort
     protected override void PostStop()
     {
         _published?.Value = null;
-        ((IDisposable)_cacheMemory).Dispose();
         _replica.Close();
+
+        // Unmapping a large cache would stall the loop's lanes, so peers would wait for this node instead of seeing it stop.
+        ThreadPool.UnsafeQueueUserWorkItem<IDisposable>(static memory => memory.Dispose(), _cacheMemory, preferLocal: false);
     }
 
     /// <inheritdoc/>
