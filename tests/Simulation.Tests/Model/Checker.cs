@@ -320,9 +320,11 @@ internal sealed class Checker
         // Use the coordinator's ring, because a newer ring may have made a fallback node an owner.
         var isOwner = IsOwner(attempt);
         var standIns = durable.Where(node => !isOwner(node)).ToList();
-        return IsMet(level, replica =>
-            durable.Contains(_simulation.NodeOf(replica)) || standIns.Exists(node => node.Disk.IsHinted(replica, attempt.Call.Key)))
-            && durable.Count >= level.Groups.Max(group => group.Required);
+        var isLocalLevel = level.Level.Code >= 0 || level.Level == Consistency.LocalQuorum;
+        return IsMet(level, replica => HasCopy(_simulation.NodeOf(replica))) && durable.Count >= level.Groups.Max(group => group.Required);
+
+        bool HasCopy(SimNode owner) => durable.Contains(owner)
+            || standIns.Exists(node => node.Disk.IsHinted(owner.Id, attempt.Call.Key) && (isLocalLevel || node.DataCenter == owner.DataCenter));
     }
 
     private void ShowsVersions(Attempt attempt, KeyHistory history, Found found)

@@ -45,6 +45,30 @@ public sealed class DataCenterScenarios
         Assert.Contains(text, failure.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("each-quorum")]
+    [InlineData("quorum")]
+    [InlineData("all")]
+    public void Fallback_nodes_should_not_count_for_another_data_center(string text)
+    {
+        Assert.True(Consistency.TryParse(text, out var level));
+        var cluster = new ScriptedCluster(nodes: 12, dataCenters: 2);
+        cluster.Network.Drops = (from, to, _) => from.DataCenter != to.DataCenter;
+        cluster.Send<RequestTimeout>("A", cluster.Put(Key, "before the outage is detected", level));
+
+        cluster.CutOff("B", "D", "F", "H", "J", "L");
+        cluster.Send<NotEnoughReplicas>("A", cluster.Put(Key, "afterward", level));
+    }
+
+    [Fact]
+    public void Fallback_node_should_count_for_its_own_data_center()
+    {
+        var cluster = new ScriptedCluster(nodes: 8, dataCenters: 2);
+        var key = cluster.KeyOf("A", "C", "E", "B", "D", "F");
+        cluster.CutOff("B", "D");
+        Assert.Contains("H", cluster.Send<Written>("A", cluster.Put(key, "v1", Consistency.EachQuorum)).Replicas);
+    }
+
     [Fact]
     public void Each_quorum_write_should_be_immediately_readable_in_every_data_center()
     {

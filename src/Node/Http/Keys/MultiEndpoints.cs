@@ -20,7 +20,7 @@ internal static class MultiEndpoints
             Body = ApiContent.Json<MultiGetBody>(),
         }),
         new($"POST {PutPath}", RouteRule.Keys, (http, _) => PutAsync(http), () => new(
-            "putMany", "Write or delete up to 1,000 keys", [W, Ttl, Deadline],
+            "putMany", "Write or delete up to 1,000 keys", [W, Strict, Ttl, Deadline],
             ApiResult.Ok<MultiResponse>("One result per key."), Invalid, TooLarge, Unavailable)
         {
             Details = "This is not a transaction. Each write succeeds or fails independently.",

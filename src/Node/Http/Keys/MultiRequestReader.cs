@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 internal sealed class MultiRequestReader
 {
     private static readonly string[] GetParameters = ["r", "strict", "timeout"];
-    private static readonly string[] PutParameters = ["w", "timeout", "ttl"];
+    private static readonly string[] PutParameters = ["w", "strict", "timeout", "ttl"];
     private static readonly string[] KeyNames = ["key", "key64", "context"];
     private static readonly string[] ValueNames = ["value", "value64", "contentType", "ttl"];
     private static readonly string[] WriteNames =
@@ -45,13 +45,14 @@ internal sealed class MultiRequestReader
     public async Task<MultiPut> ReadPutAsync()
     {
         var w = Level("w", PutParameters);
+        var isStrict = Strict();
         var defaultTtl = TtlParameter.Parse(_target.TextOf("ttl"));
-        var writes = await ReadAsync("writes", entry => (Write(Checked(entry, WriteNames), w, defaultTtl), HasEmptyContext(entry)))
-            .ConfigureAwait(false);
+        var writes = await ReadAsync(
+            "writes", entry => (Write(Checked(entry, WriteNames), w, isStrict, defaultTtl), HasEmptyContext(entry))).ConfigureAwait(false);
         return await MissingKeyContext.ResolveAsync(_http.HttpContext, writes, Timeout()).ConfigureAwait(false);
     }
 
-    private static WriteRequest Write(JsonElement entry, Consistency w, TimeSpan? defaultTtl)
+    private static WriteRequest Write(JsonElement entry, Consistency w, bool isStrict, TimeSpan? defaultTtl)
     {
         var key = BytesOf(entry, "key");
         var id = TextOf(entry, "writeId") is not { } text ? null
@@ -70,6 +71,7 @@ internal sealed class MultiRequestReader
                 ContentType = TextOf(entry, "contentType") ?? "",
                 TimeToLive = entry.TryGetProperty("ttl", out var ttl) ? TtlParameter.Parse(ttl.ToString()) : defaultTtl,
                 W = w,
+                IsStrict = isStrict,
                 WriteId = id,
                 Context = ContextOf(entry),
                 Condition = Condition(entry),
@@ -78,7 +80,7 @@ internal sealed class MultiRequestReader
 
         if (ValueNames.FirstOrDefault(name => entry.TryGetProperty(name, out _)) is { } surplus)
             throw new BadHttpInput($"a delete cannot have {surplus}.");
-        return new Delete(key) { W = w, WriteId = id, Context = ContextOf(entry), Condition = Condition(entry) };
+        return new Delete(key) { W = w, IsStrict = isStrict, WriteId = id, Context = ContextOf(entry), Condition = Condition(entry) };
     }
 
     private static WriteCondition Condition(JsonElement entry)

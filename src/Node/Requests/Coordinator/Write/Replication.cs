@@ -172,15 +172,18 @@ internal sealed class Replication
 
     private NotEnoughReplicas? CheckAvailabilityWithFallbacks()
     {
-        var left = (IsOwner ? 0 : 1) + _ring.FallbacksOf(_partition, DataCenterOf(Self)).Count(member =>
-            member.ReplicaId != Self && _coordinator.Environment.IsReachable(member.ReplicaId));
+        var unused = _ring.FallbacksOf(_partition, DataCenterOf(Self)).Select(member => member.ReplicaId)
+            .Where(node => node != Self && _coordinator.Environment.IsReachable(node)).ToList();
+        if (!IsOwner) unused.Add(Self);
         List<ReplicaId> filled = [];
-        for (var slot = 0; slot < _owners.Length && filled.Count < left; slot++)
+        foreach (var owner in _owners)
         {
-            var owner = _owners[slot];
             if (IsReachable(owner)) continue;
-            if (_requirement.Groups.Any(group => group.Owners.Contains(owner) && group.Count(Counts) < group.Required))
-                filled.Add(owner);
+            if (!_requirement.Groups.Any(group => group.Owners.Contains(owner) && group.Count(Counts) < group.Required)) continue;
+            var index = unused.FindIndex(node => CountsFor(node, owner));
+            if (index < 0) continue;
+            unused.RemoveAt(index);
+            filled.Add(owner);
         }
 
         return _requirement.Unreachable(Counts);
@@ -317,6 +320,17 @@ internal sealed class Replication
 
     private string DataCenterOf(ReplicaId replica) => _ring.DataCenterOf(replica);
 
+    /// <summary>
+    /// True if a fallback node can count toward the level in place of an owner. Clients choose a level that spans data centers to survive
+    /// the loss of one, so the copy must then be in the owner's data center.
+    /// </summary>
+    private bool CountsFor(ReplicaId fallback, ReplicaId owner)
+    {
+        var level = _requirement.Level;
+        var spansDataCenters = level == Consistency.EachQuorum || level == Consistency.Quorum || level == Consistency.All;
+        return !spansDataCenters || DataCenterOf(fallback) == DataCenterOf(owner);
+    }
+
     private void OnOwnerAcknowledged(int slot)
     {
         _pending &= ~Bit(slot);
@@ -416,7 +430,7 @@ internal sealed class Replication
     /// True if this coordinator can be the slot's fallback node. It fills at most one slot, and only one that counts toward W.
     /// </summary>
     private bool CanFillLocally(int slot) =>
-        !IsOwner && !_isStrict && !_hasLocalWriteFailed && (_localSlot < 0 || _localSlot == slot)
+        !IsOwner && !_isStrict && !_hasLocalWriteFailed && (_localSlot < 0 || _localSlot == slot) && CountsFor(Self, _owners[slot])
         && _requirement.Groups.Any(group => group.Owners.Contains(_owners[slot]));
 
     private void StoreHints(ulong owners)
@@ -441,7 +455,7 @@ internal sealed class Replication
     }
 
     /// <summary>
-    /// The next usable node in the preference list. It must be in the owner's data center, unless the slot is needed for W.
+    /// The next usable node in the preference list. It must be in the owner's data center, unless a local level needs the slot.
     /// </summary>
     private ReplicaId? NextFallback(int slot)
     {
@@ -452,6 +466,7 @@ internal sealed class Replication
         {
             var node = member.ReplicaId;
             if (node == Self || (!isNeeded && _ring.DataCenterOf(member) != ownerDataCenter)) continue;
+            if (!CountsFor(node, _owners[slot])) continue;
             if (_fallbacks?.Exists(fallback => fallback.Node == node) != true && _coordinator.Environment.IsReachable(node)) return node;
         }
 
