@@ -23,6 +23,7 @@ internal static class LaneCodec
         OpensStream = hello.OpensStream,
         Loops = (uint)hello.Loops,
         Loop = (uint)hello.Loop,
+        SentAt = (ulong)hello.SentAt,
     };
 
     public static LaneHello FromWire(Wire.LaneHello wire) => new(
@@ -39,17 +40,26 @@ internal static class LaneCodec
         OpensStream = wire.OpensStream,
         Loops = (int)wire.Loops,
         Loop = (int)wire.Loop,
+        SentAt = (long)wire.SentAt,
     };
 
     public static Wire.StoreProgress ToWire(StoreProgress progress) => new() { Store = progress.Store, Synced = progress.Synced };
 
     public static StoreProgress FromWire(Wire.StoreProgress wire) => new(wire.Store, wire.Synced);
 
-    public static Wire.LaneWelcome ToWire(LaneWelcome welcome) =>
-        new() { Session = welcome.Session, Self = ToWire(welcome.Self), HasWitnessedRestart = welcome.HasWitnessedRestart };
+    public static Wire.LaneWelcome ToWire(LaneWelcome welcome) => new()
+    {
+        Session = welcome.Session,
+        Self = ToWire(welcome.Self),
+        HasWitnessedRestart = welcome.HasWitnessedRestart,
+        Echo = (ulong)welcome.Echo,
+    };
 
-    public static LaneWelcome FromWire(Wire.LaneWelcome wire) =>
-        new(wire.Session, FromWire(wire.Self ?? new Wire.LaneHello())) { HasWitnessedRestart = wire.HasWitnessedRestart };
+    public static LaneWelcome FromWire(Wire.LaneWelcome wire) => new(wire.Session, FromWire(wire.Self ?? new Wire.LaneHello()))
+    {
+        HasWitnessedRestart = wire.HasWitnessedRestart,
+        Echo = (long)wire.Echo,
+    };
 
     public static Wire.LaneRefused ToWire(LaneRefused refused) => new()
     {

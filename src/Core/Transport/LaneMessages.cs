@@ -66,6 +66,9 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     /// <summary>In the hello of a connection, the index of the event loop whose frames it carries.</summary>
     internal int Loop { get; init; }
 
+    /// <summary>The sender's monotonic clock in milliseconds; 0 from a client, or from a release before 0.4.0.</summary>
+    internal long SentAt { get; init; }
+
     /// <summary>Describes the sender. Omits the credentials and the session number, which are secrets.</summary>
     public override string ToString() => FormattableString.Invariant(
         $"{nameof(LaneHello)} {{ ClusterId = {ClusterId}, Replica = {Replica}, Name = {Name}, RingEpoch = {RingEpoch} }}");
@@ -110,6 +113,9 @@ public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessa
 {
     /// <summary>True if the responding node was connected to the recipient's previous process until that process ended.</summary>
     public bool HasWitnessedRestart { get; init; }
+
+    /// <summary>The hello's <see cref="LaneHello.SentAt"/>; 0 from a release before 0.4.0.</summary>
+    internal long Echo { get; init; }
 }
 
 /// <summary>Rejects a <see cref="LaneHello"/>, or a frame of an unknown session.</summary>

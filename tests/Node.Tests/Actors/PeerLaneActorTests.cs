@@ -174,7 +174,7 @@ public sealed class PeerLaneActorTests : TestKit
         _lane.Tell(Hello() with { PhysicalMilliseconds = now - 5000 });
         Assert.Equal(now, Expect<LaneWelcome>().Self.PhysicalMilliseconds);
         var hello = Expect<LaneHello>();
-        Assert.Equal((now, 5000), (hello.PhysicalMilliseconds, _node.Parts.Context.Clocks.LeadMilliseconds));
+        Assert.Equal((now, 0), (hello.PhysicalMilliseconds, _node.Parts.Context.Clocks.LeadMilliseconds));
         _lane.Tell(new LaneWelcome(hello.Session, Hello() with { PhysicalMilliseconds = now - 4000 }));
         AwaitAssert(() => Assert.True(Peer.IsOpen));
         Assert.Equal(4000, _node.Parts.Context.Clocks.LeadMilliseconds);
@@ -183,6 +183,18 @@ public sealed class PeerLaneActorTests : TestKit
         AwaitAssert(() => Assert.Equal(0, _node.Parts.Context.Clocks.LeadMilliseconds));
         Work(1);
         Assert.Equal(now, FishForMessage<LaneFrame>(frame => !frame.Items.IsEmpty, Eventually.Limit).PhysicalMilliseconds);
+    }
+
+    [Fact]
+    public void Welcome_to_an_earlier_hello_should_not_look_like_clock_skew()
+    {
+        _lane.Tell(Hello() with { SentAt = 77 });
+        Assert.Equal(77, Expect<LaneWelcome>().Echo);
+        var hello = Expect<LaneHello>();
+        var delayed = Hello() with { PhysicalMilliseconds = hello.PhysicalMilliseconds - 4000 };
+        _lane.Tell(new LaneWelcome(hello.Session, delayed) { Echo = hello.SentAt - 4000 });
+        AwaitAssert(() => Assert.True(Peer.IsOpen));
+        Assert.Equal(0, _node.Parts.Context.Clocks.LeadMilliseconds);
     }
 
     [Fact]

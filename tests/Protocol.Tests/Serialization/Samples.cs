@@ -229,6 +229,7 @@ internal static class Samples
         ["lane-hello-client-v1"] = new LaneHello(Guid.Empty, default, "client", 9, 0, 0),
         ["lane-hello-credentials-v1"] = new LaneHello(Guid.Empty, default, "client", 9, 0, 0) { Credentials = "john" },
         ["lane-welcome-v1"] = new LaneWelcome(0x1122_3344_5566_7788, Hello),
+        ["lane-welcome-echo-v1"] = new LaneWelcome(7, Hello with { SentAt = 9_000 }) { Echo = 5_000 },
         ["lane-hello-stores-v1"] = Hello with { Process = 77, Stores = [new StoreProgress(11, 500), new StoreProgress(12, 0)] },
         ["written-unseen-v1"] = new Written(new byte[] { 1, 2, 3 }, "00112233445566ff", "[n1,7]") { UnseenReplaced = 2 },
         ["lane-hello-features-v1"] = Hello with { Features = [NodeFeature.WantedReplicas, (NodeFeature)1000] },

@@ -259,11 +259,12 @@ internal sealed class SimNode : ICoordinatorPort
         Watches?.Step(hub => hub.OnPeerLost(other.Id));
     }
 
-    /// <summary>Records the clock reading in a peer's message.</summary>
+    /// <summary>Records the clock reading in a peer's message. Hellos are not simulated, so a round trip takes no time.</summary>
     public void Hear(SimNode from, long physicalMilliseconds)
     {
         HeardFrom.Add(from);
         Clocks.Observe(from.Id, physicalMilliseconds);
+        if (Clocks.NeedsRoundTrip(from.Id)) Clocks.Observe(from.Id, from.Clocks.PhysicalMilliseconds, Monotonic.Milliseconds(Time));
     }
 
     /// <summary>Performs the lane handshake in both directions.</summary>

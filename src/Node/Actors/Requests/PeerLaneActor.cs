@@ -276,7 +276,6 @@ internal sealed class PeerLaneActor : LaneActor
 
     private void OpenOutbound(LaneWelcome welcome)
     {
-        // This compares the clocks before the lane opens, so no write that needs this peer gets its timestamp from a skewed clock.
         _handshake.RecordHello(welcome.Self);
         _peer.ReceivedAt = Now;
         _peer.Starts = welcome.Self.Starts;

@@ -10,8 +10,9 @@ namespace AkkaKv.Node;
 /// <para>A physical clock can jump, but the monotonic clock cannot. Each peer's clock is therefore stored as an offset from the local
 /// monotonic clock, and the local physical clock is read whenever its offset is needed. This detects a jump before any timestamp is
 /// created, rather than on the next message.</para>
-/// <para>A delayed message makes its sender's clock look slow, but never fast. So the highest of a peer's readings in the last two windows
-/// of <see cref="WindowMilliseconds"/> is used. A peer that has been silent for <see cref="ForgetMilliseconds"/> is ignored.</para>
+/// <para>A peer's offset is known only within bounds (<see cref="PeerClock"/>). Requests are rejected only for skew that no delay can
+/// explain, whereas values are dropped only if the clock is certainly not ahead. A peer that has been silent for
+/// <see cref="ForgetMilliseconds"/> is ignored.</para>
 /// <para>With an even number of peers, the median is the whole interval between the middle two offsets, and skew is measured to its nearer
 /// end. So if one of three nodes has a wrong clock, the other two still trust their own.</para>
 /// </remarks>
@@ -23,17 +24,16 @@ internal sealed class ClockMonitor
     /// <summary>The default for <see cref="ExpiryDelayMilliseconds"/>.</summary>
     public const long DropAfterMilliseconds = 60 * 60 * 1000;
 
-    private const long WindowMilliseconds = 2000;
     private const long RecentMilliseconds = 60 * 1000;
     private const long ForgetMilliseconds = 10 * 60 * 1000;
 
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
-    private readonly Dictionary<ReplicaId, Reading> _peers = [];
+    private readonly Dictionary<ReplicaId, PeerClock> _peers = [];
     private int _members;
 
-    // The interval between the peers' middle two offsets, valid until a peer is forgotten; null if it must be recalculated.
-    private (long From, long To, long Until)? _middle;
+    // Null if it must be recalculated.
+    private MedianInterval? _median;
 
     /// <summary>Starts with no peer readings.</summary>
     public ClockMonitor(TimeProvider time)
@@ -54,7 +54,7 @@ internal sealed class ClockMonitor
     /// <summary>The physical clock, in milliseconds since 1970 (UTC).</summary>
     public long PhysicalMilliseconds => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>How far this clock is ahead of the peers' median; negative if it is behind, and 0 if there are no readings.</summary>
+    /// <summary>How far this clock is certainly ahead of the peers' median; negative if it is behind, and 0 without readings.</summary>
     public long LeadMilliseconds
     {
         get
@@ -80,9 +80,12 @@ internal sealed class ClockMonitor
         {
             lock (_gate)
             {
-                var recent = _peers.Values.Count(peer => Monotonic.Milliseconds(_time) - peer.At <= RecentMilliseconds);
+                var now = Monotonic.Milliseconds(_time);
+                var recent = _peers.Values.Count(peer => now - peer.HeardAt <= RecentMilliseconds);
                 var isChecked = _members > 0 && 2 * (1 + recent) > _members;
-                return isChecked && Math.Abs(Lead(out var now)) <= ToleranceMilliseconds ? now - ExpiryDelayMilliseconds : null;
+                if (!isChecked || Math.Abs(Lead(out var physical)) > ToleranceMilliseconds) return null;
+                var mayBeAhead = physical - now - ToleranceMilliseconds > MedianAt(now).CertainTo;
+                return mayBeAhead ? null : physical - ExpiryDelayMilliseconds;
             }
         }
     }
@@ -100,10 +103,11 @@ internal sealed class ClockMonitor
         {
             if (Math.Abs(Lead(out var physical)) > ToleranceMilliseconds) return [];
             var now = Monotonic.Milliseconds(_time);
+            var own = physical - now;
             return
             [
-                .. _peers.Where(peer => now - peer.Value.At <= RecentMilliseconds)
-                    .Select(peer => (peer.Key, peer.Value.Offset - (physical - now)))
+                .. _peers.Where(peer => now - peer.Value.HeardAt <= RecentMilliseconds)
+                    .Select(peer => (peer.Key, Math.Clamp(own, peer.Value.Lower, peer.Value.Upper ?? long.MaxValue) - own))
                     .Where(peer => Math.Abs(peer.Item2) > ToleranceMilliseconds),
             ];
         }
@@ -116,7 +120,7 @@ internal sealed class ClockMonitor
         lock (_gate)
         {
             _members = all.Count;
-            _middle = null;
+            _median = null;
             foreach (var gone in _peers.Keys.Where(peer => !all.Contains(peer)).ToList()) _peers.Remove(gone);
         }
     }
@@ -124,26 +128,30 @@ internal sealed class ClockMonitor
     /// <summary>Records the clock reading in a peer's message.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="physicalMilliseconds">The peer's physical clock when it sent the message; 0 if the message has none.</param>
-    public void Observe(ReplicaId peer, long physicalMilliseconds)
+    /// <param name="requestedAt">If the message is a response, this node's monotonic clock when it sent the request.</param>
+    public void Observe(ReplicaId peer, long physicalMilliseconds, long? requestedAt = null)
     {
         if (physicalMilliseconds <= 0) return;
         lock (_gate)
         {
             var now = Monotonic.Milliseconds(_time);
-            var offset = physicalMilliseconds - now;
-            var (window, current, previous) = (now / WindowMilliseconds, offset, offset);
-            var isKnown = _peers.TryGetValue(peer, out var last);
-            if (isKnown)
+            if (!_peers.TryGetValue(peer, out var clock) || now - clock.HeardAt > ForgetMilliseconds)
             {
-                var isSame = last.Window == window;
-                current = isSame ? Math.Max(last.Current, offset) : offset;
-                previous = isSame ? last.Previous : last.Current;
+                clock = new PeerClock();
+                _peers[peer] = clock;
             }
 
-            var heard = new Reading(now, window, current, previous);
-            if (!isKnown || last.Offset != heard.Offset || now - last.At > ForgetMilliseconds) _middle = null;
-            _peers[peer] = heard;
+            var before = (clock.Lower, clock.Upper);
+            if (requestedAt <= now) clock.ObserveResponse(physicalMilliseconds, requestedAt.Value, now);
+            else clock.Observe(physicalMilliseconds, now);
+            if (before != (clock.Lower, clock.Upper)) _median = null;
         }
+    }
+
+    /// <summary>True if a peer's readings are too imprecise to tell delay from skew.</summary>
+    public bool NeedsRoundTrip(ReplicaId peer)
+    {
+        lock (_gate) return _peers.TryGetValue(peer, out var clock) && !clock.IsPrecise;
     }
 
     /// <summary>The response to a request for which this node's clock is not reliable enough.</summary>
@@ -157,29 +165,37 @@ internal sealed class ClockMonitor
         var monotonic = Monotonic.Milliseconds(_time);
         physical = PhysicalMilliseconds;
         var own = physical - monotonic;
-        return own - Median(own, monotonic);
+        var median = MedianAt(monotonic);
+        return own - Math.Clamp(own, median.From, median.To);
     }
 
-    /// <summary>The point in the median interval nearest to this node's offset; that offset itself if there are no readings.</summary>
-    private long Median(long own, long monotonic)
+    private MedianInterval MedianAt(long monotonic)
     {
-        if (_middle is not { } middle || monotonic > middle.Until) _middle = middle = Middle(monotonic);
-        return Math.Clamp(own, middle.From, middle.To);
+        if (_median is null || monotonic > _median.Value.ValidUntil) _median = CalculateMedian(monotonic);
+        return _median.Value;
     }
 
-    private (long From, long To, long Until) Middle(long monotonic)
+    private MedianInterval CalculateMedian(long monotonic)
     {
-        var heard = _peers.Values.Where(peer => monotonic - peer.At <= ForgetMilliseconds).ToList();
-        if (heard.Count == 0) return (long.MinValue, long.MaxValue, long.MaxValue);
-        var offsets = heard.Select(peer => peer.Offset).Order().ToList();
-        return (offsets[(offsets.Count - 1) / 2], offsets[offsets.Count / 2], heard.Min(peer => peer.At) + ForgetMilliseconds);
+        var heard = _peers.Values.Where(peer => monotonic - peer.HeardAt <= ForgetMilliseconds).ToList();
+        if (heard.Count == 0) return new MedianInterval(long.MinValue, long.MaxValue, long.MaxValue, long.MaxValue);
+        var lower = heard.Select(peer => peer.Lower).Order().ToList();
+        // A peer whose lane is still opening has no upper bound, and must not outvote the peers that do.
+        var upper = heard.Select(peer => peer.Upper).OfType<long>().DefaultIfEmpty(long.MaxValue).Order().ToList();
+        var certainTo = lower[lower.Count / 2];
+        return new MedianInterval(
+            From: lower[(lower.Count - 1) / 2],
+            To: Math.Max(certainTo, upper[upper.Count / 2]),
+            CertainTo: certainTo,
+            ValidUntil: heard.Min(peer => peer.HeardAt) + ForgetMilliseconds);
     }
 
-    /// <summary>The readings of a peer's clock, as offsets from this node's monotonic clock.</summary>
-    private readonly record struct Reading(long At, long Window, long Current, long Previous)
-    {
-        public long Offset => Math.Max(Current, Previous);
-    }
+    /// <summary>The interval between the peers' middle two offsets.</summary>
+    /// <param name="From">The lowest offset at which it can begin.</param>
+    /// <param name="To">The highest offset at which it can end.</param>
+    /// <param name="CertainTo">The lowest offset at which it can end.</param>
+    /// <param name="ValidUntil">When the first of the peers is forgotten.</param>
+    private readonly record struct MedianInterval(long From, long To, long CertainTo, long ValidUntil);
 
     private sealed class BoundedTime(ClockMonitor watch) : TimeProvider
     {

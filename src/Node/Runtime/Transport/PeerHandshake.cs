@@ -43,7 +43,8 @@ internal sealed class PeerHandshake(
         peer.SupportsGossip && disk.Identity is { IsConfirmed: true, IsVerified: true } && node.Clocks.CanCheckExpiry;
 
     /// <summary>True if even an idle lane must send another hello.</summary>
-    public bool HasNews => !MaySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(disk.Progress);
+    public bool HasNews =>
+        !MaySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(disk.Progress) || node.Clocks.NeedsRoundTrip(peer.ReplicaId);
 
     public void RequireHello() => _isReportConfirmed = false;
 
@@ -54,8 +55,8 @@ internal sealed class PeerHandshake(
     {
         // Keep the same session until the peer responds, so that a late response still counts.
         if (Session == 0) Session = LaneSessions.NewSession();
-        var hello = Hello(Session);
-        (_sentAt, _reported, _isReportConfirmed) = (Monotonic.Milliseconds(node.Time), hello.Stores, false);
+        var hello = Hello(Session) with { SentAt = Monotonic.Milliseconds(node.Time) };
+        (_sentAt, _reported, _isReportConfirmed) = (hello.SentAt, hello.Stores, false);
         address.Lane.Tell(hello, lane);
     }
 
@@ -69,7 +70,7 @@ internal sealed class PeerHandshake(
     }
 
     public LaneWelcome Welcome(LaneHello hello) =>
-        new(hello.Session, Hello(hello.Session)) { HasWitnessedRestart = _peerDisk.HasWitnessedRestart(hello) };
+        new(hello.Session, Hello(hello.Session)) { HasWitnessedRestart = _peerDisk.HasWitnessedRestart(hello), Echo = hello.SentAt };
 
     /// <summary>Returns true if the outbound direction is closed, and the peer's identity and disk allow it to open.</summary>
     public bool OnWelcome(LaneWelcome welcome, IActorRef sender)
@@ -78,8 +79,16 @@ internal sealed class PeerHandshake(
         if (welcome.Self.Replica != peer.ReplicaId || welcome.Self.ClusterId != node.Ring?.Document.ClusterId) return false;
         _localDisk.OnWelcome(welcome);
         _isReportConfirmed = true;
-        if (outbox.IsOpen && welcome.Self.Process == peer.Process) RecordHello(welcome.Self);
-        return !outbox.IsOpen && _peerDisk.Check(welcome.Self, sender, out _) == LaneVerdict.None;
+        var isAccepted = outbox.IsOpen
+            ? welcome.Self.Process == peer.Process
+            : _peerDisk.Check(welcome.Self, sender, out _) == LaneVerdict.None;
+        if (!isAccepted) return false;
+
+        // The clocks are compared before the lane opens, so no write that needs this peer gets its timestamp from a skewed clock. An
+        // earlier release echoes nothing, and is assumed to respond to the latest hello.
+        node.Clocks.Observe(peer.ReplicaId, welcome.Self.PhysicalMilliseconds, requestedAt: welcome.Echo == 0 ? _sentAt : welcome.Echo);
+        if (outbox.IsOpen) RecordHello(welcome.Self);
+        return !outbox.IsOpen;
     }
 
     public void OnRefused(LaneRefused refused) => _localDisk.OnRefused(refused);

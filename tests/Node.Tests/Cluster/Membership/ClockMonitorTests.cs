@@ -31,8 +31,8 @@ public sealed class ClockMonitorTests
     [Fact]
     public void Jump_should_show_immediately()
     {
-        _watch.Observe(B, Start);
-        _watch.Observe(C, Start);
+        Respond(B, Start);
+        Respond(C, Start);
         Assert.Equal(Start - ClockMonitor.DropAfterMilliseconds, _watch.DropsBefore);
 
         _time.Physical += 86_400_000;
@@ -49,8 +49,8 @@ public sealed class ClockMonitorTests
     [InlineData(-1001, true, false)]
     public void Clock_that_is_behind_should_stamp_but_not_judge(long lead, bool mayStamp, bool mayJudge)
     {
-        _watch.Observe(B, Start - lead);
-        _watch.Observe(C, Start - lead);
+        Respond(B, Start - lead);
+        Respond(C, Start - lead);
         Assert.Equal((lead, mayStamp, mayJudge), (_watch.LeadMilliseconds, _watch.CanTimestamp, _watch.CanCheckExpiry));
     }
 
@@ -59,8 +59,8 @@ public sealed class ClockMonitorTests
     [InlineData(-5000)]
     public void One_wrong_clock_of_three_should_not_discredit_the_other_two(long wrong)
     {
-        _watch.Observe(B, Start);
-        _watch.Observe(C, Start + wrong);
+        Respond(B, Start);
+        Respond(C, Start + wrong);
         Assert.Equal(0, _watch.LeadMilliseconds);
         Assert.True(_watch.CanTimestamp && _watch.CanCheckExpiry && _watch.DropsBefore is not null);
         Assert.Equal([(C, wrong)], _watch.SkewedPeers());
@@ -69,7 +69,7 @@ public sealed class ClockMonitorTests
     [Fact]
     public void Delayed_message_should_not_make_this_clock_look_fast()
     {
-        _watch.Observe(B, Start);
+        Respond(B, Start);
         for (var message = 0; message < 100; message++)
         {
             Pass(1);
@@ -81,14 +81,64 @@ public sealed class ClockMonitorTests
         _watch.Observe(B, _time.Physical - 3000);
         Pass(5000);
         _watch.Observe(B, _time.Physical - 3000);
-        Assert.Equal(3000, _watch.LeadMilliseconds);
+        Assert.Equal(0, _watch.LeadMilliseconds);
+        Assert.Null(_watch.DropsBefore);
+    }
+
+    [Theory]
+    [InlineData(5000)]
+    [InlineData(-5000)]
+    public void Round_trip_should_confirm_that_the_clock_of_a_peer_has_jumped(long jump)
+    {
+        Respond(B, Start);
+        for (var message = 0; message < 2; message++)
+        {
+            Pass(2000);
+            _watch.Observe(B, _time.Physical + jump);
+        }
+
+        Assert.True(_watch.NeedsRoundTrip(B));
+        Respond(B, _time.Physical + jump);
+        Assert.Equal(-jump, _watch.LeadMilliseconds);
+        Assert.False(_watch.NeedsRoundTrip(B));
+    }
+
+    [Fact]
+    public void Jump_should_show_during_congestion()
+    {
+        Respond(B, Start);
+        Pass(8000);
+        _watch.Observe(B, _time.Physical - 3000, requestedAt: _time.Monotonic - 6000);
+        _time.Physical += 1500;
+        Assert.Equal(1500, _watch.LeadMilliseconds);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20_000)]
+    [InlineData(-20_000)]
+    public void Random_delays_should_never_overstate_the_skew_nor_hide_more_than_their_length(long lead)
+    {
+        const int LongestDelay = 8000;
+        var random = new Random(1);
+        for (var message = 0; message < 2000; message++)
+        {
+            long? requestedAt = message % 5 == 0 ? _time.Monotonic : null;
+            Pass(random.Next(LongestDelay));
+            var reading = _time.Physical - lead;
+            Pass(random.Next(LongestDelay));
+            _watch.Observe(random.Next(2) == 0 ? B : C, reading, requestedAt);
+
+            Assert.InRange(Math.Abs(_watch.LeadMilliseconds), Math.Abs(lead) - LongestDelay, Math.Abs(lead));
+            Assert.Empty(_watch.SkewedPeers());
+        }
     }
 
     [Fact]
     public void Peer_that_was_not_heard_for_long_should_not_count()
     {
-        _watch.Observe(B, Start - 9000);
-        _watch.Observe(C, Start - 9000);
+        Respond(B, Start - 9000);
+        Respond(C, Start - 9000);
         Pass(61_000);
         Assert.Equal(9000, _watch.LeadMilliseconds);
         Assert.Null(_watch.DropsBefore);
@@ -100,9 +150,9 @@ public sealed class ClockMonitorTests
     public void Dropping_should_take_a_majority_of_the_members()
     {
         _watch.Use([A, B, C, D]);
-        _watch.Observe(B, Start);
+        Respond(B, Start);
         Assert.Null(_watch.DropsBefore);
-        _watch.Observe(C, Start);
+        Respond(C, Start);
         Assert.NotNull(_watch.DropsBefore);
         _watch.Use([A]);
         Assert.NotNull(_watch.DropsBefore);
@@ -111,8 +161,8 @@ public sealed class ClockMonitorTests
     [Fact]
     public void Jump_should_neither_reach_a_stamp_nor_stay_in_the_hybrid_clock()
     {
-        _watch.Observe(B, Start);
-        _watch.Observe(C, Start);
+        Respond(B, Start);
+        Respond(C, Start);
         _time.Physical += 365L * 86_400_000;
         Assert.InRange(_watch.Hybrid.Next().UnixMilliseconds, Start, Start + 1000);
         _time.Physical = Start;
@@ -128,6 +178,8 @@ public sealed class ClockMonitorTests
         Assert.False(_watch.CanTimestamp);
         Assert.InRange(_watch.Off("n1").LeadMilliseconds, 59_999, 60_001);
     }
+
+    private void Respond(ReplicaId peer, long physical) => _watch.Observe(peer, physical, requestedAt: _time.Monotonic);
 
     private void Pass(long milliseconds)
     {
