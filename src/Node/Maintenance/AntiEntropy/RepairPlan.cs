@@ -6,6 +6,10 @@ namespace AkkaKv.Node;
 /// Chooses the next partition and peer for anti-entropy. Each owner compares with the next one in the owner list, wrapping around, so all
 /// owners are covered without a leader.
 /// </summary>
+/// <remarks>
+/// If the next owner is in another data center, an exchange with a local owner comes first, so that the node fetches remotely only what
+/// the local owner lacks too.
+/// </remarks>
 internal static class RepairPlan
 {
     /// <summary>The delay before retrying a failed exchange. Other partitions go first.</summary>
@@ -31,13 +35,21 @@ internal static class RepairPlan
             var lacks = ring.Conflicts.HasBecoming && log.Lacks(partition);
             var isDone = !lacks && IsWithin(stamp?.WholeAt, interval);
             var hasFailed = stamp is { Report.Outcome: ExchangeOutcome.Failed } && IsWithin(stamp.EndedAt, retryAfter);
-            if (last >= oldest || isDone || hasFailed) continue;
+            var mayNeedRemote = !ring.Document.DataCenters.IsEmpty && stamp is not null && !IsCompleteAndRemote(stamp);
+            if (last >= oldest || (isDone && !mayNeedRemote) || hasFailed) continue;
             bool IsEligible(ReplicaId replica) => isReachable(replica) && !(lacks && stamp?.ComparedWith.Contains(replica) == true);
             if (PeerOf(ring, partition, self, IsEligible) is not { } peer) continue;
+            if (isDone && IsLocal(peer)) continue;
+            if (!IsLocal(peer) && !mayNeedRemote)
+                peer = PeerOf(ring, partition, self, owner => IsLocal(owner) && IsEligible(owner)) ?? peer;
             (next, oldest) = ((partition, peer), last);
         }
 
         return next;
+
+        bool IsCompleteAndRemote(RepairStamp stamp) => stamp.Report.Outcome != ExchangeOutcome.Failed && !IsLocal(stamp.Peer);
+
+        bool IsLocal(ReplicaId replica) => ring.DataCenterOf(replica) == ring.DataCenterOf(self);
 
         // If the clock was set back, a time in the future makes a partition due now. Otherwise it would wait until the clock has caught up.
         bool IsWithin(DateTimeOffset? moment, TimeSpan span) => moment > now - span && moment <= now;

@@ -29,6 +29,28 @@ public sealed class RepairPlanTests
     }
 
     [Fact]
+    public void Exchange_with_another_data_center_should_follow_a_local_one()
+    {
+        var document = RingOf([1, 0, 2]).Document;
+        var ring = new Ring(document with
+        {
+            Members = [.. document.Members.Select((member, index) => member with { DataCenter = index < 2 ? "east" : "west" })],
+            DataCenters = [new DataCenterReplicas("east", 2), new DataCenterReplicas("west", 1)],
+        });
+        _log.Use(ring, Member(0));
+        for (var interval = 0; interval < 2; interval++)
+        {
+            Assert.Equal((0, Member(1)), Next(ring));
+            _log.Add(0, Member(1), Equal, ringEpoch: 1);
+            Assert.Null(Next(ring, owner => owner != Member(2)));
+            Assert.Equal((0, Member(2)), Next(ring));
+            _log.Add(0, Member(2), Equal, ringEpoch: 1);
+            Assert.Null(Next(ring));
+            _time.Advance(Interval);
+        }
+    }
+
+    [Fact]
     public void Unreachable_owner_should_be_skipped()
     {
         var ring = RingOf([0, 1, 2]);
