@@ -37,6 +37,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature IndexedExpiry { get; } =
         Add("indexed-expiry", NodeFeature.Version040, "Listings that skip expired keys without reading them");
 
+    public static GatedFeature LocalRebuilds { get; } =
+        Add("local-rebuilds", NodeFeature.Version040, "Replacing a lost node while another data center is unreachable");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

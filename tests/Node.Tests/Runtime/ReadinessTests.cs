@@ -120,6 +120,28 @@ public sealed class ReadinessTests : IDisposable
         Assert.Null(Missing);
     }
 
+    [Theory]
+    [InlineData(MovePhase.Pending, false, false)]
+    [InlineData(MovePhase.Moved, true, false)]
+    [InlineData(MovePhase.Moved, false, true)]
+    public void Replacement_should_not_wait_for_an_unreachable_data_center(MovePhase phase, bool isRemoteReachable, bool isReady)
+    {
+        var members = _node.Document.Members;
+        var lost = members[0] with { ReplicaId = new ReplicaId(0x1111), State = RingMemberState.Lost };
+        var move = new Partition([0, 1, 2], 1) { Next = [3, 1, 2], Phase = phase };
+        _node.Parts.Lifecycle.Use(new Ring(_node.Document.Needing(NodeFeature.Version040) with
+        {
+            Epoch = _node.Document.Epoch + 1,
+            Members = [lost, members[1], members[2] with { DataCenter = "west" }, members[0] with { Replaces = 0 }],
+            DataCenters = [new DataCenterReplicas(lost.DataCenter, 2), new DataCenterReplicas("west", 1)],
+            Partitions = [.. _node.Document.Partitions.Select(_ => move)],
+        }));
+        Assert.NotNull(Missing);
+        _node.Time.Advance(TimeSpan.FromHours(1));
+        if (isRemoteReachable) Reach(LoneNode.Third);
+        Assert.Equal(isReady, Missing is null);
+    }
+
     [Fact]
     public void Replacement_should_wait_until_it_has_the_partitions_of_the_lost_member()
     {

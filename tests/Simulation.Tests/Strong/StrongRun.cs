@@ -27,11 +27,13 @@ internal sealed class StrongRun
     private int _lastValue;
     private bool _isCalm;
 
-    private StrongRun(int seed, StrongBug bug, bool isTraced)
+    private StrongRun(int seed, StrongBug bug, bool isTraced, SiteLayout? sites = null)
     {
         Bug = bug;
         _shape = bug == StrongBug.None ? StrongShape.Draw(seed).WithOperator(seed).WithNewKeys(seed) : StrongShape.Draw(seed).For(bug);
-        Simulation = Simulation.With(_shape.Faults, seed, _shape.Nodes, _shape.Replicas, InStores(bug), isTraced, _shape.Spares);
+        if (sites is not null) _shape = _shape.WithoutRingChanges();
+        Simulation = sites?.Start(_shape.Faults, seed, isTraced, isModelled: true)
+            ?? Simulation.With(_shape.Faults, seed, _shape.Nodes, _shape.Replicas, InStores(bug), isTraced, _shape.Spares);
         Use(Simulation.Ring.Document with
         {
             ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)],
@@ -73,9 +75,19 @@ internal sealed class StrongRun
 
     /// <summary>Runs a seed to completion; throws <see cref="SimulationFault"/> on a violation.</summary>
     /// <returns>The events that the run covered.</returns>
-    public static IReadOnlyDictionary<string, int> Run(int seed, StrongBug bug = StrongBug.None, Action<string>? trace = null)
+    public static IReadOnlyDictionary<string, int> Run(int seed, StrongBug bug = StrongBug.None, Action<string>? trace = null) =>
+        Run(new StrongRun(seed, bug, trace is not null), trace);
+
+    /// <summary>Runs a seed in which an owner is lost and replaced while another data center is cut off.</summary>
+    public static IReadOnlyDictionary<string, int> RunRebuilding(int seed, Action<string>? trace)
     {
-        var run = new StrongRun(seed, bug, trace is not null);
+        var run = new StrongRun(seed, StrongBug.None, trace is not null, SiteLayout.Draw(seed));
+        run.Simulation.Events.After(run.Chance.Between(0, 150_000), run.ReplaceOwnerDuringOutage);
+        return Run(run, trace);
+    }
+
+    private static SortedDictionary<string, int> Run(StrongRun run, Action<string>? trace)
+    {
         try
         {
             run.Run();
@@ -214,6 +226,17 @@ internal sealed class StrongRun
 
     private void WaitFor(List<StrongClient> clients) =>
         Simulation.RunUntil(() => clients.TrueForAll(client => client.IsDone), "all clients were done");
+
+    private void ReplaceOwnerDuringOutage()
+    {
+        if (_isCalm) return;
+        SiteLayout.SetReachable(Simulation, IsRemote, isReachable: false);
+        SiteLayout.Replace(Simulation, Chance.OneOf(Simulation.OwnersOf(Keys[0]).Where(owner => owner.DataCenter == "dc1").ToList()));
+        NowAndThen(15, Simulation.Moves.Step);
+        Simulation.Events.After(Chance.Between(0, 400_000), () => SiteLayout.SetReachable(Simulation, IsRemote, isReachable: true));
+
+        static bool IsRemote(SimNode node) => node.DataCenter == "dc2";
+    }
 
     private void Recover()
     {

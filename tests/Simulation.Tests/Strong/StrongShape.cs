@@ -112,6 +112,16 @@ internal sealed record StrongShape
         };
     }
 
+    /// <summary>For a run that changes the ring itself. Clients start at different times, so that they cover the change.</summary>
+    public StrongShape WithoutRingChanges() => this with
+    {
+        Faults = Faults with { RingChangeEveryMilliseconds = 0 },
+        StartsWithinMilliseconds = 300,
+        Recoveries = 0,
+        LoseEvery = 0,
+        RestoreEvery = 0,
+    };
+
     /// <summary>Faults for strong keys.</summary>
     public static Faults DrawFaults(Chance chance)
     {

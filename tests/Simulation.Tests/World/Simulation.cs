@@ -199,9 +199,9 @@ internal sealed class Simulation
     /// <summary>A cluster with the given faults, for a test that supplies its own clients.</summary>
     public static Simulation With(
         Faults faults, int seed, int nodes, int replicas = 3, PlantedBug bug = PlantedBug.None, bool isTraced = false, int spares = 0, bool isModelled = true,
-        WatchShape? watches = null, int partitions = 16) =>
+        WatchShape? watches = null, int partitions = 16, int dataCenters = 1) =>
         new(seed, faults, Names(nodes + spares), replicas, writeQuorum: 2, readQuorum: 2, bug, isTraced, isScripted: false, spares: spares, isModelled: isModelled,
-            watches: watches, partitions: partitions);
+            watches: watches, partitions: partitions, dataCenters: dataCenters);
 
     /// <summary>A, B, C and so on.</summary>
     public static IReadOnlyList<string> Names(int count) =>

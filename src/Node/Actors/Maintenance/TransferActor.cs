@@ -95,7 +95,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
         var canPull = !_moves.IsPaused && _disk.Identity.IsConfirmed && _disk.Ring.Failure is null;
         foreach (var step in _scheduler.StartDue(Now, _disk.AppliedRing.Epoch, canPull, canHandOff: !_moves.IsPaused))
         {
-            if (step is PullStep { Failures: 0 } pull)
+            if (step is PullStep { Failures: 0, IsReconciliation: false } pull)
                 _log.Info("Streaming partition {0} from {1}", pull.Partition, string.Join(", ", pull.Sources.Select(ring.NameOf)));
             var cancellation = (_running[step] = new CancellationTokenSource()).Token;
             Task.Run(() => _worker.RunAsync(step, cancellation)).PipeTo(Self, success: result => new Completed(result));
@@ -134,7 +134,7 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
         _scheduler.Complete(result, Now);
         switch (result.Step, result.Failure?.GetBaseException())
         {
-            case (PullStep, null):
+            case (PullStep { IsReconciliation: false }, null):
                 _node.Meters.PulledPartitions.Add(1);
                 _progress = _progress with
                 {
@@ -159,7 +159,10 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
     }
 
     private void OnPullFailed(PullStep pull, ReplicaId source, Exception failure) => Report(
-        $"The transfer of partition {pull.Partition} from {_node.NameOf(source)} failed and will resume", failure,
+        pull.IsReconciliation
+            ? $"Partition {pull.Partition} is rebuilt, but must still be compared with {_node.NameOf(source)}"
+            : $"The transfer of partition {pull.Partition} from {_node.NameOf(source)} failed and will resume",
+        failure,
         pull.Failures >= FailuresBeforeWarning
         || failure is IOException
             or RefusalException { Refusal.Reason: RefusalReason.Unreadable or RefusalReason.ReadOnly or RefusalReason.NoSpace });

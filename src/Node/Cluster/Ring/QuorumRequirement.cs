@@ -44,6 +44,8 @@ internal readonly record struct GroupCount(QuorumGroup Group, int Count)
 /// <para>While a partition is moving, a write must meet the requirement for both the old and the new owners, so it has twice as many
 /// groups. A read uses only the owners that serve reads. While the replica count is changing, a number that only the longer list can meet
 /// requires all owners in the shorter one.</para>
+/// <para>While a <see cref="LocalRebuild"/> reconciles, groups within a data center use only the new owners, which include all surviving
+/// old ones. A cluster-wide read uses only those survivors.</para>
 /// </remarks>
 internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<QuorumGroup> Groups)
 {
@@ -61,6 +63,13 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
         Ring ring, int partition, Consistency level, int byDefault, string localDataCenter, bool isWrite = false)
     {
         var entry = ring.PartitionAt(partition);
+        if (LocalRebuild.IsReconciling(ring.Document, entry))
+        {
+            var current = Groups(ring.OwnersOf(partition));
+            if (current is not [{ DataCenter: "" } clusterWide]) return new QuorumRequirement(level, current);
+            if (!isWrite) return new QuorumRequirement(level, [OfSurvivors(ring, entry, clusterWide)]);
+        }
+
         if (!isWrite || entry.Phase == MovePhase.None) return new QuorumRequirement(level, Groups(ring.OwnersOf(partition)));
         var old = ring.MembersAt(entry.Owners);
         if (entry.Phase == MovePhase.Moved && StrongOwners.NeedsRecovery(ring.Document, entry))
@@ -140,6 +149,14 @@ internal sealed record QuorumRequirement(Consistency Level, ImmutableArray<Quoru
     /// <summary>The error for a group that had too few responses at the deadline.</summary>
     public RequestTimeout TimedOut(GroupCount weakest) =>
         new(weakest.Count, weakest.Group.Required) { Level = Level, DataCenter = weakest.Group.DataCenter };
+
+    /// <summary>Restricts a group of the new owners to those that are old owners too. If they are too few, all must respond.</summary>
+    private static QuorumGroup OfSurvivors(Ring ring, Partition entry, QuorumGroup group)
+    {
+        var survivors = ring.MembersAt(entry.Owners).RemoveAll(owner => !owner.IsPresent);
+        if (survivors.Length >= group.Required) return Of("", survivors, _ => group.Required);
+        return group with { Required = Math.Max(group.Required, group.Count(owner => ring.MemberOf(owner) is not null)) };
+    }
 
     private static int Majority(int count) => count / 2 + 1;
 

@@ -57,6 +57,9 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
     /// <summary>The epoch of the ring in which this node is known to have no stray partition; 0 for none.</summary>
     public long CleanEpoch => _stray.Count == 0 && !_needsScan && !_isScanning ? _scanned.Epoch : 0;
 
+    /// <summary>True if an arriving partition is already here, and only needs the second pull of a <see cref="LocalRebuild"/>.</summary>
+    public bool IsReconciling(int partition) => _ring?.PartitionAt(partition).Phase == MovePhase.Moved;
+
     /// <summary>Returns true if the ring is new. The caller then cancels the pulls that are no longer <see cref="Arriving"/>.</summary>
     public bool UseRing(Ring ring)
     {
@@ -64,8 +67,8 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
         (_ring, _memberIndex) = (ring, ring.Document.Members.Select(member => member.ReplicaId).ToList().IndexOf(self));
         Arriving = new SortedSet<(int, long)>(
             from entry in ring.Document.Partitions.Index()
-            where entry.Item.Phase == MovePhase.Pending && entry.Item.Next.Contains(_memberIndex)
-            where RingMoves.PullersOf(ring.Document, entry.Item).Contains(_memberIndex)
+            where entry.Item.Next.Contains(_memberIndex)
+            where RingMoves.CurrentPullersOf(ring.Document, entry.Item).Contains(_memberIndex)
             select (entry.Index, entry.Item.ChangedInEpoch));
         foreach (var ended in _failedPulls.Keys.Except(Arriving).ToList()) _failedPulls.Remove(ended);
         return true;
@@ -97,12 +100,12 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
         var (failures, partitions) = (result.Step.Failures, result.Step.Ring.Document.Partitions.Length);
         switch (result.Step)
         {
-            case PullStep { Move: var move }:
+            case PullStep { Move: var move } pull:
                 var wasRunning = _pulling.Remove(move);
                 Invariant.Assert(wasRunning);
                 if (!Arriving.Contains(move)) _needsScan = true;
                 else if (result.Failure is null) _failedPulls.Remove(move);
-                else _failedPulls[move] = new Retry(failures + 1, now + PauseAfterPull(result.Failure, failures));
+                else _failedPulls[move] = new Retry(failures + 1, now + PauseAfterPull(pull, result.Failure));
                 break;
             case ScanStep scan:
                 _stray = [.. partitions == _scanned.Partitions ? result.Stray.Except(_droppedDuringScan) : result.Stray];
@@ -125,14 +128,16 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
         // Lost replicas go first. Retries go last, so that a source that is down does not hold up the partitions of the others.
         var untried = Arriving.Where(move => !_failedPulls.ContainsKey(move)).OrderBy(move => !HasLostReplica(ring, move.Partition));
         var retries = from failed in _failedPulls where now >= failed.Value.NotBefore orderby failed.Value.NotBefore select failed.Key;
-        foreach (var move in untried.Concat(retries))
+        // A reconciliation may wait for another data center, so it yields to all other pulls.
+        foreach (var move in untried.Concat(retries).OrderBy(move => IsReconciling(move.Partition)))
         {
             if (_pulling.Count >= parallelPulls) break;
             var range = ring.RangeOf(move.Partition);
             if (_handingOff?.Overlaps(range) == true || isPulled(move) || !_pulling.TryAdd(move, range)) continue;
             var owners = RingMoves.SourcesOf(ring.Document, ring.PartitionAt(move.Partition), _memberIndex);
-            // The first source sends most of the data. Rotate the list, so that the sources share that work.
-            var sources = owners.Select((_, at) => ring.Document.Members[owners[(at + move.Partition) % owners.Length]].ReplicaId).ToList();
+            var sources = CopySources.Ordered(ring, move.Partition, self, ring.MembersAt(owners).Select(owner => owner.ReplicaId));
+            // Begin with the remote owners, so that the attempts during an outage fail before they read anything.
+            if (IsReconciling(move.Partition)) sources.Reverse();
             yield return new PullStep(ring, move.Partition, sources, _failedPulls.GetValueOrDefault(move).Failures)
             {
                 Work = HasLostReplica(ring, move.Partition) || sources.Any(IsShortOfSpace) ? WorkClass.Recovery : WorkClass.Move,
@@ -161,11 +166,17 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
         return null;
     }
 
-    /// <summary>An attempt to reach a source is cheap, but one that this node's disk rejects may have streamed a whole chunk.</summary>
-    private long PauseAfterPull(Exception failure, int failures) => failures < QuickRetries ? 0
-        : failure is RefusalException { Refusal.Reason: RefusalReason.ReadOnly or RefusalReason.NoSpace }
-            ? _backoff.Milliseconds(failures - QuickRetries)
-        : retryMilliseconds;
+    /// <summary>
+    /// An attempt to reach a source is cheap. One that this node's disk rejects may have streamed a whole chunk, and a reconciliation that
+    /// cannot settle its keys has scanned the partition.
+    /// </summary>
+    private long PauseAfterPull(PullStep pull, Exception failure)
+    {
+        if (pull.Failures < QuickRetries) return 0;
+        var wasExpensive = failure is RefusalException { Refusal.Reason: RefusalReason.ReadOnly or RefusalReason.NoSpace }
+            || (pull.IsReconciliation && failure is RegisterNotSettledException);
+        return wasExpensive ? _backoff.Milliseconds(pull.Failures - QuickRetries) : retryMilliseconds;
+    }
 
     private void OnDropped(int partition)
     {

@@ -12,6 +12,9 @@ internal sealed record PullStep(Ring Ring, int Partition, IReadOnlyList<ReplicaI
 {
     public WorkClass Work { get; init; }
 
+    /// <summary>True for the second pull of a <see cref="LocalRebuild"/>.</summary>
+    public bool IsReconciliation => Ring.PartitionAt(Partition).Phase == MovePhase.Moved;
+
     /// <summary>Identifies the move by the epoch in which it began. A later move of the same partition starts over.</summary>
     public (int Partition, long Epoch) Move => (Partition, Ring.PartitionAt(Partition).ChangedInEpoch);
 }

@@ -63,7 +63,11 @@ internal sealed class NodeMoves(TransferLog log)
             PartialBytes = pulls.Where(pull => !pull.IsComplete).Sum(pull => pull.Bytes),
             Error = scheduler.HasFailures ? progress.Error : null,
         };
-        MoveStatistics statistics = new(scheduler.Arriving.Count, pulled.Count, pulls.Sum(pull => pull.Bytes), scheduler.StrayPartitions);
+        var statistics = new MoveStatistics(
+            Arriving: scheduler.Arriving.Count(move => !scheduler.IsReconciling(move.Partition)),
+            Pulled: pulled.Count(move => !scheduler.IsReconciling(move.Partition)),
+            PulledBytes: pulls.Sum(pull => pull.Bytes),
+            ToHandOff: scheduler.StrayPartitions);
         _latest = new Snapshot(statistics, progress, pulled, scheduler.CleanEpoch);
     }
 

@@ -57,6 +57,9 @@ internal sealed class PartitionPull(
     /// <summary>False if the ring has no strong keys, so that a source need not search its rows for them after an exchange.</summary>
     public bool HasStrongKeys { get; init; } = true;
 
+    /// <summary>True if a second pull settles the strong keys (<see cref="LocalRebuild"/>).</summary>
+    public bool DefersSettling { get; init; }
+
     /// <summary>The source that is being read, or that was being read when the transfer failed.</summary>
     public ReplicaId Source { get; private set; }
 
@@ -97,7 +100,7 @@ internal sealed class PartitionPull(
             // Equal records may be unsettled, so the source must still list its strong keys. Even without any, the second request verifies
             // that the source has not lost rows during the exchange.
             if (await copy.TryExchangeAsync(Source, range, cancellation).ConfigureAwait(false))
-                request = request with { Filter = HasStrongKeys ? RowFilter.Registers : RowFilter.None };
+                request = request with { Filter = HasStrongKeys && !DefersSettling ? RowFilter.Registers : RowFilter.None };
         }
 
         await StreamAsync(request, cancellation).ConfigureAwait(false);
@@ -109,7 +112,7 @@ internal sealed class PartitionPull(
     /// <summary>Settles the strong keys of a durable chunk, and moves the cursor past it.</summary>
     private async Task AdvanceAsync(LoadedChunk chunk, bool isLast, CancellationToken cancellation)
     {
-        var rowKeys = chunk.StrongKeys.Select(key => RowKey.Of(key.Span)).ToList();
+        var rowKeys = DefersSettling ? [] : chunk.StrongKeys.Select(key => RowKey.Of(key.Span)).ToList();
         rowKeys.Sort((left, right) => KeyBounds.Compare(left, right));
         foreach (var batch in rowKeys.Chunk(SettleBatch))
         {

@@ -17,8 +17,8 @@ namespace AkkaKv.Node;
 /// <item><b>Drop</b> the range up to the store's sequence number from before the rewrite. This removes the corrupt block and all older rows
 /// beneath it, which would otherwise return stale values or resurrect purged keys.</item>
 /// <item><b>Fetch</b> each partition's part from <b>all</b> other owners, and merge it. Any of them may hold the only other copy of an
-/// acknowledged write, so the rebuild waits for owners that are down. An owner that has itself lost rows sends the rest. A whole
-/// partition is streamed from one owner, and then compared with the Merkle trees of the others.</item>
+/// acknowledged write, so the rebuild waits for owners that are down, except as <see cref="CopySources.CanSkip"/> allows. An owner that has
+/// itself lost rows sends the rest. A whole partition is streamed from one owner, and compared with the Merkle trees of the others.</item>
 /// <item><b>Remove the mark</b>, one partition at a time.</item>
 /// </list>
 /// <para>In a ring with strong keys, the mark still applies to those keys until <see cref="StrongRebuild"/> has restored the node's votes
@@ -138,27 +138,13 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
     {
         if (!_progress.TryGetValue((store, part.Partition), out var progress) || !progress.IsOf(part))
             _progress[(store, part.Partition)] = progress = new PartProgress(part);
-        string? waitingFor = null;
         if (LostPart.OthersOf(ring, part.Partition, node.Self) is { } others)
         {
             if (others.IsEmpty) return null;
-            // Rotate the list, so that the owners share the streaming.
-            var rotated = others.Select((_, index) => others[(index + part.Partition) % others.Length]);
-            foreach (var other in rotated.Where(other => !progress.Done.Contains(other)))
-            {
-                try
-                {
-                    await FetchFromAsync(ring, other, store, progress, cancellation).ConfigureAwait(false);
-                    progress.Done.Add(other);
-                }
-                catch (RefusalException e)
-                {
-                    waitingFor = $"partition {part.Partition} from {ring.NameOf(other)} ({e.Message})";
-                }
-            }
+            var sources = CopySources.Ordered(ring, part.Partition, node.Self, others);
+            if (await FetchFromAllAsync(ring, sources, store, progress, cancellation).ConfigureAwait(false) is { } pending) return pending;
         }
 
-        if (waitingFor is not null) return waitingFor;
         _progress.TryRemove((store, part.Partition), out _);
         if (ring.Conflicts.HasStrong)
         {
@@ -169,6 +155,50 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
         disk.Lost[store].Remove(part.From, part.Until);
         disk.Rebuild.Done();
         return null;
+    }
+
+    /// <returns>A description of an owner whose rows are still needed; null if there is none.</returns>
+    private async Task<string?> FetchFromAllAsync(
+        Ring ring, List<ReplicaId> sources, int store, PartProgress progress, CancellationToken cancellation)
+    {
+        var partition = progress.Part.Partition;
+        string? waitingFor = null;
+        List<ReplicaId> unreachable = [];
+        foreach (var other in sources.Where(other => !progress.Done.Contains(other)))
+        {
+            try
+            {
+                await CheckIntactAsync(ring, other, progress, cancellation).ConfigureAwait(false);
+                await FetchFromAsync(ring, other, store, progress, cancellation).ConfigureAwait(false);
+                await CheckIntactAsync(ring, other, progress, cancellation).ConfigureAwait(false);
+                progress.Done.Add(other);
+            }
+            catch (RefusalException e)
+            {
+                waitingFor = $"partition {partition} from {ring.NameOf(other)} ({e.Message})";
+                if (e.Refusal.Reason == RefusalReason.Unreachable) unreachable.Add(other);
+            }
+        }
+
+        var hasAllOthers = progress.AreSourcesIntact && sources.Except(unreachable).All(progress.Done.Contains);
+        return hasAllOthers && CopySources.CanSkip(ring, partition, node.Self, unreachable) ? null : waitingFor;
+    }
+
+    /// <summary>Notes whether a source has lost rows too, which only another data center may then have.</summary>
+    private async Task CheckIntactAsync(Ring ring, ReplicaId other, PartProgress progress, CancellationToken cancellation)
+    {
+        if (ring.Document.DataCenters.IsEmpty)
+        {
+            progress.AreSourcesIntact = false;
+            return;
+        }
+
+        var partition = progress.Part.Partition;
+        var range = NodeExchange.RangeOf(node, ring, partition);
+        var query = new TransferQuery(range, default, LimitBytes: 1, ring.PartitionAt(partition).ChangedInEpoch);
+        if (await send(other, query, cancellation).ConfigureAwait(false) is not ReplicaRefusal refusal) return;
+        if (refusal.Reason is not (RefusalReason.Rebuilding or RefusalReason.Unreadable)) throw new RefusalException(refusal);
+        progress.AreSourcesIntact = false;
     }
 
     private async Task FetchFromAsync(Ring ring, ReplicaId other, int store, PartProgress progress, CancellationToken cancellation)
@@ -206,6 +236,9 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
 
         /// <summary>The owners that have sent all of their rows.</summary>
         public HashSet<ReplicaId> Done { get; } = [];
+
+        /// <summary>True while every source is known to have held all of its rows when it was read.</summary>
+        public bool AreSourcesIntact { get; set; } = true;
 
         /// <summary>The last durable row key from each owner.</summary>
         public Dictionary<ReplicaId, ReadOnlyMemory<byte>> Cursors { get; } = [];

@@ -20,6 +20,7 @@ namespace AkkaKv.Node;
 /// <para>A node that replaces a lost member also waits, without a limit, until it has that member's partitions. They are one replica short
 /// until then, so stopping another node would make them unavailable. A node that is leaving the ring is not ready either: it exits as soon
 /// as it has been removed, so load balancers must stop using it before then.</para>
+/// <para>The second pull of a <see cref="LocalRebuild"/> is not awaited while it needs an unreachable node in another data center.</para>
 /// <para>A first seed node that got no timely response has formed a second Akka cluster, and will restart its actor system to leave it. It
 /// waits for that restart, for at most <see cref="RejoinTimeout"/>.</para>
 /// <para>Polled once per interval by <see cref="LivenessActor"/>, and by the HTTP API. Thread-safe.</para>
@@ -58,7 +59,8 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
             _servesSince ??= node.Time.GetTimestamp();
             var waited = node.Time.GetElapsedTime(_servesSince.Value);
             if ((waited < ReachTimeout ? Unreached(ring) : null) is { } unreached) return unreached;
-            if (LostPredecessor(ring) is { } lost) return $"it is receiving the partitions of the lost member {lost.Name}";
+            if (LostPredecessor(ring) is { } lost && !AwaitsOnlyRemoteOwners(ring, lost))
+                return $"it is receiving the partitions of the lost member {lost.Name}";
             if (waited < node.Settings.CatchUpTime && peers.CatchUp.LacksFrom(peers.IsReachable))
                 return "it is receiving hints for the writes that it missed";
             _wasReady = true;
@@ -74,6 +76,16 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
         ring.MemberOf(node.Self)?.Replaces is { } index && ring.Document.Members[index] is { State: RingMemberState.Lost } lost
             ? lost
             : null;
+
+    private bool AwaitsOnlyRemoteOwners(Ring ring, RingMember lost)
+    {
+        var index = ring.Document.Members.IndexOf(lost);
+        var partitions = ring.Document.Partitions.Where(partition => partition.Holders.Contains(index)).ToList();
+        return partitions.Count > 0 && partitions.TrueForAll(partition =>
+            LocalRebuild.IsReconciling(ring.Document, partition) && ring.MembersAt(partition.Owners).Any(IsRemoteAndUnreachable));
+
+        bool IsRemoteAndUnreachable(RingMember owner) => owner.DataCenter != lost.DataCenter && !peers.IsReachable(owner.ReplicaId);
+    }
 
     private string? Unreached(Ring ring)
     {

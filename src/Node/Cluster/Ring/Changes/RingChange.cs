@@ -40,6 +40,7 @@ internal static class RingChange
         }
 
         var next = ring with { Epoch = ring.Epoch + 1, Members = members };
+        if (edits.Any(edit => edit is PlaceEdit)) next = next with { Partitions = LocalRebuild.Restarted(ring) };
         if (edits.Any(edit => edit is JoinEdit)) next = RingCopies.WithNewDataCenters(next);
         next = edits.OfType<ReplicasEdit>().Aggregate(next, RingCopies.Requested);
         // Losing members may leave fewer nodes than replicas, and the ring then runs with the nodes that remain. A voluntary change must
@@ -162,7 +163,8 @@ internal static class RingChange
                 return members.SetItem(at, members[at] with { Host = address.Host, Port = address.Port });
             case ReplaceEdit replace:
                 var index = IndexOf(members, member => member.ReplicaId == replace.Replica, replace.Replica.ToString());
-                var replaced = members[index] with { State = replace.IsLost ? RingMemberState.Lost : RingMemberState.Leaving };
+                var isLost = replace.IsLost || members[index].State == RingMemberState.Lost;
+                var replaced = members[index] with { State = isLost ? RingMemberState.Lost : RingMemberState.Leaving };
                 var replacement = JoiningMember(members, replace.Card) with
                 {
                     DataCenter = replaced.DataCenter,

@@ -27,7 +27,7 @@ internal interface IMoveProgress
 /// <item><em>moved</em> to <em>done</em>: in every data center, fewer than R old owners have yet to persist <em>moved</em>, so no read
 /// quorum can form under the older ring. Owners that appear down still count, because an isolated node may keep serving such reads. Lost
 /// members count as having persisted it. With strong keys, a majority of all old owners must also have persisted it, and lost members do
-/// not count (<see cref="StrongOwners"/>).</item>
+/// not count (<see cref="StrongOwners"/>). A <see cref="LocalRebuild"/> also needs its second pull.</item>
 /// <item>A leaving member is removed once it owns nothing and has handed off all other records that it holds.</item>
 /// <item>Keys become strong (<see cref="RuleChange"/>).</item>
 /// <item>Partitions merge once nothing is moving and they have the same owners (<see cref="PartitionCut"/>).</item>
@@ -65,6 +65,14 @@ internal static class RingMoves
         return arrivals.Union(GatherersOf(ring, partition));
     }
 
+    /// <summary>The members that must pull a partition before its current phase can end.</summary>
+    public static IEnumerable<int> CurrentPullersOf(RingDocument ring, Partition partition)
+    {
+        if (partition.Phase == MovePhase.Pending) return PullersOf(ring, partition);
+        // A new owner that is itself lost counts toward no quorum, and can be replaced only after this move.
+        return LocalRebuild.IsReconciling(ring, partition) ? ArrivalsOf(partition).Where(index => ring.Members[index].IsPresent) : [];
+    }
+
     /// <summary>
     /// The target owners in data centers whose owner list shrinks so much that no single old owner is guaranteed to hold all acknowledged
     /// writes. With strong keys, all target owners if that applies to the list as a whole.
@@ -83,6 +91,7 @@ internal static class RingMoves
     /// <summary>
     /// The members that a new owner streams from. Normally this is the owner that it replaces. If that owner is lost, the list grows, or
     /// the receiver is already an owner, it streams from all other current owners. After a recovery, it streams from all survivors.
+    /// A <see cref="LocalRebuild"/> leaves the owners in other data centers to its second pull.
     /// </summary>
     /// <param name="ring">The ring.</param>
     /// <param name="partition">A moving partition.</param>
@@ -91,6 +100,7 @@ internal static class RingMoves
     {
         if (!partition.Survivors.IsEmpty)
             return [.. partition.Owners.Union(partition.Survivors).Where(holder => holder != arrival && ring.Members[holder].IsPresent)];
+        if (LocalRebuild.IsCopying(ring, partition) && LocalRebuild.LocalSourcesOf(ring, partition, arrival) is { } local) return local;
         var departures = partition.Owners.Except(partition.Next).ToList();
         var arrivals = ArrivalsOf(partition).ToList();
         var source = -1;
@@ -118,9 +128,9 @@ internal static class RingMoves
             if (index >= 0 && index < unpaired.Count) source = unpaired[index];
         }
 
-        return source >= 0 && ring.Members[source].State != RingMemberState.Lost
-            ? [source]
-            : [.. partition.Owners.Where(owner => owner != arrival && ring.Members[owner].IsPresent)];
+        if (source >= 0 && ring.Members[source].State != RingMemberState.Lost) return [source];
+        var others = partition.Owners.Where(owner => owner != arrival && ring.Members[owner].IsPresent);
+        return [.. others.OrderBy(owner => !AreInSameDataCenter(ring, owner, arrival))];
     }
 
     /// <summary>How many more node failures the ring can tolerate while still meeting W and R in every partition.</summary>
@@ -145,10 +155,10 @@ internal static class RingMoves
 
     private static Partition Stepped(RingDocument ring, Partition partition, int number, long epoch, IMoveProgress progress)
     {
+        if (!CurrentPullersOf(ring, partition).All(HasReceived)) return partition;
         return partition.Phase switch
         {
-            MovePhase.Pending when PullersOf(ring, partition).All(HasReceived) =>
-                partition with { Phase = MovePhase.Moved, ChangedInEpoch = epoch, Survivors = [] },
+            MovePhase.Pending => partition with { Phase = MovePhase.Moved, ChangedInEpoch = epoch, Survivors = [] },
             MovePhase.Moved when IsCutOff(ring, partition, progress) => new Partition(partition.Next, epoch),
             _ => partition,
         };

@@ -1,0 +1,52 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>A cluster with three members in each data center, and a spare in the first.</summary>
+/// <param name="replicas">N in each data center.</param>
+internal sealed class SiteLayout(params int[] replicas)
+{
+    public static SiteLayout Draw(int seed) => new(new Chance(seed ^ 0x5eed).OneOf<int[]>([[3, 1], [3, 2], [3, 3], [2, 2, 1], [3, 3, 1]]));
+
+    /// <summary>Ends a member of the first data center, and commits the ring that replaces it with the spare.</summary>
+    public static void Replace(Simulation simulation, SimNode lost)
+    {
+        lost.Retire();
+        foreach (var node in simulation.Nodes) node.Believe(lost, isReachable: false);
+        var edit = new ReplaceEdit(lost.Id, SimMoves.CardOf(simulation.Nodes[^1]), IsLost: true);
+        simulation.Moves.Decide(RingChange.Apply(simulation.Ring.Document, [edit]));
+    }
+
+    /// <summary>Cuts or heals all links between some nodes and the others.</summary>
+    public static void SetReachable(Simulation simulation, Func<SimNode, bool> isSelected, bool isReachable)
+    {
+        foreach (var from in simulation.Nodes)
+        {
+            foreach (var to in simulation.Nodes.Where(to => isSelected(to) != isSelected(from)))
+            {
+                if (isReachable) simulation.Network.Heal(from, to);
+                else simulation.Network.Cut(from, to);
+                from.Believe(to, isReachable && to.IsUp);
+            }
+        }
+    }
+
+    /// <summary>Starts the cluster. Keys with the prefix <c>strong</c> are strong.</summary>
+    public Simulation Start(Faults faults, int seed, bool isTraced = false, bool isModelled = false)
+    {
+        var simulation = Simulation.With(
+            faults, seed, nodes: 3 * replicas.Length, isTraced: isTraced, spares: 1, isModelled: isModelled, partitions: PartitionCut.Least,
+            dataCenters: replicas.Length);
+        var ring = simulation.Ring.Document.Needing(NodeFeature.Version040) with
+        {
+            Epoch = 2,
+            Replicas = replicas.Sum(),
+            DataCenters = [.. replicas.Select((count, index) => new DataCenterReplicas($"dc{index + 1}", count))],
+            ConflictRules = [new ConflictRule([.. "strong"u8], ConflictPolicy.Strong)],
+        };
+        var owners = ClaimPlanner.Claim(ring.Members, ring.Partitions.Length, ring.DataCenters);
+        simulation.Ring = new Ring(RuleChange.Marked(ring with { Partitions = [.. owners.Select(list => new Partition(list, ring.Epoch))] }));
+        foreach (var node in simulation.Nodes) node.TakeRing(simulation.Ring);
+        return simulation;
+    }
+}
