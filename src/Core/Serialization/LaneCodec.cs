@@ -23,6 +23,7 @@ internal static class LaneCodec
         OpensStream = hello.OpensStream,
         Loops = (uint)hello.Loops,
         Loop = (uint)hello.Loop,
+        SentAt = (ulong)hello.SentAt,
     };
 
     public static LaneHello FromWire(Wire.LaneHello wire) => new(
@@ -39,6 +40,7 @@ internal static class LaneCodec
         OpensStream = wire.OpensStream,
         Loops = (int)wire.Loops,
         Loop = (int)wire.Loop,
+        SentAt = (long)wire.SentAt,
     };
 
     public static Wire.StoreProgress ToWire(StoreProgress progress) => new() { Store = progress.Store, Synced = progress.Synced };
@@ -51,12 +53,14 @@ internal static class LaneCodec
         Self = ToWire(welcome.Self),
         HasWitnessedRestart = welcome.HasWitnessedRestart,
         DataCenter = welcome.DataCenter,
+        Echo = (ulong)welcome.Echo,
     };
 
     public static LaneWelcome FromWire(Wire.LaneWelcome wire) => new(wire.Session, FromWire(wire.Self ?? new Wire.LaneHello()))
     {
         HasWitnessedRestart = wire.HasWitnessedRestart,
         DataCenter = wire.DataCenter,
+        Echo = (long)wire.Echo,
     };
 
     public static Wire.LaneRefused ToWire(LaneRefused refused) => new()
