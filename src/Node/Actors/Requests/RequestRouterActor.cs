@@ -33,7 +33,6 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
 {
     private readonly int _loop;
     private readonly NodeContext _node;
-    private readonly Traffic _traffic;
     private readonly NodeLifecycle _life;
     private readonly RequestPath _path;
     private readonly RequestRouter<Client> _router;
@@ -55,7 +54,6 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         _loop = loop;
         _node = node;
         _peers = peers;
-        _traffic = traffic;
         _life = life;
         _path = path;
         _mark = traffic.NewMark(sender);
