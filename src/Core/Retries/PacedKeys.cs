@@ -1,11 +1,14 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>Learns from responses which keys their coordinators pace, because they have many concurrent writers. Thread-safe.</summary>
+/// <summary>Learns from responses which keys their coordinators pace, because they have many siblings. Thread-safe.</summary>
 /// <remarks>While their requests wait, they must not occupy the limits that clients and nodes apply to all keys together.</remarks>
 internal sealed class PacedKeys(TimeProvider time)
 {
     /// <summary>A key is paced once a write leaves this many siblings.</summary>
     public const int ManySiblings = 8;
+
+    /// <summary>A key that is only read is paced from this many siblings, at which its writers are warned by default.</summary>
+    public const int ManyReadSiblings = 25;
 
     /// <summary>Contention on more keys is general load, to which the general limits apply.</summary>
     public const int KeyLimit = 32;
@@ -20,14 +23,26 @@ internal sealed class PacedKeys(TimeProvider time)
 
     public bool IsEmpty => _keys.Length == 0;
 
+    /// <summary>True for a response at which a coordinator begins to pace its key.</summary>
+    public static bool BeginsPacing(ClientReply reply) =>
+        reply is WriteDone { Siblings: >= ManySiblings } or Found { Versions.Length: >= ManyReadSiblings } or TooManySiblings;
+
+    /// <summary>True for a response at which a coordinator continues to pace its key.</summary>
+    public static bool ContinuesPacing(ClientReply reply) => reply is WriteDone { Siblings: > 1 } || BeginsPacing(reply);
+
     /// <summary>False for the usual responses, which <see cref="Observe"/> ignores.</summary>
-    public static bool ShowsContention(ClientReply reply) =>
-        reply is WriteDone { Siblings: > 1 } or TooManySiblings or Overloaded { IsForOneKey: true };
+    public static bool IsEvidence(ClientReply reply) => ContinuesPacing(reply) || reply is Overloaded { IsForOneKey: true };
 
     public void Observe(Token token, ClientReply reply)
     {
-        if (!ShowsContention(reply)) return;
-        if (reply is not WriteDone { Siblings: < ManySiblings } || Contains(token)) Add(token);
+        if (BeginsPacing(reply) || reply is Overloaded { IsForOneKey: true }) Add(token);
+        else if (ContinuesPacing(reply)) Extend(token);
+    }
+
+    /// <summary>Keeps a key for longer if it is already known.</summary>
+    public void Extend(Token token)
+    {
+        if (Contains(token)) Add(token);
     }
 
     public bool Contains(Token token)

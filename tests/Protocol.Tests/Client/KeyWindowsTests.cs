@@ -83,6 +83,24 @@ public sealed class KeyWindowsTests
         Assert.Equal(10 * KeyWindows.Size, _nodes.TakeSent().Count);
     }
 
+    [Theory]
+    [InlineData(PacedKeys.ManyReadSiblings, 1, true)]
+    [InlineData(2, KeyWindows.CostlyReadBytes, true)]
+    [InlineData(2, 1, false)]
+    [InlineData(1, KeyWindows.CostlyReadBytes, false)]
+    public void Reads_of_many_or_large_siblings_should_keep_the_window(int siblings, int valueBytes, bool isKept)
+    {
+        var version = new VersionedValue(new byte[valueBytes], "", IsDeleted: false, "v");
+        _nodes.Advance(PacedKeys.Linger / 2);
+        _ = _nodes.Get(0, 2);
+        _nodes.Respond(_nodes.Next<Get>(), new Found([.. Enumerable.Repeat(version, siblings)], default, "e", "v", IsSloppy: false));
+        _nodes.Advance(PacedKeys.Linger / 2);
+
+        for (var read = 0; read <= KeyWindows.Size; read++) _ = _nodes.Get(0, 2);
+
+        Assert.Equal(isKept ? KeyWindows.Size : KeyWindows.Size + 1, _nodes.TakeSent().Count);
+    }
+
     private List<Task<ClientReply?>> PutMany() => [.. Enumerable.Range(0, Callers).Select(_ => _nodes.Put(0, 2))];
 
     /// <summary>Returns the numbers of the requests in the order in which they were sent.</summary>

@@ -120,7 +120,7 @@ public sealed record Overloaded(TimeSpan RetryAfter) : RequestFailure
 
     /// <inheritdoc/>
     public override string Message => ClientMessage ?? (IsForOneKey
-        ? Text($"{Cause}Try again in {RetryAfter.TotalMilliseconds:0} ms, and let fewer clients write it at once.")
+        ? Text($"{Cause}Try again in {RetryAfter.TotalMilliseconds:0} ms. Merge the siblings, and let fewer clients write it at once.")
         : Text($"The node is overloaded. {Cause}Try again in {RetryAfter.TotalMilliseconds:0} ms, or use another node."));
 
     internal OverloadReason Reason { get; init; }

@@ -26,9 +26,6 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     /// <summary>Pacing begins when a write leaves this many siblings.</summary>
     public const int ManySiblings = PacedKeys.ManySiblings;
 
-    /// <summary>A key that is only read is paced from this many siblings, at which its writers are warned by default.</summary>
-    public const int ManyReadSiblings = 25;
-
     /// <summary>The most writes that go before a waiting read.</summary>
     public const int WritesPerRead = 4;
 
@@ -60,14 +57,8 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     public void OnResponse(ulong ticket, IProtocolMessage request, ClientReply reply, long now)
     {
         _running.End(ticket);
-        var siblings = reply switch
-        {
-            Found { Versions.Length: >= ManyReadSiblings } or TooManySiblings => ManySiblings,
-            WriteDone written => written.Siblings,
-            _ => 0,
-        };
-        if (siblings < 2 || request is not ClientRequest answered) return;
-        if (Find(RowId.Of(answered.Key), isAdded: siblings >= ManySiblings) is { } key) key.PacedUntil = now + LingerMilliseconds;
+        if (!PacedKeys.ContinuesPacing(reply) || request is not ClientRequest answered) return;
+        if (Find(RowId.Of(answered.Key), isAdded: PacedKeys.BeginsPacing(reply)) is { } key) key.PacedUntil = now + LingerMilliseconds;
     }
 
     /// <summary>Returns false if a request may start now. A write that replaces all siblings always may.</summary>

@@ -267,7 +267,7 @@ internal sealed class LaneProtocol
                 RefusalReason.Unreadable,
                 $"a {message.GetType().Name} of {body.MaximumBytes} bytes exceeds the {Outbox.MessageLimitBytes}-byte limit " +
                 $"of the lane to {PeerName}")
-            : new ReplicaRefusal(RefusalReason.Overloaded, $"the lane to {PeerName} is full");
+            : new ReplicaRefusal(RefusalReason.Overloaded, $"the lane to {PeerName} is full; reduce the load, or add nodes");
     }
 
     private void ChargeQueue()

@@ -33,7 +33,7 @@ internal static class NodeGauges
     private static void ShowRequests(Meter meter, NodeParts parts)
     {
         var admission = parts.Traffic.Admission;
-        meter.CreateObservableGauge("akkakv.requests.active", () => admission.Count, "{request}", "Client requests in flight");
+        meter.CreateObservableGauge("akkakv.requests.active", () => admission.TotalCount, "{request}", "Client requests in flight");
         meter.CreateObservableGauge(
             "akkakv.requests.limit", () => admission.Limit, "{request}", "Current limit on concurrent client requests");
         meter.CreateObservableGauge("akkakv.watch.active", () => parts.Watches.Count, "{watch}", "Watches that this node serves");

@@ -148,7 +148,7 @@ internal static class SelfReport
     {
         Reads = Rate(traffic.Load.Statistics(ofWrites: false)),
         Writes = Rate(traffic.Load.Statistics(ofWrites: true)),
-        RequestsActive = traffic.Admission.Count,
+        RequestsActive = traffic.Admission.TotalCount,
         RequestsLimit = traffic.Admission.Limit,
         HotKeys = [.. Describe(traffic.HotKeys)],
     };

@@ -59,6 +59,9 @@ internal sealed class Admission
     /// <summary>Requests in flight, except those for paced keys.</summary>
     public int Count => Volatile.Read(ref _count);
 
+    /// <summary>All requests in flight.</summary>
+    public int TotalCount => Count + Volatile.Read(ref _pacedCount);
+
     public int Limit => (int)_requests.Limit;
 
     /// <summary>Bytes of large requests in flight.</summary>
