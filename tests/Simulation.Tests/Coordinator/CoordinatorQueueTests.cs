@@ -2,10 +2,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>The replicas never respond, so every write that has started stays in flight.</summary>
+/// <summary>The replicas never respond, so every request that has started stays in flight.</summary>
 public sealed class CoordinatorQueueTests : ICoordinatorPort
 {
     private const int Writers = 100;
+    private const int RowBytes = 256 * 1024;
 
     private readonly ScriptedCluster _cluster = new();
     private readonly List<ClientReply> _replies = [];
@@ -19,7 +20,7 @@ public sealed class CoordinatorQueueTests : ICoordinatorPort
         var environment = new CoordinatorEnvironment(_cluster["A"].Id, _ => true, _ => false, time, 1 << 20, RequestLimit: 1_000, 50);
         _coordinator = new Coordinator(environment, this) { Ring = _cluster.Simulation.Ring };
         var admission = new Admission(1_000, TimeSpan.FromSeconds(1), time);
-        _queue = new CoordinatorQueue(_coordinator, this, admission, _ => 0, new SpareRate(() => TimeSpan.Zero), largeReadBytes: 1 << 20);
+        _queue = new CoordinatorQueue(_coordinator, this, admission, _ => RowBytes, new SpareRate(() => TimeSpan.Zero), largeReadBytes: 1 << 30);
     }
 
     [Theory]
@@ -37,6 +38,25 @@ public sealed class CoordinatorQueueTests : ICoordinatorPort
         Put("other", context: default);
         Assert.Equal(started + 1, _coordinator.Count);
         Assert.Empty(_replies);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(PacedKeys.ManyReadSiblings, true)]
+    public void Burst_of_large_reads_should_be_paced_once_the_first_ones_show_siblings(int siblings, bool isPaced)
+    {
+        const int First = (int)(LargeReadWindow.KeyBytes / RowBytes);
+        var get = new Get("cart");
+        for (var ticket = 1UL; ticket <= 400; ticket++) _queue.Add(ticket, get, _coordinator.Now + 5_000);
+        _queue.Advance();
+        Assert.Equal(First, _coordinator.Count);
+
+        var found = new Found([.. Enumerable.Repeat(new VersionedValue(default, "", false, ""), siblings)], default, "", "", false);
+        for (var ticket = 1UL; ticket <= First; ticket++) _queue.OnAnswered(ticket, get, found);
+        _queue.Advance();
+
+        Assert.Equal(isPaced ? First + 1 : 2 * First, _coordinator.Count);
+        Assert.Equal(isPaced, _queue.HasPacedRequests);
     }
 
     void ICoordinatorPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)

@@ -40,7 +40,7 @@ internal sealed class CoordinatorQueue
     /// <inheritdoc cref="Coordinator.Start"/>
     public void Add(ulong ticket, IProtocolMessage request, long deadline)
     {
-        var mayAddSibling = request is WriteRequest write && _coordinator.Ring is { } ring && SiblingWrites.MayAddSibling(write, ring);
+        var mayAddSibling = request is WriteRequest write && _coordinator.Ring is { } ring && MayAddSibling(write, ring);
         if ((mayAddSibling || _pacer.HasKeys) && request is ClientRequest single)
         {
             var paced = new PacedRequest(ticket, single, deadline, _coordinator.Now) { MayAddSibling = mayAddSibling };
@@ -56,6 +56,7 @@ internal sealed class CoordinatorQueue
         if (_pacer.HasWaiting) AdvancePacedRequests();
         while (_largeReads.HasWaiting && _largeReads.TryStart(_coordinator.Now, out var read))
         {
+            if (TryPaceInstead(read)) continue;
             _startingRead = read.Ticket;
             _coordinator.Start(read.Ticket, read.Request, read.Deadline);
             _startingRead = null;
@@ -79,6 +80,23 @@ internal sealed class CoordinatorQueue
         _pacer.OnResponse(ticket, request, reply, _coordinator.Now);
     }
 
+    private static bool MayAddSibling(WriteRequest write, Ring ring)
+    {
+        var key = write.Key.Span;
+        if (write.Condition.Kind != WriteConditionKind.None || ring.Conflicts.IsStrong(key)) return false;
+        var policy = ring.Conflicts.Of(key);
+        return policy == ConflictPolicy.KeepConcurrent || (policy != ConflictPolicy.LastWriteWins && !write.Context.IsEmpty);
+    }
+
+    /// <summary>Returns a read to the pacer if its key has shown many siblings while it waited.</summary>
+    private bool TryPaceInstead(in LargeRead read)
+    {
+        if (read is not { UnpacedKey: not null, Request: Get get }) return false;
+        if (!_pacer.TryHold(new PacedRequest(read.Ticket, get, read.Deadline, _coordinator.Now))) return false;
+        _largeReads.OnAnswered(read.Ticket);
+        return true;
+    }
+
     private void AdvancePacedRequests()
     {
         var now = _coordinator.Now;
@@ -89,13 +107,23 @@ internal sealed class CoordinatorQueue
 
     private void StartUnlessLarge(ulong ticket, IProtocolMessage request, long deadline)
     {
-        var bytes = request is ClientRequest read && LargeReadWindow.AppliesTo(read)
-            ? EstimateBytes(RowId.Of(read.Key)) ?? _coordinator.Environment.ValueBytesLimit
-            : 0;
+        var estimate = request is ClientRequest read && LargeReadWindow.AppliesTo(read) ? EstimateBytes(RowId.Of(read.Key)) : 0;
+        var bytes = estimate ?? _coordinator.Environment.ValueBytesLimit;
         if (bytes < Admission.LargeBytes)
+        {
             _coordinator.Start(ticket, request, deadline);
-        else if (!_largeReads.TryEnqueue(new LargeRead(ticket, request, deadline, bytes)))
-            _port.Reply(ticket, Overloaded.Of(OverloadReason.Reads));
+            return;
+        }
+
+        var large = new LargeRead(ticket, request, deadline, bytes) { UnpacedKey = estimate is null ? null : UnpacedKeyOf(request) };
+        if (!_largeReads.TryEnqueue(large)) _port.Reply(ticket, Overloaded.Of(OverloadReason.Reads));
+    }
+
+    private Token? UnpacedKeyOf(IProtocolMessage request)
+    {
+        if (request is not Get get || _coordinator.Ring!.Conflicts.IsStrong(get.Key.Span)) return null;
+        var row = RowId.Of(get.Key);
+        return _pacer.IsPaced(row, _coordinator.Now) ? null : row.Token;
     }
 
     /// <summary>Null unless the local replica owns the row and knows its size. One that is catching up may lack a large row.</summary>

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>A request that waits in the <see cref="SiblingPacer"/>. Times are monotonic milliseconds.</summary>
 internal readonly record struct PacedRequest(ulong Ticket, ClientRequest Request, long Deadline, long ArrivedAt)
 {
-    /// <inheritdoc cref="SiblingWrites.MayAddSibling"/>
+    /// <summary>True for a write that keeps the versions that its client has not read.</summary>
     public bool MayAddSibling { get; init; }
 }
 
@@ -43,7 +43,9 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     private const int KeyLimit = 1_024;
 
     private readonly Dictionary<RowId, PacedKey> _keys = [];
-    private readonly SiblingWrites _running = new();
+
+    /// <summary>The writes that may add a sibling.</summary>
+    private readonly RunningRequests _running = new();
 
     /// <summary>The keys with waiting requests.</summary>
     private readonly List<PacedKey> _backlogged = [];
@@ -52,6 +54,8 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     public bool HasKeys => _keys.Count > 0;
 
     public bool HasWaiting => _waitingCount > 0;
+
+    public bool IsPaced(RowId row, long now) => _keys.TryGetValue(row, out var key) && now < key.PacedUntil;
 
     /// <summary>Begins or continues to pace a key if a response shows siblings.</summary>
     public void OnResponse(ulong ticket, IProtocolMessage request, ClientReply reply, long now)

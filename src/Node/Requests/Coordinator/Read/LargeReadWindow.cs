@@ -7,7 +7,11 @@ namespace AkkaKv.Node;
 /// <param name="Request">The request.</param>
 /// <param name="Deadline">Monotonic milliseconds.</param>
 /// <param name="Bytes">The estimated size of the row, or the largest size of a value if that is unknown.</param>
-internal readonly record struct LargeRead(ulong Ticket, IProtocolMessage Request, long Deadline, long Bytes);
+internal readonly record struct LargeRead(ulong Ticket, IProtocolMessage Request, long Deadline, long Bytes)
+{
+    /// <summary>Its key, if a response may yet show many siblings; null for a key that is strong or already paced.</summary>
+    public Token? UnpacedKey { get; init; }
+}
 
 /// <summary>Bounds the size of the rows that one coordinator is reading. Further reads wait, in order. Not thread-safe.</summary>
 /// <remarks>
@@ -15,15 +19,20 @@ internal readonly record struct LargeRead(ulong Ticket, IProtocolMessage Request
 /// of large reads would make every replica load all of the values at once.</para>
 /// <para>A coordinator is nearly always one of the key's replicas, whose store can estimate the size of a row. A small row bypasses the
 /// window. The first replica to return the row corrects the estimate, so a slow replica does not fill the window.</para>
+/// <para>A burst of reads would copy a record hundreds of times before any response shows its siblings. A key that is not paced therefore
+/// gets only <see cref="KeyBytes"/> of the window.</para>
 /// </remarks>
 /// <param name="limitBytes">The limit. One read is admitted regardless of its size.</param>
 /// <param name="waitingLimit">The maximum number of waiting reads.</param>
 internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
 {
+    public const long KeyBytes = 4 * 1024 * 1024;
+
     /// <summary>More than a read normally sends, so that requests are forgotten in batches.</summary>
     private const int RequestsPerRead = 16;
 
     private readonly Queue<LargeRead> _waiting = new();
+    private readonly RunningRequests _unpaced = new();
 
     /// <summary>The bytes of each running read, by its ticket.</summary>
     private readonly Dictionary<ulong, long> _shares = [];
@@ -57,9 +66,9 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
     public bool TryStart(long now, out LargeRead read)
     {
         if (!_waiting.TryPeek(out read)) return false;
-        var fits = UsedBytes == 0 || UsedBytes + read.Bytes <= limitBytes;
-        if (!fits && now < read.Deadline) return false;
+        if (!Fits(read) && now < read.Deadline) return false;
         _waiting.Dequeue();
+        if (read.UnpacedKey is { } key) _unpaced.Begin(read.Ticket, key);
         _shares.Add(read.Ticket, read.Bytes);
         UsedBytes += read.Bytes;
         return true;
@@ -82,10 +91,17 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
     public void OnAnswered(ulong ticket)
     {
         if (_shares.Count == 0 || !_shares.Remove(ticket, out var share)) return;
+        _unpaced.End(ticket);
         UsedBytes -= share;
         Invariant.Assert(UsedBytes >= 0);
 
         if (_sent.Count > RequestsPerRead * _shares.Count) ForgetRequestsOfFinishedReads();
+    }
+
+    private bool Fits(in LargeRead read)
+    {
+        if (read.UnpacedKey is { } key && _unpaced.CountOf(key) * read.Bytes >= KeyBytes) return false;
+        return UsedBytes == 0 || UsedBytes + read.Bytes <= limitBytes;
     }
 
     /// <summary>A replica may never answer, for example if its store restarts or its node hangs.</summary>
