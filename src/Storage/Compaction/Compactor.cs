@@ -69,6 +69,7 @@ internal sealed class Compactor : IDisposable
     /// <exception cref="IOException">An I/O error occurred.</exception>
     public IReadOnlyList<TableInfo> Run()
     {
+        using var scheduling = BatchScheduling.BeginIf(_options.IsPaced);
         var rows = new MergingIterator(Sources());
         for (rows.Seek([]); rows.IsValid; rows.MoveNext())
             Merge(rows);

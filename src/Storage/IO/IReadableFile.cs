@@ -10,6 +10,11 @@ public interface IReadableFile : IDisposable
     int Read(long offset, Span<byte> buffer);
 
     /// <summary>
+    /// Like <see cref="Read"/>, for data that will not be needed again. Where possible, the OS does not cache what it reads from the disk.
+    /// </summary>
+    int ReadOnce(long offset, Span<byte> buffer) => Read(offset, buffer);
+
+    /// <summary>
     /// Fills the buffer if the OS can do so from memory, without waiting for the disk. Returns false if it cannot, for any reason; the
     /// buffer's content is then undefined, and <see cref="Read"/> is required. The default implementation always returns false.
     /// </summary>

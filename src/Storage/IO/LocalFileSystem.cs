@@ -197,6 +197,12 @@ public sealed class LocalFileSystem : IFileSystem
             return total;
         }
 
+        public int ReadOnce(long offset, Span<byte> buffer)
+        {
+            var read = Math.Max(0, PosixRead.WithoutCaching(handle, offset, buffer));
+            return read + Read(offset + read, buffer[read..]);
+        }
+
         public bool TryReadCached(long offset, Span<byte> buffer)
         {
             if (!_supportsCachedReads)

@@ -3,13 +3,15 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage;
 
-/// <summary>Reads from the Linux page cache without waiting for the disk: <c>preadv2</c> with <c>RWF_NOWAIT</c> (Linux 4.14).</summary>
+/// <summary>Reads that control the use of the Linux page cache, with <c>preadv2</c>.</summary>
+/// <remarks>Each returns the bytes read, <see cref="Unsupported"/>, or 0 after another error, which a plain read then reports.</remarks>
 internal static unsafe partial class PosixRead
 {
     /// <summary>The result if the OS, the file system or a seccomp filter does not allow the call. Retrying is pointless.</summary>
     public const int Unsupported = -1;
 
     private const int NoWait = 8;
+    private const int DoNotCache = 0x80;
     private const int NotPermitted = 1;
     private const int InvalidArgument = 22;
     private const int NotImplemented = 38;
@@ -17,11 +19,16 @@ internal static unsafe partial class PosixRead
 
     private static bool _isAvailable = OperatingSystem.IsLinux() && Environment.Is64BitProcess;
 
+    /// <summary>Stops at the first page that is not cached: <c>RWF_NOWAIT</c> (Linux 4.14).</summary>
+    public static int FromPageCache(SafeFileHandle file, long offset, Span<byte> buffer) => Read(file, offset, buffer, NoWait);
+
     /// <summary>
-    /// Returns the number of bytes read, or <see cref="Unsupported"/>. The count stops at the first page that is not cached. It is 0 after
-    /// any other error, which a blocking read then reports.
+    /// Discards the pages that this read loads: <c>RWF_DONTCACHE</c> (Linux 6.14). <c>posix_fadvise</c> would also discard those that other
+    /// readers are using.
     /// </summary>
-    public static int FromPageCache(SafeFileHandle file, long offset, Span<byte> buffer)
+    public static int WithoutCaching(SafeFileHandle file, long offset, Span<byte> buffer) => Read(file, offset, buffer, DoNotCache);
+
+    private static int Read(SafeFileHandle file, long offset, Span<byte> buffer, int flags)
     {
         if (!_isAvailable)
             return Unsupported;
@@ -31,7 +38,7 @@ internal static unsafe partial class PosixRead
             fixed (byte* start = buffer)
             {
                 var vector = new Vector(start, (nuint)buffer.Length);
-                var read = ReadVectors(file, &vector, 1, offset, NoWait);
+                var read = ReadVectors(file, &vector, 1, offset, flags);
                 return read >= 0 ? (int)read : ResultOf(Marshal.GetLastPInvokeError());
             }
         }

@@ -119,6 +119,7 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
         ulong lastSequence = ulong.MaxValue,
         Action<long>? progress = null)
     {
+        using var scheduling = BatchScheduling.BeginIf(options.IsPaced);
         TableWriter? writer = null;
         var unreportedBytes = 0L;
         try

@@ -23,11 +23,12 @@ internal struct BlockBuffer
     }
 
     /// <summary>Reads a range of the file, or the part of it that exists.</summary>
-    public void Fill(IReadableFile file, long offset, int bytes)
+    public void Fill(IReadableFile file, long offset, int bytes, bool isReadOnce = false)
     {
         _range = default;
         var target = _stored.Reserve(bytes);
-        (_range, _rangeOffset) = (target[..file.Read(offset, target)], offset);
+        var read = isReadOnce ? file.ReadOnce(offset, target) : file.Read(offset, target);
+        (_range, _rangeOffset) = (target[..read], offset);
     }
 
     /// <summary>Reads a range of the file if that does not require waiting for the disk.</summary>

@@ -9,7 +9,7 @@ namespace AkkaKv.Storage;
 /// </remarks>
 /// <param name="table">The table.</param>
 /// <param name="drops">Blocks that these hide completely are never read.</param>
-/// <param name="keepBlocks">False to bypass the block cache and read ahead from the start.</param>
+/// <param name="keepBlocks">False to bypass the block cache, add nothing to the page cache, and read ahead from the start.</param>
 internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlocks)
 {
     public const int ReadAheadLimitBytes = 128 << 10;
@@ -100,7 +100,7 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlock
         _buffered.Clear();
         _firstBuffered = Math.Min(block, furthest);
         using (var file = table.Parts.UseFile())
-            _buffer.Fill(file.File, index[_firstBuffered].Offset, bytes);
+            _buffer.Fill(file.File, index[_firstBuffered].Offset, bytes, isReadOnce: !keepBlocks);
         for (var next = _firstBuffered; next <= Math.Max(block, furthest); next++)
             _buffered.Add(index[next]);
     }

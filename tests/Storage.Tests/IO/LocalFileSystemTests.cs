@@ -28,6 +28,21 @@ public sealed class LocalFileSystemTests : IDisposable
     }
 
     [Theory]
+    [InlineData(0, "hello")]
+    [InlineData(9, "rld")]
+    [InlineData(100, "")]
+    public void Read_without_caching_should_be_short_only_at_the_end_of_the_file(int offset, string expected)
+    {
+        _files.CreateDirectory(_directory);
+        var path = Path.Combine(_directory, "file");
+        File.WriteAllBytes(path, "hello, world"u8);
+        using var reader = _files.OpenRead(path);
+        var buffer = new byte[5];
+
+        Assert.Equal(expected, Rows.Text(buffer[..reader.ReadOnce(offset, buffer)]));
+    }
+
+    [Theory]
     [InlineData(1, PosixRead.Unsupported)] // EPERM
     [InlineData(38, PosixRead.Unsupported)] // ENOSYS
     [InlineData(95, PosixRead.Unsupported)] // EOPNOTSUPP

@@ -48,6 +48,12 @@ internal sealed class LoopCheckedFileSystem(IFileSystem files, BlockingIo blocki
             return file.Read(offset, buffer);
         }
 
+        public int ReadOnce(long offset, Span<byte> buffer)
+        {
+            blocking.AssertAllowed(path);
+            return file.ReadOnce(offset, buffer);
+        }
+
         public bool TryReadCached(long offset, Span<byte> buffer) => file.TryReadCached(offset, buffer);
 
         public void Dispose() => file.Dispose();
