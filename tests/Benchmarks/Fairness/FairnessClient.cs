@@ -23,12 +23,13 @@ internal sealed class FairnessClient : IAsyncDisposable
 
     public static IReadOnlyList<string> Interfaces { get; } = ["lanes", "HTTP", "Redis", "actors"];
 
-    public static async Task<FairnessClient> ConnectAsync(string name, ClusterAccess access, ServerGroup servers, bool isQuiet = false)
+    public static async Task<FairnessClient> ConnectAsync(
+        string name, ClusterAccess access, ServerGroup servers, bool isQuiet = false, bool isSingle = false)
     {
         var driver = name switch
         {
-            "lanes" => new AkkaKvDriver(access, clients: isQuiet ? 1 : 4),
-            "HTTP" => await HttpDriver.ConnectAsync(access, connections: isQuiet ? 256 : FloodConnections),
+            "lanes" => new AkkaKvDriver(access, clients: isQuiet || isSingle ? 1 : 4),
+            "HTTP" => await HttpDriver.ConnectAsync(access, connections: isQuiet ? 256 : isSingle ? SaturatingInFlight : FloodConnections),
             "Redis" => await MultiplexerDriver.ConnectAsync(access),
             _ => await RemoteActorDriver.ConnectAsync(access, isQuiet ? "127.0.0.2" : "127.0.0.1"),
         };

@@ -86,19 +86,31 @@ internal sealed class FairnessSuite(FairnessOptions options, Report report, Canc
         return capacities.Average();
     }
 
-    /// <summary>Two users share the requests in flight that one had alone.</summary>
+    /// <summary>
+    /// Two equal clients share the requests in flight that one has alone. Two clients of one user show the cost of the second connection.
+    /// </summary>
     private async Task MeasureEqualUsersAsync(string name, Subject subject)
     {
-        var access = ClusterAccess.Of(subject.Nodes, ClusterUsers.Admin);
-        await using var second = await FairnessClient.ConnectAsync(name, access, subject.Nodes, isQuiet: true);
-        FairnessClient[] users = [subject.Flood, second];
-        // The first round logs the second user in.
-        for (var round = 0; round <= options.Rounds; round++)
+        var (nodes, access) = (subject.Nodes, ClusterAccess.Of(subject.Nodes));
+        await using var first = await FairnessClient.ConnectAsync(name, access, nodes, isSingle: true);
+        await using var sameUser = await FairnessClient.ConnectAsync(name, access, nodes, isSingle: true);
+        await using var otherUser = await FairnessClient.ConnectAsync(name, ClusterAccess.Of(nodes, ClusterUsers.Admin), nodes, isQuiet: true);
+        for (var round = 0; round < options.Rounds; round++)
         {
-            var results = await Task.WhenAll(
-                users.Select(user => user.SaturateAsync(options.Seconds, stop, FairnessClient.SaturatingInFlight / users.Length)));
+            // The nodes regard a user as active for ten seconds after its last request.
+            if (round > 0) await Task.Delay(TimeSpan.FromSeconds(10), stop);
+            await MeasureClientsAsync("one client", [first]);
+            await MeasureClientsAsync("two clients of one user", [first, sameUser]);
+            await MeasureClientsAsync("two equal users served", [first, otherUser]);
+        }
+
+        async Task MeasureClientsAsync(string label, FairnessClient[] clients)
+        {
+            var inFlight = FairnessClient.SaturatingInFlight / clients.Length;
+            await Task.WhenAll(clients.Select(client => client.SaturateAsync(seconds: 1, stop, inFlight)));
+            var results = await Task.WhenAll(clients.Select(client => client.SaturateAsync(options.Seconds, stop, inFlight)));
             var rate = results.Sum(result => result.Steady.DonePerSecond);
-            if (round > 0) report.Add(Table, subject.System, new($"{name}: two equal users served", rate, "ops/s", MoreIsBetter: true));
+            report.Add(Table, subject.System, new($"{name}: {label}", rate, "ops/s", MoreIsBetter: true));
         }
     }
 

@@ -10,7 +10,12 @@ namespace AkkaKv.Benchmarks;
 internal sealed class LoadGenerator(IClusterDriver driver, LoadRows rows)
 {
     private const int PeakConcurrency = 64;
-    private const int PeakSeconds = 6;
+
+    /// <summary>The JIT takes up to a third of the CPU time at first.</summary>
+    private const int WarmUpSeconds = 12;
+
+    /// <summary>Long enough to span several flushes and compactions.</summary>
+    private const int PeakSeconds = 18;
 
     private readonly ConcurrentQueue<LatencySample> _samples = new();
 
@@ -22,10 +27,9 @@ internal sealed class LoadGenerator(IClusterDriver driver, LoadRows rows)
         var rows = new LoadRows(plan.Rows);
         await new DriverTarget(driver, rows).FillAsync(CancellationToken.None);
 
-        // The first measurement compiles the code for reads.
         var generator = new LoadGenerator(driver, rows);
-        await generator.MeasurePeakAsync();
-        Console.WriteLine(JsonSerializer.Serialize(await generator.MeasurePeakAsync()));
+        await generator.MeasurePeakAsync(WarmUpSeconds);
+        Console.WriteLine(JsonSerializer.Serialize(await generator.MeasurePeakAsync(PeakSeconds)));
 
         var stopped = OnOwnThread(() => Console.ReadLine());
         await OnOwnThread(() => generator.Pace(plan.Rate, stopped));
@@ -36,9 +40,9 @@ internal sealed class LoadGenerator(IClusterDriver driver, LoadRows rows)
     private static Task OnOwnThread(Action action) =>
         Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private async Task<double> MeasurePeakAsync()
+    private async Task<double> MeasurePeakAsync(int seconds)
     {
-        var (end, done) = (MonotonicClock.Now + (long)(PeakSeconds * 1e9), 0);
+        var (end, done) = (MonotonicClock.Now + (long)(seconds * 1e9), 0);
         await Task.WhenAll(Enumerable.Range(0, PeakConcurrency).Select(async lane =>
         {
             var random = new Random(lane);
@@ -47,7 +51,7 @@ internal sealed class LoadGenerator(IClusterDriver driver, LoadRows rows)
                 if (await SendAsync(lane, random.Next(rows.Count), isWrite: random.Next(2) == 0) is null) Interlocked.Increment(ref done);
             }
         }));
-        return (double)done / PeakSeconds;
+        return (double)done / seconds;
     }
 
     private void Pace(double perSecond, Task stopped)
