@@ -9,7 +9,7 @@ namespace AkkaKv.Storage;
 /// <para><b>Invariants:</b></para>
 /// <list type="number">
 /// <item>Sequence numbers have no gaps, within a file or across files, so missing data is detectable.</item>
-/// <item>A file is durably sealed before the next one is created. Only the newest file may end without a final record; a torn tail in any
+/// <item>A file is durably sealed before the next one gets its name. Only the newest file may end without a final record; a torn tail in any
 /// other file is corruption.</item>
 /// <item>After a failed append or sync, the file is never written or synced again. The OS may have discarded the dirty pages, so a later
 /// successful sync would prove nothing.</item>
@@ -28,8 +28,8 @@ internal sealed class CommitLog : IDisposable
     private LogWriter? _writer;
 
     /// <summary>
-    /// Writes large groups while the log thread inserts their rows. The log thread does not access this object meanwhile. Null if there is
-    /// no writer.
+    /// Writes large groups while the log thread inserts their rows, and seals a file while the log thread starts the next. The log thread
+    /// does not access this object meanwhile. Null if there is no writer.
     /// </summary>
     private readonly Companion? _syncer;
 
@@ -138,12 +138,8 @@ internal sealed class CommitLog : IDisposable
     public ulong BeginNext()
     {
         _unsyncedSince = null;
-        _writer!.Add(LogRecordKind.Sealed, []);
-        SyncFile();
-        Volatile.Write(ref _syncedSequence, _writtenSequence);
-
-        var next = _logs.Begin(_writtenSequence + 1);
-        _writer.Dispose();
+        var next = _logs.Begin(_writtenSequence + 1, Seal, _syncer!);
+        _writer!.Dispose();
         _writer = next;
         return next.Number;
     }
@@ -164,6 +160,13 @@ internal sealed class CommitLog : IDisposable
     {
         _syncer?.Dispose();
         _writer?.Dispose();
+    }
+
+    private void Seal()
+    {
+        _writer!.Add(LogRecordKind.Sealed, []);
+        SyncFile();
+        Volatile.Write(ref _syncedSequence, _writtenSequence);
     }
 
     private void SyncFile()

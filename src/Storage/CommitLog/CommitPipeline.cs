@@ -57,6 +57,9 @@ internal sealed class CommitPipeline(
 
     private readonly MemtableLimit _limit = new(options);
 
+    /// <summary>Set once the active memtable is half full, so that a store with few writes needs space for only one log.</summary>
+    private bool _hasRequestedSpareLog;
+
     /// <summary>The body of the log thread. Processes groups until the store is closed.</summary>
     public void Run()
     {
@@ -143,7 +146,14 @@ internal sealed class CommitPipeline(
         var memtable = versions.Current.Open;
         throttle.SlowDown(bytes, fullness: (double)memtable.UsedBytes / _limit.Bytes);
         if (!memtable.IsEmpty && memtable.UsedBytes + bytes > _limit.Bytes)
+        {
             BeginNextMemtable();
+        }
+        else if (!_hasRequestedSpareLog && memtable.UsedBytes > _limit.Bytes / 2)
+        {
+            _hasRequestedSpareLog = true;
+            flusher.RequestSpareLog();
+        }
     }
 
     private void BeginNextMemtable()
@@ -153,6 +163,7 @@ internal sealed class CommitPipeline(
         versions.BeginMemtable(next);
         next.Release();
         _limit.ChooseNext();
+        _hasRequestedSpareLog = false;
     }
 
     /// <summary>A separate method, so that the closure is allocated only on this path.</summary>

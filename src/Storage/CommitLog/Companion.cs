@@ -5,7 +5,7 @@ namespace AkkaKv.Storage;
 
 /// <summary>
 /// A helper thread that runs one action in parallel with its caller. The log thread uses it to sync a large group while inserting the
-/// group's rows.
+/// group's rows, and to seal a log while starting the next.
 /// </summary>
 /// <remarks>Supports one caller at a time.</remarks>
 internal sealed class Companion : IDisposable

@@ -33,6 +33,9 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
     /// <summary>Guarded by the gate.</summary>
     private bool _isStopping;
 
+    /// <summary>Guarded by the gate.</summary>
+    private bool _needsSpareLog;
+
     /// <summary>Written by the flush thread, read by any.</summary>
     private long _flushes;
 
@@ -60,14 +63,27 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
         request.Succeed(versions.VisibleSequence);
     }
 
+    /// <summary>Asks for a spare log file, in case no flush leaves one. Called on the log thread.</summary>
+    public void RequestSpareLog()
+    {
+        lock (_gate)
+        {
+            _needsSpareLog = true;
+            Monitor.PulseAll(_gate);
+        }
+    }
+
     /// <summary>The body of the flush thread.</summary>
     public void Run()
     {
-        while (WaitForMemtable() is { } memtable)
+        while (WaitForWork(out var memtable))
         {
             try
             {
-                Flush(memtable);
+                if (memtable is null)
+                    logs.PrepareSpare();
+                else
+                    Flush(memtable);
             }
             catch (Exception cause)
             {
@@ -151,13 +167,19 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
         }
     }
 
-    private Memtable? WaitForMemtable()
+    /// <summary>Returns false on close.</summary>
+    /// <param name="memtable">The memtable to flush, or null if a spare log was requested.</param>
+    private bool WaitForWork(out Memtable? memtable)
     {
         lock (_gate)
         {
-            while (!_isStopping && (!health.AcceptsCommits || versions.Current.Immutable.IsEmpty))
+            while (!_isStopping && (!health.AcceptsCommits || (versions.Current.Immutable.IsEmpty && !_needsSpareLog)))
                 Monitor.Wait(_gate);
-            return _isStopping ? null : versions.Current.Immutable[^1];
+
+            memtable = versions.Current.Immutable.LastOrDefault();
+            if (memtable is null)
+                _needsSpareLog = false;
+            return !_isStopping;
         }
     }
 

@@ -6,6 +6,7 @@ namespace AkkaKv.Storage.Tests;
 public sealed class LogSpaceTests
 {
     private const long Space = 8 << 10;
+    private const string UnusedLog = $"{Rows.Directory}/000000.log";
 
     private static readonly StorageOptions Options = new()
     {
@@ -62,6 +63,49 @@ public sealed class LogSpaceTests
         Assert.Equal([second, third], Logs(_files));
         Assert.False(_files.FileExists(first));
         Assert.Contains("round-0", Rows.Text(_files.Peek(third)));
+    }
+
+    [Theory]
+    [InlineData(IoFault.None)]
+    [InlineData(IoFault.Fail)]
+    public async Task Half_full_memtable_should_have_its_next_log_preallocated_and_survive_a_failure_of_that(IoFault fault)
+    {
+        await using var store = Rows.Open(_files, Options with { MemtableLimitBytes = 1 << 16 });
+        var prepared = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _files.OnCall = call => call is { Operation: IoOperation.Sync, Path: UnusedLog } && prepared.TrySetResult() ? fault : IoFault.None;
+        await store.PutAsync("a", new string('x', 40_000));
+        await store.PutAsync("b", "1");
+        await prepared.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        var killed = _files.Copy();
+
+        await store.FlushAsync();
+        await store.PutAsync("c", "2");
+
+        await using var switched = Rows.Open(_files.AfterCrash(), Options);
+        Assert.Equal(["a", "b", "c"], switched.ScanAll().Select(row => row.Key));
+        Assert.Empty(StoreVerifier.Verify(Rows.Directory, killed.Copy()).Faults);
+        await using var unswitched = Rows.Open(killed, Options);
+        Assert.Equal(["a", "b"], unswitched.ScanAll().Select(row => row.Key));
+        Assert.DoesNotContain(UnusedLog, Logs(killed));
+    }
+
+    [Fact]
+    public void Switch_should_use_the_preallocated_file_and_name_it_only_after_the_seal()
+    {
+        var opened = new StoreOpener(Rows.Directory, Options, _files, TimeProvider.System).Open();
+        using var directory = opened.Directory;
+        using var companion = new Companion("seal");
+        var logs = new LogRecycler(directory, Options, new StoreHealth(opened.State));
+        logs.PrepareSpare();
+        Assert.Equal(Space, _files.Peek(UnusedLog).Length);
+        var calls = Count(_files);
+        int? renamesBeforeSeal = null;
+
+        using var next = logs.Begin(firstSequence: 1, seal: () => renamesBeforeSeal = calls[IoOperation.Rename, ".log"], companion);
+
+        Assert.Equal(0, renamesBeforeSeal);
+        Assert.Equal(0, calls[IoOperation.Create, ".log"]);
+        Assert.Equal([directory.PathOf(FileKind.Log, opened.Log!.Number), directory.PathOf(FileKind.Log, next.Number)], Logs(_files));
     }
 
     [Fact]
