@@ -95,7 +95,7 @@ internal sealed class HintIndex
 
     /// <summary>
     /// Since when a replica has had pending hints without interruption, as Unix time in milliseconds; null if it has none, or only withheld
-    /// ones. Unlike <see cref="Totals"/>, it does not visit the hints.
+    /// ones.
     /// </summary>
     public long? PendingSince(ReplicaId replica)
     {
@@ -130,13 +130,12 @@ internal sealed class HintIndex
         {
             var hints = OfTarget(target);
             if (hints.Ranges.Exists(range => range.Contains(token) && !hints.Settling.Contains(range))) return false;
-            hints.Tokens.TryGetValue(token.Value, out var before);
             var wasIdle = hints.IsIdle;
             hints.NotePending(hint.At);
             hints.Withheld.Remove(token.Value);
-            var now = new Hint(hint.RecordHash, before.Bytes == 0 ? hint.At : before.At, hint.CopyBytes + RowBytes);
-            hints.Tokens[token.Value] = now;
-            Add(hints, token, before.Bytes == 0 ? 1 : 0, now.Bytes - before.Bytes);
+            var added = new KeyHint(hint.RecordHash, hint.At, hint.CopyBytes + RowBytes);
+            var replaced = hints.Tokens.Put(token, added);
+            Add(hints, token, replaced is null ? 1 : 0, added.Bytes - (replaced?.Bytes ?? 0));
             if (wasIdle) NoteTargets();
             return true;
         }
@@ -151,7 +150,7 @@ internal sealed class HintIndex
     {
         lock (_gate)
         {
-            if (!_targets.TryGetValue(target, out var hints) || !hints.Tokens.ContainsKey(token.Value)) return;
+            if (!_targets.TryGetValue(target, out var hints) || !hints.Tokens.Contains(token)) return;
             var times = hints.Withheld.TryGetValue(token.Value, out var before) ? before.Times + 1 : 0;
             hints.Withheld[token.Value] = new WithheldHint(now + WithheldBackoff.Milliseconds(times), times, because);
             Version++;
@@ -173,7 +172,7 @@ internal sealed class HintIndex
     public ulong? HashOf(ReplicaId target, Token token)
     {
         lock (_gate)
-            return _targets.TryGetValue(target, out var hints) && hints.Tokens.TryGetValue(token.Value, out var hint) ? hint.Hash : null;
+            return _targets.TryGetValue(target, out var hints) && hints.Tokens.TryGet(token, out var hint) ? hint.Hash : null;
     }
 
     /// <summary>True if any target has a hint for the token.</summary>
@@ -203,7 +202,7 @@ internal sealed class HintIndex
         {
             return _targets.Values.Any(hints =>
                 hints.Ranges.Concat(hints.Settling).Any(range => range.First <= last && range.Last >= first)
-                || hints.Tokens.Keys.Any(token => token >= first.Value && token <= last.Value));
+                || hints.Tokens.TokensIn(first, last).Any());
         }
     }
 
@@ -217,12 +216,10 @@ internal sealed class HintIndex
         lock (_gate)
         {
             var removes = false;
-            if (_targets.TryGetValue(settle.Target, out var hints) && hints.Tokens.TryGetValue(token.Value, out var hint)
+            if (_targets.TryGetValue(settle.Target, out var hints) && hints.Tokens.TryGet(token, out var hint)
                 && (hint.Hash == settle.HintHash || held == settle.RecordHash))
             {
-                hints.Tokens.Remove(token.Value);
-                hints.Withheld.Remove(token.Value);
-                Add(hints, token, -1, -hint.Bytes);
+                Remove(hints, token);
                 DropIfEmpty(settle.Target, hints);
                 if (hints.IsIdle) NoteTargets();
                 removes = true;
@@ -241,7 +238,7 @@ internal sealed class HintIndex
         lock (_gate)
         {
             var isSettled = held == settle.RecordHash || (_targets.TryGetValue(settle.Target, out var hints)
-                && hints.Tokens.TryGetValue(token.Value, out var hint) && hint.Hash == settle.HintHash);
+                && hints.Tokens.TryGet(token, out var hint) && hint.Hash == settle.HintHash);
             return isSettled && !_targets.Any(target =>
                 target.Key == settle.Target ? target.Value.Ranges.Exists(range => range.Contains(token)) : target.Value.Covers(token));
         }
@@ -336,12 +333,7 @@ internal sealed class HintIndex
         {
             var hints = OfTarget(target);
             hints.NotePending(range.At);
-            foreach (var (token, hint) in hints.Tokens.Where(pair => range.Contains(new Token(pair.Key))).ToList())
-            {
-                hints.Tokens.Remove(token);
-                hints.Withheld.Remove(token);
-                Add(hints, new Token(token), -1, -hint.Bytes);
-            }
+            foreach (var token in hints.Tokens.TokensIn(range.First, range.Last).ToList()) Remove(hints, token);
 
             // This mirrors the disk, where a range hint's row is keyed by its target and first token.
             hints.Ranges.RemoveAll(held => held.First == range.First);
@@ -413,6 +405,12 @@ internal sealed class HintIndex
         if (count != 0) Version++;
     }
 
+    private void Remove(TargetHints hints, Token token)
+    {
+        hints.Withheld.Remove(token.Value);
+        Add(hints, token, -1, -hints.Tokens.Remove(token).Bytes);
+    }
+
     private void DropIfEmpty(ReplicaId target, TargetHints hints)
     {
         if (hints.Tokens.Count + hints.Ranges.Count + hints.Claimed.Count > 0 || !_targets.Remove(target)) return;
@@ -421,13 +419,11 @@ internal sealed class HintIndex
 
     private void NoteTargets() => _targetIds = [.. _targets.Where(target => !target.Value.IsIdle).Select(target => target.Key)];
 
-    private readonly record struct Hint(ulong Hash, long At, int Bytes);
-
     private readonly record struct WithheldHint(long Until, int Times, string Because);
 
     private sealed class TargetHints
     {
-        public Dictionary<ulong, Hint> Tokens { get; } = [];
+        public KeyHints Tokens { get; } = new();
 
         public Dictionary<int, (int Count, long Bytes)> Slices { get; } = [];
 
@@ -452,12 +448,11 @@ internal sealed class HintIndex
         /// <summary>Called before a hint or range with this creation time is added.</summary>
         public void NotePending(long at) => PendingSince = IsIdle ? at : Math.Min(at, PendingSince ?? at);
 
-        public bool Covers(Token token) => Tokens.ContainsKey(token.Value) || Ranges.Exists(range => range.Contains(token));
+        public bool Covers(Token token) => Tokens.Contains(token) || Ranges.Exists(range => range.Contains(token));
 
         public HintTotals Totals(ReplicaId target)
         {
-            var oldest = long.MaxValue;
-            foreach (var hint in Tokens.Values) oldest = Math.Min(oldest, hint.At);
+            var oldest = Tokens.OldestAt ?? long.MaxValue;
             foreach (var range in Ranges) oldest = Math.Min(oldest, range.At);
             return new HintTotals(target, Tokens.Count, Bytes, Ranges.Count, oldest == long.MaxValue ? 0 : oldest)
             {
