@@ -21,7 +21,7 @@ internal sealed record MemoryBudget
     private const long MinimumCacheBytes = 8 * MiB;
     private const long RowCacheLimitBytes = 256 * MiB;
     private const long RedisConnectionBytes = 8 * 1024;
-    private const int OpenFileLimit = 16_384;
+    private const int OpenFileLimit = 65_536;
 
     /// <param name="node">The total, the overrides, and the settings of the consumers.</param>
     /// <param name="stores">The number of stores.</param>

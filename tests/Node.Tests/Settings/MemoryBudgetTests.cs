@@ -97,7 +97,7 @@ public sealed class MemoryBudgetTests
 
     [Theory]
     [InlineData(1_024, 256)]
-    [InlineData(int.MaxValue, 16_384)]
+    [InlineData(int.MaxValue, 65_536)]
     public void Tables_should_leave_most_file_descriptors_to_connections(int limit, int expected) =>
         Assert.Equal(expected, Budget("", stores: 1).CreateCache(limit).OpenFileLimit);
 
