@@ -97,7 +97,7 @@ internal sealed class CompactionScheduler(
     public long Backlog =>
         options.Sharding is null ? versions.Current.Levels[0].Length : _backlog.Runs + flusher.Flushes - _backlog.Flushes;
 
-    /// <summary>Shared with the store's space estimates. Each plan removes the results for obsolete tables.</summary>
+    /// <summary>Shared with the store's space estimates. Plans remove the results for obsolete tables.</summary>
     public SampleProbes Probes { get; } = new(options.BloomBitsPerKey);
 
     /// <summary>The rows in all tables, as of the last plan. Guarded by the gate.</summary>
@@ -176,26 +176,26 @@ internal sealed class CompactionScheduler(
     /// <summary>The body of the compaction thread.</summary>
     public void Run()
     {
-        while (WaitForWork(out var levels))
+        while (WaitForWork(out var levels, out var haveConditionsChanged))
         {
             DeleteObsoleteTables();
             if (levels is null)
                 continue;
 
-            CompactionPick? pick = null;
+            IReadOnlyList<CompactionPick> picks = [];
             try
             {
                 var startedAt = Stopwatch.GetTimestamp();
-                pick = Plan(levels);
-                _rest = pick is null ? PlanRest.After(startedAt, levels) : default;
-                if (pick is null)
+                picks = Plan(levels, haveConditionsChanged);
+                _rest = picks.Count == 0 ? PlanRest.After(startedAt, levels) : default;
+                if (picks.Count == 0)
                     continue;
 
                 // Rewrite if the compression differs. Otherwise sequentially written data would keep its flush compression forever.
-                if (pick.IsMove && options.CompressionOf(pick) == options.Compression)
+                if (picks is [{ IsMove: true } pick] && options.CompressionOf(pick) == options.Compression)
                     Move(pick);
                 else
-                    Merge(pick, levels);
+                    Merge(picks, levels);
                 Succeed();
             }
             catch (OperationCanceledException)
@@ -204,7 +204,7 @@ internal sealed class CompactionScheduler(
             }
             catch (Exception failure)
             {
-                Fail(pick, failure);
+                Fail(picks, failure);
             }
             finally
             {
@@ -237,11 +237,12 @@ internal sealed class CompactionScheduler(
     }
 
     /// <summary>Waits for files to delete or for a version to examine, which the caller must release. Returns false on close.</summary>
-    private bool WaitForWork(out StoreVersion? levels)
+    private bool WaitForWork(out StoreVersion? levels, out bool haveConditionsChanged)
     {
         lock (_gate)
         {
             levels = null;
+            haveConditionsChanged = false;
             while (!_isStopping)
             {
                 // Delete files first, so that the old files are gone when a manual compaction completes.
@@ -260,6 +261,7 @@ internal sealed class CompactionScheduler(
                 {
                     levels = versions.Current.Levels;
                     levels.Acquire();
+                    haveConditionsChanged = _mustPlan || _requests.Count > 0;
                     (_mustPlan, _idleVersion) = (false, null);
                     return true;
                 }
@@ -274,7 +276,7 @@ internal sealed class CompactionScheduler(
         }
     }
 
-    private CompactionPick? Plan(StoreVersion levels)
+    private IReadOnlyList<CompactionPick> Plan(StoreVersion levels, bool haveConditionsChanged)
     {
         var flushes = flusher.Flushes;
         var (tables, expiredBefore) = (levels.DescribedInfos(), options.RowClassifier?.ExpiredBefore);
@@ -294,56 +296,54 @@ internal sealed class CompactionScheduler(
                 Shadows = shadows,
                 IsSpaceLow = _wasSpaceLow,
                 AvailableBytes = availableBytes,
+                HaveConditionsChanged = haveConditionsChanged,
             };
 
             // A request that arrived after this version was replaced may cover tables that the version lacks.
             if (levels != versions.Current.Levels && _requests.Count > 0)
-                return null;
+                return [];
             if (_requests is [var oldest, ..])
                 (state, request) = (state with { Manual = oldest.Scope }, oldest.Completion);
         }
 
         var plan = _picker.Plan(state);
-        var properties = tables.SelectMany(level => level).Select(table => table.Properties).ToList();
+        var properties = tables.SelectMany(level => level).Select(table => table.Properties);
         var nextExpiry = properties.Min(table => table.Summary?.NextExpiryAfter(expiredBefore));
         var rows = properties.Sum(table => (long)table.Rows);
         lock (_gate)
         {
             (_backlog, _nextExpiry, TableRows) = ((plan.Backlog, flushes), nextExpiry, rows);
-            _idleVersion = plan.Pick is null && request is null ? levels : null;
+            _idleVersion = plan.Picks.Count == 0 && request is null ? levels : null;
             if (plan.IsManualDone && _requests.RemoveAll(pending => pending.Completion == request) > 0)
                 request!.SetResult();
             Monitor.PulseAll(_gate);
-            return plan.Pick;
+            return plan.Picks;
         }
     }
 
-    private void Merge(CompactionPick pick, StoreVersion levels)
+    /// <summary>Runs the merges in turn, and installs all their outputs with one edit.</summary>
+    private void Merge(IReadOnlyList<CompactionPick> picks, StoreVersion levels)
     {
         var pacer = new WorkPacer(BytesPerCommittedByte, () => versions.CommittedBytes, TimeProvider.System);
-        using var compactor = new Compactor(directory.Files, directory.Location, options, pick, levels)
-        {
-            NextOutput = versions.NextTable,
-            Throttle = bytes =>
-            {
-                pacer.Rest(bytes, IsUrgent);
-                Throttle(bytes);
-            },
-        };
+        var createdFiles = new List<string>();
         var outputs = new List<(int Level, Table Table)>();
+        var readBytes = 0L;
         var isDone = false;
         try
         {
-            foreach (var info in compactor.Run())
+            foreach (var pick in picks)
             {
-                var table = directory.OpenTable(info);
-                outputs.Add((pick.OutputLevel, table));
-                if (table.Damage is not null)
-                    throw new IOException("A newly written table cannot be read back.", table.Damage);
+                using var compactor = NewCompactor(pick, levels, pacer, createdFiles);
+                foreach (var info in compactor.Run())
+                    outputs.Add((pick.OutputLevel, directory.OpenTable(info)));
+                readBytes += compactor.InputBytes;
             }
 
+            if (outputs.Select(output => output.Table.Damage).FirstOrDefault(damage => damage is not null) is { } damage)
+                throw new IOException("A newly written table cannot be read back.", damage);
+
             SyncNames();
-            versions.ReplaceTables([.. pick.Inputs.Select(input => input.Table.Number)], outputs);
+            versions.ReplaceTables([.. picks.SelectMany(pick => pick.Inputs).Select(input => input.Table)], outputs);
             isDone = true;
         }
         finally
@@ -351,13 +351,25 @@ internal sealed class CompactionScheduler(
             var kept = isDone ? outputs.Select(output => FileNames.Of(FileKind.Table, output.Table.Info.Number)).ToHashSet() : [];
             outputs.ForEach(output => output.Table.Release());
             if (health.AcceptsCommits)
-                directory.Files.DeleteUnneeded(directory.Location, [.. compactor.CreatedFiles.Where(name => !kept.Contains(name))]);
+                directory.Files.DeleteUnneeded(directory.Location, [.. createdFiles.Where(name => !kept.Contains(name))]);
         }
 
-        _merges++;
-        _readBytes += compactor.InputBytes;
+        _merges += picks.Count;
+        _readBytes += readBytes;
         _writtenBytes += outputs.Sum(output => output.Table.Info.FileBytes);
     }
+
+    private Compactor NewCompactor(CompactionPick pick, StoreVersion levels, WorkPacer pacer, List<string> createdFiles) =>
+        new(directory.Files, directory.Location, options, pick, levels)
+        {
+            NextOutput = versions.NextTable,
+            CreatedFiles = createdFiles,
+            Throttle = bytes =>
+            {
+                pacer.Rest(bytes, IsUrgent);
+                Throttle(bytes);
+            },
+        };
 
     /// <summary>Freeing a large file keeps the disk busy, so a paced store rests after each piece.</summary>
     private void DeleteObsoleteTables()
@@ -378,7 +390,7 @@ internal sealed class CompactionScheduler(
 
     private void Move(CompactionPick pick)
     {
-        versions.MoveTables(pick.Inputs.Select(input => input.Table.Number).ToHashSet(), pick.OutputLevel);
+        versions.MoveTables([.. pick.Inputs.Select(input => input.Table)], pick.OutputLevel);
         _moves++;
     }
 
@@ -426,12 +438,12 @@ internal sealed class CompactionScheduler(
         }
     }
 
-    private void Fail(CompactionPick? pick, Exception failure)
+    private void Fail(IReadOnlyList<CompactionPick> picks, Exception failure)
     {
         lock (_gate)
         {
             _failure = failure;
-            if (pick is not null && failure is CorruptionException damage && CorruptInput(pick, damage) is { } number)
+            if (failure is CorruptionException damage && CorruptInput(picks, damage) is { } number)
                 _stuckTables.Add(number);
             else
                 _pausedUntil = After(LsmStore.CompactionRetry, time);
@@ -449,10 +461,10 @@ internal sealed class CompactionScheduler(
         return _stuckTables;
     }
 
-    private static ulong? CorruptInput(CompactionPick pick, CorruptionException damage) =>
+    private static ulong? CorruptInput(IReadOnlyList<CompactionPick> picks, CorruptionException damage) =>
         FileNames.TryParse(Path.GetFileName(damage.File), out var kind, out var number)
         && kind == FileKind.Table
-        && pick.Inputs.Any(input => input.Table.Number == number)
+        && picks.SelectMany(pick => pick.Inputs).Any(input => input.Table.Number == number)
             ? number
             : null;
 

@@ -43,8 +43,7 @@ internal sealed class Compactor : IDisposable
         _pick = pick;
         _levels = levels;
         _drops = levels.Drops;
-        var numbers = pick.Inputs.Select(input => input.Table.Number).ToHashSet();
-        _inputs = [.. levels.Tables.Where(table => numbers.Contains(table.Info.Number))];
+        _inputs = [.. pick.Inputs.Select(input => levels.Find(input.Table)!)];
         _smallestSequence = _inputs.Min(table => table.Info.SmallestSequence);
         _largestSequence = _inputs.Max(table => table.Info.LargestSequence);
         _expiredBefore = options.RowClassifier?.ExpiredBefore;
@@ -59,8 +58,8 @@ internal sealed class Compactor : IDisposable
     /// <summary>Receives the number of row bytes read. Waits for the rate limit, or throws to cancel the compaction.</summary>
     public required Action<long> Throttle { get; init; }
 
-    /// <summary>The files created so far, to be deleted after a failure. The last one may be incomplete.</summary>
-    public List<string> CreatedFiles { get; } = [];
+    /// <summary>Receives the name of each new file, to be deleted after a failure. The last one may be incomplete.</summary>
+    public required List<string> CreatedFiles { get; init; }
 
     /// <summary>Size in bytes of all input files that are read.</summary>
     public long InputBytes { get; private set; }
@@ -82,11 +81,13 @@ internal sealed class Compactor : IDisposable
     private List<RowIterator> Sources()
     {
         // Skip tables whose rows are all dropped. They may even be corrupt.
-        var alive = _inputs.Where(table => !_drops.HidesAll(table.Info)).ToHashSet();
+        var alive = _inputs.Where(table => !_drops.HidesAll(table.Info))
+            .OrderBy(table => table.Info.SmallestKey, KeyOrder.Instance)
+            .ToList();
         InputBytes = alive.Sum(table => table.Info.FileBytes);
         return
         [
-            .. _levels.Runs.Select(run => run.Tables.Where(alive.Contains).ToList())
+            .. _levels.Runs.Select(run => alive.FindAll(table => run.Find(table.Info) is not null))
                 .Where(tables => tables.Count > 0)
                 .Select(tables => new LevelIterator(tables, _levels.Drops, keepBlocks: false)),
         ];

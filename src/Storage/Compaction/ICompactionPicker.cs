@@ -35,6 +35,11 @@ internal sealed record CompactionState(
 
     /// <summary>Finds shadowed rows in the tables; null if they have no Bloom filters.</summary>
     public ShadowLookup? Shadows { get; init; }
+
+    /// <summary>Something other than flushes and compactions may have made work due, such as expiry or a range drop.</summary>
+    public bool HaveConditionsChanged { get; init; }
+
+    public bool IsStuck(TableInfo table) => Stuck.Contains(table.Number);
 }
 
 /// <summary>What a manual compaction covers, so that it finishes even if writes continue.</summary>
@@ -43,7 +48,7 @@ internal sealed record CompactionState(
 internal readonly record struct ManualCompaction(ulong NextFileNumber, ulong Sequence);
 
 /// <summary>A picker's decision.</summary>
-/// <param name="Pick">The next compaction, or null if none is needed.</param>
+/// <param name="Picks">The next compactions, which cover disjoint key ranges and are installed together. Empty if none is needed.</param>
 /// <param name="IsManualDone">The manual compaction has no work left.</param>
 /// <param name="Backlog">The number of overlapping runs in the fullest tier. Only sharded compaction reports it.</param>
-internal readonly record struct CompactionPlan(CompactionPick? Pick, bool IsManualDone = false, int Backlog = 0);
+internal readonly record struct CompactionPlan(IReadOnlyList<CompactionPick> Picks, bool IsManualDone = false, int Backlog = 0);

@@ -94,7 +94,7 @@ internal sealed class IdleWatcher : IDisposable
         }
     }
 
-    private static long TableBytesOf(StoreVersion levels) => levels.Tables.Sum(table => table.Info.FileBytes);
+    private static long TableBytesOf(StoreVersion levels) => levels.BytesPerLevel.Sum();
 
     /// <summary>Counts the ticks for which a number has stayed the same.</summary>
     private struct Unchanged

@@ -33,11 +33,11 @@ internal sealed class LeveledPicker(StorageOptions options) : ICompactionPicker
             ? Pick(levels, stuck, drops)
             : PickAll(levels) ?? PickForDrops(levels, stuck, drops) ?? PickForDeletes(levels, stuck, minRatio: 0);
         if (pick is null)
-            return new CompactionPlan(null, IsManualDone: state.Manual is not null);
+            return new CompactionPlan([], IsManualDone: state.Manual is not null);
 
         // Level 0 is never the last level, because its tables are compacted soon.
         var isLast = pick.OutputLevel > 0 && levels[(pick.OutputLevel + 1)..].All(tables => tables.IsEmpty);
-        return new CompactionPlan(pick with { IsLast = isLast });
+        return new CompactionPlan([pick with { IsLast = isLast }]);
     }
 
     /// <summary>Returns the next compaction, or null if none is needed.</summary>

@@ -21,6 +21,8 @@ internal sealed class ManifestState
     /// <summary>The pending range drops, ordered by number.</summary>
     public IEnumerable<RangeDrop> Drops => _drops.Values;
 
+    public TableInfo TableOf(ulong number) => _tables[number].Table;
+
     public void Apply(VersionEdit edit)
     {
         NextFileNumber = edit.NextFileNumber ?? NextFileNumber;

@@ -10,11 +10,16 @@ internal sealed class SortedRun
     private readonly ulong[] _largestPrefixes;
 
     public SortedRun(int level, ImmutableArray<Table> tables)
+        : this(level, tables, [.. tables.Select(LargestPrefixOf)])
+    {
+    }
+
+    private SortedRun(int level, ImmutableArray<Table> tables, ulong[] largestPrefixes)
     {
         Debug.Assert(StoreVersion.AreSortedAndDisjoint(tables));
         Level = level;
         Tables = tables;
-        _largestPrefixes = [.. tables.Select(table => KeyOrder.PrefixOf(table.Info.LargestKey.Span))];
+        _largestPrefixes = largestPrefixes;
     }
 
     public int Level { get; }
@@ -65,6 +70,47 @@ internal sealed class SortedRun
             end++;
         return first == 0 && end == Tables.Length ? Tables : Tables[first..Math.Max(first, end)];
     }
+
+    /// <summary>The table with a manifest entry, if this run has it.</summary>
+    public Table? Find(TableInfo info) => Find(info.SmallestKey.Span) is { } table && table.Info.Number == info.Number ? table : null;
+
+    /// <summary>Returns a run without some tables. It ignores those that it does not have.</summary>
+    public SortedRun Without(IEnumerable<Table> removed)
+    {
+        var indexes = removed.Where(table => Find(table.Info) is not null).Select(IndexFor).OrderDescending().ToList();
+        if (indexes.Count == 0)
+            return this;
+
+        var (tables, prefixes) = (Tables.ToBuilder(), _largestPrefixes.ToList());
+        foreach (var index in indexes)
+        {
+            tables.RemoveAt(index);
+            prefixes.RemoveAt(index);
+        }
+
+        return new SortedRun(Level, tables.ToImmutable(), [.. prefixes]);
+    }
+
+    /// <summary>Returns a run with further tables, which are in key order and overlap none of this run's.</summary>
+    public SortedRun With(IReadOnlyList<Table> added)
+    {
+        if (added.Count == 0)
+            return this;
+
+        var (tables, prefixes) = (Tables.ToBuilder(), _largestPrefixes.ToList());
+        foreach (var table in added.Reverse())
+        {
+            var index = IndexFor(table);
+            tables.Insert(index, table);
+            prefixes.Insert(index, LargestPrefixOf(table));
+        }
+
+        return new SortedRun(Level, tables.ToImmutable(), [.. prefixes]);
+    }
+
+    private static ulong LargestPrefixOf(Table table) => KeyOrder.PrefixOf(table.Info.LargestKey.Span);
+
+    private int IndexFor(Table table) => FirstAtOrAfter(table.Info.SmallestKey.Span);
 
     private static int CountUpTo(ReadOnlyMemory<byte>[] sorted, ReadOnlySpan<byte> key)
     {

@@ -18,7 +18,13 @@ internal sealed class StoreVersion : RefCounted
 
     public const int LastLevel = LevelCount - 1;
 
+    /// <summary>Level 0 is stacked again once this share of its tables has changed, which keeps the number of runs low.</summary>
+    private const double RestackedShare = 0.25;
+
     private readonly ImmutableArray<ImmutableArray<Table>> _levels;
+
+    /// <summary>The tables that were added or removed since level 0 was last stacked.</summary>
+    private readonly int _changes;
 
     /// <summary>Takes a reference to every table.</summary>
     public StoreVersion(IEnumerable<(int Level, Table Table)> tables, RangeDrops drops)
@@ -34,10 +40,23 @@ internal sealed class StoreVersion : RefCounted
             .. SortedRun.Stack(_levels[0]),
             .. Enumerable.Range(1, LastLevel).Where(level => !_levels[level].IsEmpty).Select(level => new SortedRun(level, _levels[level])),
         ];
+        BytesPerLevel = [.. _levels.Select(level => BytesOf(level))];
         Drops = drops;
-        foreach (var table in Tables)
-            table.Acquire();
+        AcquireTables();
     }
+
+    /// <summary>Creates a version that differs from an earlier one only in level 0.</summary>
+    private StoreVersion(StoreVersion earlier, IReadOnlySet<Table> removed, List<Table> added, List<SortedRun> runs, RangeDrops drops)
+    {
+        _levels = earlier._levels.SetItem(0, MergeByAge(earlier[0], removed, added));
+        _changes = earlier._changes + removed.Count + added.Count;
+        Runs = [.. runs, .. earlier.Runs.Where(run => run.Level > 0)];
+        BytesPerLevel = earlier.BytesPerLevel.SetItem(0, earlier.BytesPerLevel[0] - BytesOf(removed) + BytesOf(added));
+        Drops = drops;
+        AcquireTables();
+    }
+
+    public ImmutableArray<long> BytesPerLevel { get; }
 
     public RangeDrops Drops { get; }
 
@@ -55,24 +74,61 @@ internal sealed class StoreVersion : RefCounted
 
     public ImmutableArray<Table> this[int level] => _levels[level];
 
-    /// <summary>Returns the next version.</summary>
-    public StoreVersion With(IReadOnlyCollection<ulong> removed, IEnumerable<(int Level, Table Table)> added, RangeDrops drops) =>
-        new(Entries.ExceptBy(removed, entry => entry.Table.Info.Number).Concat(added), drops);
+    /// <summary>The table with a manifest entry, if it is live.</summary>
+    public Table? Find(TableInfo info) => Runs.Select(run => run.Find(info)).FirstOrDefault(table => table is not null);
 
-    /// <summary>The manifest entries of every level.</summary>
-    public ImmutableArray<ImmutableArray<TableInfo>> Infos() =>
-        [.. _levels.Select(level => level.Select(table => table.Info).ToImmutableArray())];
+    /// <summary>Returns the next version. The removed tables must be live.</summary>
+    public StoreVersion With(IReadOnlySet<Table> removed, IReadOnlyList<(int Level, Table Table)> added, RangeDrops drops)
+    {
+        var addedTables = added.Select(entry => entry.Table).ToList();
+        var isSmallEditOfLevelZero = _changes + removed.Count + added.Count < RestackedShare * _levels[0].Length
+            && added.All(entry => entry.Level == 0)
+            && !Runs.Any(run => run.Level > 0 && removed.Any(table => run.Find(table.Info) is not null));
+        if (isSmallEditOfLevelZero && RunPlacement.TryApply(Runs.Where(run => run.Level == 0), removed, addedTables) is { } runs)
+            return new StoreVersion(this, removed, addedTables, runs, drops);
+        return new StoreVersion(Entries.Where(entry => !removed.Contains(entry.Table)).Concat(added), drops);
+    }
 
     /// <summary>The manifest entries with their properties, for the compaction pickers. May read from disk.</summary>
     public ImmutableArray<ImmutableArray<TableInfo>> DescribedInfos() =>
-        [.. _levels.Select(level => level.Select(table => table.DescribedInfo).ToImmutableArray())];
+        [.. _levels.Select(level => ImmutableArray.CreateRange(level, table => table.DescribedInfo))];
 
     protected override void OnUnused()
     {
-        foreach (var table in Tables)
-            table.Release();
+        foreach (var level in _levels)
+        {
+            foreach (var table in level)
+                table.Release();
+        }
     }
 
     public static bool AreSortedAndDisjoint(IReadOnlyList<Table> tables) =>
         tables.Zip(tables.Skip(1)).All(pair => pair.First.Info.LargestKey.Span.SequenceCompareTo(pair.Second.Info.SmallestKey.Span) < 0);
+
+    private static long BytesOf(IEnumerable<Table> tables) => tables.Sum(table => table.Info.FileBytes);
+
+    private static ImmutableArray<Table> MergeByAge(ImmutableArray<Table> tables, IReadOnlySet<Table> removed, List<Table> added)
+    {
+        var waiting = new Queue<Table>(added.OrderByDescending(table => table.Info.LargestSequence));
+        var merged = ImmutableArray.CreateBuilder<Table>(tables.Length - removed.Count + added.Count);
+        foreach (var table in tables)
+        {
+            while (waiting.TryPeek(out var next) && next.Info.LargestSequence > table.Info.LargestSequence)
+                merged.Add(waiting.Dequeue());
+            if (!removed.Contains(table))
+                merged.Add(table);
+        }
+
+        merged.AddRange(waiting);
+        return merged.MoveToImmutable();
+    }
+
+    private void AcquireTables()
+    {
+        foreach (var level in _levels)
+        {
+            foreach (var table in level)
+                table.Acquire();
+        }
+    }
 }

@@ -169,19 +169,18 @@ internal sealed class VersionSet : IDisposable
     /// The store is read-only, or a range drop has removed an input. The drop itself may already be gone from the manifest, so installing
     /// the outputs could resurrect dropped rows.
     /// </exception>
-    public void ReplaceTables(IReadOnlyCollection<ulong> inputs, IReadOnlyList<(int Level, Table Table)> outputs)
+    public void ReplaceTables(IReadOnlyCollection<TableInfo> inputs, IReadOnlyList<(int Level, Table Table)> outputs)
     {
         lock (_editLock)
         {
-            var live = Current.Levels.Tables.Select(table => table.Info.Number).ToHashSet();
-            if (!_health.AcceptsCommits || !live.IsSupersetOf(inputs))
+            if (!_health.AcceptsCommits || inputs.Any(input => Current.Levels.Find(input) is null))
                 throw new OperationCanceledException();
 
             Apply(
                 new VersionEdit
                 {
                     NextFileNumber = _directory.NextFileNumber,
-                    Removed = [.. inputs],
+                    Removed = [.. inputs.Select(input => input.Number)],
                     Added = [.. outputs.Select(output => (output.Level, output.Table.Info))],
                 },
                 outputs);
@@ -192,12 +191,12 @@ internal sealed class VersionSet : IDisposable
     /// Changes the tables' level in the manifest without rewriting them. Called on the compaction thread. Throws the same exceptions as
     /// <see cref="ReplaceTables"/>.
     /// </summary>
-    public void MoveTables(IReadOnlyCollection<ulong> numbers, int level)
+    public void MoveTables(IReadOnlyCollection<TableInfo> tables, int level)
     {
         lock (_editLock)
         {
-            var moved = Current.Levels.Tables.Where(table => numbers.Contains(table.Info.Number)).Select(table => (level, table));
-            ReplaceTables(numbers, [.. moved]);
+            var moved = tables.Select(Current.Levels.Find).OfType<Table>().Select(table => (level, table));
+            ReplaceTables(tables, [.. moved]);
         }
     }
 
@@ -280,18 +279,18 @@ internal sealed class VersionSet : IDisposable
     private void Apply(VersionEdit edit, IReadOnlyList<(int Level, Table Table)> added, Memtable? flushed = null, bool isIngestion = false)
     {
         Debug.Assert(Monitor.IsEntered(_editLock) && !Monitor.IsEntered(_gate));
+        var old = Current.Levels;
+        var removed = edit.Removed.Select(number => old.Find(_manifest!.State.TableOf(number))!).ToHashSet();
         var finished = Append(edit, leavesNoTrace: isIngestion || edit.AddedDrops.Count > 0);
 
         // The tables change only under the edit lock. Building a version of many tables takes milliseconds, so it happens outside the gate.
-        var old = Current.Levels;
         var drops = edit.AddedDrops.Aggregate(old.Drops, (known, drop) => known.With(drop, _visibleSequence)).Without(finished);
         if (isIngestion)
             drops = drops.WithNewHorizon(_visibleSequence);
-        var obsolete = edit.Removed.Except(edit.Added.Select(entry => entry.Table.Number)).ToHashSet();
-        foreach (var table in old.Tables.Where(table => obsolete.Contains(table.Info.Number)))
+        foreach (var table in removed.Except(added.Select(entry => entry.Table)))
             DeleteWhenUnused(table);
 
-        var levels = old.With([.. edit.Removed], added, drops);
+        var levels = old.With(removed, added, drops);
         lock (_gate)
         {
             ReplaceView(Current.Open, flushed is null ? Current.Immutable : Current.Immutable.Remove(flushed), levels);

@@ -132,14 +132,13 @@ internal sealed class ReadView
     /// <summary>The caller must keep the view alive during the call.</summary>
     public TableStatistics Statistics()
     {
-        var levels = Levels.Infos();
         return new TableStatistics
         {
             MemtableBytes = Open.UsedBytes,
             ClosedMemtables = Immutable.Length,
             ClosedMemtableBytes = Immutable.Sum(memtable => memtable.UsedBytes),
-            CountPerLevel = [.. levels.Select(level => level.Length)],
-            BytesPerLevel = [.. levels.Select(level => level.Sum(table => table.FileBytes))],
+            CountPerLevel = [.. Enumerable.Range(0, StoreVersion.LevelCount).Select(level => Levels[level].Length)],
+            BytesPerLevel = [.. Levels.BytesPerLevel],
             PendingRangeDrops = Levels.Drops.All.Length,
         };
     }

@@ -39,7 +39,8 @@ internal sealed class Table : RefCounted
     public TableProperties Properties => Parts.ReadProperties();
 
     /// <summary><see cref="Info"/> with <see cref="Properties"/>.</summary>
-    public TableInfo DescribedInfo => Info with { Properties = Properties };
+    /// <remarks>It is kept once the properties have been read successfully.</remarks>
+    public TableInfo DescribedInfo => field is { Properties.Rows: > 0 } ? field : field = Info with { Properties = Properties };
 
     /// <summary>The error that makes the whole table unreadable, or null if none has been found yet. See <see cref="Check"/>.</summary>
     public CorruptionException? Damage => Parts.Damage;

@@ -16,6 +16,7 @@ internal sealed class SampleProbes(int bloomBitsPerKey)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<(ulong Newer, ulong Older), SampleProbe> _results = [];
+    private int _retainedCount;
 
     /// <summary>Returns a lookup for a version's tables, valid while the caller holds the version. Null if there are no filters.</summary>
     public ShadowLookup? For(StoreVersion levels)
@@ -23,18 +24,21 @@ internal sealed class SampleProbes(int bloomBitsPerKey)
         if (bloomBitsPerKey == 0)
             return null;
 
-        var tables = levels.Tables.ToDictionary(table => table.Info.Number);
-        return new ShadowLookup((newer, older) => Probe(tables[newer.Number], older), BloomFilter.FalsePositiveRate(bloomBitsPerKey));
+        return new ShadowLookup((newer, older) => Probe(levels.Find(newer)!, older), BloomFilter.FalsePositiveRate(bloomBitsPerKey));
     }
 
-    /// <summary>Forgets the results for tables that are not in a version.</summary>
+    /// <summary>Forgets the results for tables that are not in a version, whenever the results have grown by a quarter.</summary>
     public void Retain(StoreVersion levels)
     {
-        var live = levels.Tables.Select(table => table.Info.Number).ToHashSet();
         lock (_gate)
         {
+            if (_results.Count <= _retainedCount + (_retainedCount / 4))
+                return;
+
+            var live = levels.Tables.Select(table => table.Info.Number).ToHashSet();
             foreach (var pair in _results.Keys.Where(pair => !live.Contains(pair.Newer) || !live.Contains(pair.Older)).ToList())
                 _results.Remove(pair);
+            _retainedCount = _results.Count;
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class HashedStore : IAsyncDisposable, IRowClassifier, ICompactio
     /// <summary>With <see cref="Sharded"/>, this many rows fill as many memtables as 4 GB does with a node's settings.</summary>
     public const int UsualRows = 16_000;
 
-    private const int RowsPerFlush = 250;
+    public const int RowsPerFlush = 250;
 
     private readonly FakeTimeProvider _time = new();
     private readonly Random _values = new(1);

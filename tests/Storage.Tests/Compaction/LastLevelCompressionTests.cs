@@ -70,7 +70,7 @@ public sealed class LastLevelCompressionTests
         var table = TestTables.Open(_files, info);
 
         var levels = new StoreVersion([(3, table)], new RangeDrops([]));
-        var pick = new LeveledPicker(Options).Plan(new CompactionState(levels.DescribedInfos(), new HashSet<ulong>(), [])).Pick!;
+        var pick = new LeveledPicker(Options).Plan(new CompactionState(levels.DescribedInfos(), new HashSet<ulong>(), [])).Picks[0];
 
         Assert.Equal(4, pick.OutputLevel);
         Assert.Equal(BlockCompression.Zstd, Options.CompressionOf(pick));

@@ -1,3 +1,4 @@
+using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Storage.Tests;
@@ -38,6 +39,36 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
 
         hashed.Pass(TimeSpan.FromMinutes(1));
         Assert.InRange(hashed.TableBytes, 0.9 * live, 1.25 * live);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Store_with_many_tables_should_install_merges_together_and_still_limit_its_garbage()
+    {
+        await using var hashed = new HashedStore(HashedStore.Sharded with { Sharding = HashedStore.Sharded.Sharding! with { TablesPerStep = 8 } });
+        var edits = 0;
+        hashed.Files.OnCall = call =>
+        {
+            if (call.Operation == IoOperation.Append && call.Path.EndsWith(".manifest", StringComparison.Ordinal))
+                Interlocked.Increment(ref edits);
+            return IoFault.None;
+        };
+        await hashed.PutAsync(AllRows, expiresAt: 1);
+        var live = hashed.TableBytes;
+        Assert.InRange(edits - (RowCount / HashedStore.RowsPerFlush), 1, hashed.Store.Statistics.Compaction.Merges - 8);
+
+        var random = new Random(1);
+        for (var round = 0; round < 12; round++)
+        {
+            await hashed.PutAsync(Enumerable.Range(0, RowCount / 8).Select(_ => random.Next(RowCount)), expiresAt: 1);
+            Assert.InRange(hashed.TableBytes, live, 1.8 * live);
+        }
+
+        hashed.Pass(TimeSpan.FromMinutes(1));
+        Assert.InRange(hashed.TableBytes, 0.9 * live, 1.25 * live);
+        hashed.ExpiredBefore = 2;
+        hashed.Pass(IdleWatcher.Interval);
+        Assert.InRange(hashed.TableBytes, 0, 0.25 * live);
     }
 
     [Fact]
@@ -154,6 +185,7 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
             LevelZeroTables = random.Next(2, 6),
             Sharding = new ShardingOptions { Partitions = 8, MinimumTableBytes = random.Next(100, 3_000), GarbageLimit = random.Next(1, 9) / 4.0 },
         };
+        sharded = sharded with { Sharding = sharded.Sharding with { TablesPerStep = 1 << random.Next(9) } };
         var leveled = sharded with { Sharding = null, LevelBaseBytes = 1 << 10, LevelMultiplier = 2 };
         await using var hashed = new HashedStore(random.Next(2) == 0 ? sharded : leveled);
         var keys = Enumerable.Range(0, 400).Select(row => Rows.Text(HashedStore.KeyOf(row))).Order(StringComparer.Ordinal).ToArray();

@@ -45,7 +45,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     [Fact]
     [Soak("storage")]
     public Task Store_should_keep_every_acknowledged_batch_after_a_crash_during_sharded_compactions() =>
-        CrashEverywhereAsync(Overlapping with { Sharding = new ShardingOptions { Partitions = 4, MinimumTableBytes = 200 } });
+        CrashEverywhereAsync(Overlapping with { Sharding = new ShardingOptions { Partitions = 4, MinimumTableBytes = 200, TablesPerStep = 2 } });
 
     /// <summary>Proves that the tests above can fail.</summary>
     [Theory]

@@ -14,7 +14,7 @@ namespace AkkaKv.Storage;
 /// </code>
 /// <para><b>Tiers</b> bound the cost of a read. A shard's runs are merged when it has <see cref="StorageOptions.LevelZeroTables"/> of
 /// similar size, so a row is rewritten once each time the store grows by that factor.</para>
-/// <para><b>Garbage</b> is bounded separately (<see cref="SpaceEstimator"/>). When the whole store exceeds its limit, the shard with the
+/// <para><b>Garbage</b> is bounded separately (<see cref="GarbageSurvey"/>). When the whole store exceeds its limit, the shard with the
 /// most garbage is merged completely. Shards thereby drift out of step, and each is rewritten at about twice the average garbage ratio,
 /// which halves the cost compared with a limit per shard. Inserts alone never trigger such a merge.</para>
 /// <para>While both kinds of work are due, they get equal shares of the bytes, so neither starves the other.</para>
@@ -24,9 +24,6 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
 {
     /// <summary>A table that has lost this share of its rows to range drops is rewritten without waiting for further drops.</summary>
     private const double DroppedShare = 0.25;
-
-    /// <summary>The garbage limit while the disk is nearly full, when space matters more than write amplification.</summary>
-    private const double LowSpaceGarbageLimit = 0.02;
 
     private readonly int _fanout = Math.Max(2, options.LevelZeroTables);
 
@@ -39,35 +36,60 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
     /// <summary>The bytes that tiering is ahead of the other work.</summary>
     private long _tieringLeadBytes;
 
+    private GarbageSurvey Garbage => field ??= new GarbageSurvey(sharding, Fits);
+
     public CompactionPlan Plan(CompactionState state)
     {
+        if (state.HaveConditionsChanged)
+            Garbage.Expire();
+
         _stackLimitBytes = Math.Min(_limitBytes, state.AvailableBytes);
         var tables = state.Levels.SelectMany((level, number) => level.Select(table => new ShardedTable(number, table))).ToList();
-        var stacks = ShardStack.Of(tables, table => state.Stuck.Contains(table.Number));
         var space = new SpaceEstimator(state.Drops, state.ExpiredBefore, state.Shadows);
-        var fullest = stacks.SelectMany(stack => Tier.Of(stack, Math.Sqrt(_fanout), _limitBytes))
-            .Where(tier => tier.Runs.Sum(run => run.Bytes) <= state.AvailableBytes)
-            .MaxBy(tier => tier.Count);
-        var backlog = fullest?.Count ?? 0;
-        var tiering = backlog >= _fanout ? Merge(fullest!.Stack, fullest.Runs, space) : null;
+        var tiers = ShardStack.Of(tables, state.IsStuck, needsSeveralRuns: true)
+            .SelectMany(stack => Tier.Of(stack, Math.Sqrt(_fanout), _limitBytes))
+            .Where(tier => tier.Bytes <= state.AvailableBytes)
+            .ToList();
+        var backlog = tiers.Count > 0 ? tiers.Max(tier => tier.Count) : Math.Min(1, tables.Count);
+        var fullest = SelectFullest(tiers, sharding.StepsFor(tables.Count));
 
-        CompactionPick? other = null;
-        if (tiering is null || _tieringLeadBytes > 0)
+        if (fullest.Count == 0 || _tieringLeadBytes > 0)
         {
-            other = state.Manual is { } manual
+            var other = state.Manual is { } manual
                 ? PickManual(tables, manual, space)
-                : PickForDrops(tables, state, space)
-                    ?? PickForGarbage(tables, stacks, state, space)
-                    ?? PickUnconverted(tables, state, space);
-            if (other is null && state.Manual is not null)
-                return new CompactionPlan(null, IsManualDone: true, backlog);
+                : PickForDrops(tables, state, space) ?? PickForGarbage(tables, state, space) ?? PickUnconverted(tables, state, space);
+            if (other is not null)
+            {
+                if (fullest.Count > 0)
+                    _tieringLeadBytes -= other.InputBytes;
+                return new CompactionPlan([other], Backlog: backlog);
+            }
+
+            if (state.Manual is not null)
+                return new CompactionPlan([], IsManualDone: true, backlog);
         }
 
-        if (other is null)
-            _tieringLeadBytes = Math.Min(_tieringLeadBytes + (tiering?.InputBytes ?? 0), _limitBytes);
-        else if (tiering is not null)
-            _tieringLeadBytes -= other.InputBytes;
-        return new CompactionPlan(other ?? tiering, Backlog: backlog);
+        _tieringLeadBytes = Math.Min(_tieringLeadBytes + fullest.Sum(tier => tier.Bytes), _limitBytes);
+        return new CompactionPlan([.. fullest.Select(tier => Merge(tier.Stack, tier.Runs, space))], Backlog: backlog);
+    }
+
+    /// <summary>The fullest tier that is due, and further ones in other shards while all of them fit in one compaction.</summary>
+    private List<Tier> SelectFullest(List<Tier> tiers, int limit)
+    {
+        var selected = new List<Tier>();
+        var bytes = 0L;
+        foreach (var tier in tiers.Where(tier => tier.Count >= _fanout).OrderByDescending(tier => tier.Count))
+        {
+            if (selected.Exists(other => other.Stack.Shard.Range.Overlaps(tier.Stack.Shard.Range)))
+                continue;
+
+            bytes += tier.Bytes;
+            if (selected.Count == limit || (selected.Count > 0 && bytes > _stackLimitBytes))
+                break;
+            selected.Add(tier);
+        }
+
+        return selected;
     }
 
     /// <summary>Rewrites every table that existed at the request, until the rows of that time form a single run.</summary>
@@ -93,28 +115,8 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
         return table is null ? null : Rewrite(table, space);
     }
 
-    private CompactionPick? PickForGarbage(List<ShardedTable> tables, List<ShardStack> stacks, CompactionState state, SpaceEstimator space)
-    {
-        var limit = state.IsIdle ? sharding.GarbageLimit / 2 : sharding.GarbageLimit;
-        if (state.IsSpaceLow)
-            limit = LowSpaceGarbageLimit;
-        if (GarbageRatio(tables, keepsDeletes: false) < limit)
-            return null;
-
-        // If no stack that fits has enough garbage, the newer rows are in wider tables, which must be split first.
-        var best = stacks.Select(stack => (Stack: stack, Ratio: GarbageRatio(stack.Tables, stack.HasOlderTables)))
-            .Where(candidate => candidate.Ratio >= limit / 2)
-            .OrderByDescending(candidate => Fits(candidate.Stack))
-            .ThenByDescending(candidate => candidate.Ratio)
-            .FirstOrDefault();
-        return best.Stack is null ? null : MergeOrSplit(best.Stack, space);
-
-        double GarbageRatio(IEnumerable<ShardedTable> some, bool keepsDeletes)
-        {
-            var estimate = space.Estimate(some.Select(table => table.Info), keepsDeletes);
-            return (double)estimate.ReclaimableBytes / Math.Max(1, estimate.TableBytes - estimate.ReclaimableBytes);
-        }
-    }
+    private CompactionPick? PickForGarbage(List<ShardedTable> tables, CompactionState state, SpaceEstimator space) =>
+        Garbage.Next(tables, state, space) is { } stack ? MergeOrSplit(stack, space) : null;
 
     /// <summary>
     /// Rewrites a table from leveled compaction, which aligns it and gives it a summary. A table that lacks only the sample waits until the

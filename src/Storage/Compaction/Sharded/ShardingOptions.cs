@@ -21,4 +21,9 @@ public sealed record ShardingOptions
     /// less and use more disk. The limit is halved while no writes arrive. Default 0.45.
     /// </summary>
     public double GarbageLimit { get; init; } = 0.45;
+
+    /// <summary>Work that examines every table is shared by one step, such as a merge, for each this many tables.</summary>
+    internal int TablesPerStep { get; init; } = 256;
+
+    internal int StepsFor(int tables) => Math.Max(1, tables / TablesPerStep);
 }

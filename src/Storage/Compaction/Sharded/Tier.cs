@@ -8,6 +8,8 @@ namespace AkkaKv.Storage;
 /// <param name="Count">The number of runs that the shard owns.</param>
 internal sealed record Tier(ShardStack Stack, ImmutableArray<ShardRun> Runs, int Count)
 {
+    public long Bytes => Runs.Sum(run => run.Bytes);
+
     /// <summary>Divides a stack into tiers.</summary>
     /// <param name="stack">The stack.</param>
     /// <param name="sizeRatio">A run that is this many times larger than all newer runs of a tier starts the next tier.</param>
