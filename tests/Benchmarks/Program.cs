@@ -16,6 +16,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- limits [--only A,B] [--percent N,M] [--program PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- fairness [--only INTERFACE] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- latency [--events A,B] [--release PATH] [--etcd] [--plot FILE] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- counts [TABLES...]
 return args switch
 {
     [not "large", .., "--help"] => Usage(),
@@ -23,6 +24,7 @@ return args switch
     [ChildRequest.Verb, .. var rest] => await StorageChild.RunAsync(ChildRequest.Parse(rest)),
     ["cluster", .. var rest] => await RunClusterAsync(ClusterOptions.Parse(rest)),
     ["large", .. var rest] => await LargeSuite.RunAsync(rest),
+    ["counts", .. var rest] => await TableCountSuite.RunAsync(rest),
     ["scale", .. var rest] => await ScaleSuite.RunAsync(ScaleOptions.Parse(rest)),
     ["backup", .. var rest] => await BackupSuite.RunAsync(rest),
     ["idle", .. var rest] => await IdleSuite.RunAsync(IdleOptions.Parse(rest)),
@@ -59,6 +61,7 @@ static int Usage()
     Console.Error.WriteLine(SuiteOptions.Usage);
     Console.Error.WriteLine(ClusterOptions.Usage);
     Console.Error.WriteLine(LargeOptions.Usage);
+    Console.Error.WriteLine(TableCountSuite.Usage);
     Console.Error.WriteLine(ScaleOptions.Usage);
     Console.Error.WriteLine(BackupOptions.Usage);
     Console.Error.WriteLine(IdleOptions.Usage);
