@@ -179,6 +179,16 @@ public interface IStorageEngine : IAsyncDisposable
     int? EstimateReadBytes(ReadOnlySpan<byte> key) => null;
 
     /// <summary>
+    /// Returns true only if a key's current row has a digest (<see cref="StorageOptions.RowDigester"/>). Neither reads the row nor performs
+    /// disk I/O, so it does not notice a damaged block that no read has reached yet.
+    /// </summary>
+    /// <remarks>
+    /// False proves nothing. It is also the result for a row in a memtable, for a table whose digests are not cached, and of the default
+    /// implementation.
+    /// </remarks>
+    bool Holds(ReadOnlySpan<byte> key, ulong digest) => false;
+
+    /// <summary>
     /// Estimates the rows and reclaimable bytes in [<paramref name="from"/>, <paramref name="until"/>). An empty <paramref name="until"/>
     /// means no upper bound. It scans that range of the memtables and may read table metadata from disk, so cache the result.
     /// </summary>

@@ -263,6 +263,9 @@ public sealed class LsmStore : IStorageEngine
     public int? EstimateReadBytes(ReadOnlySpan<byte> key) => _reader.EstimateReadBytes(key);
 
     /// <inheritdoc/>
+    public bool Holds(ReadOnlySpan<byte> key, ulong digest) => _directory.Cache.Shared.HasDigests && _reader.Holds(key, digest);
+
+    /// <inheritdoc/>
     public SpaceEstimate EstimateSpace(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)
     {
         using var snapshot = _reader.TakeSnapshot();

@@ -95,6 +95,12 @@ public sealed record StorageOptions
     /// <summary>Identifies the application's tombstones and expiring values. Default none.</summary>
     public IRowClassifier? RowClassifier { get; init; }
 
+    /// <summary>
+    /// Makes each new table store the digests of its values of at least 1,000 bytes, for <see cref="IStorageEngine.Holds"/>. Such a table
+    /// gets at least 16 Bloom filter bits per row if its rows average 2 KiB or more. Default none.
+    /// </summary>
+    public RowDigester? RowDigester { get; init; }
+
     /// <summary>A filter that can shrink values during compaction. Default none.</summary>
     public ICompactionFilter? CompactionFilter { get; init; }
 

@@ -44,6 +44,10 @@ internal static class Rows
         this IStorageEngine store, string from = "", string until = "", ScanDirection direction = ScanDirection.Forward) =>
         [.. store.Scan(Bytes(from), Bytes(until), direction).Select(row => (Text(row.Key), Text(row.Value)))];
 
+    public static ulong DigestOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => BloomFilter.Hash([.. key, 0, .. value]);
+
+    public static bool Holds(this IStorageEngine store, string key, string value) => store.Holds(Bytes(key), DigestOf(Bytes(key), Bytes(value)));
+
     public static LsmStore Open(IFileSystem files, StorageOptions? options = null) =>
         LsmStore.Open(Directory, options ?? new StorageOptions(), files);
 }

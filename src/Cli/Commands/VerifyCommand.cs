@@ -82,7 +82,7 @@ internal static partial class VerifyCommand
             IReadOnlyList<string> directories = DataDirectoryVerifier.IsDataDirectory(files, path)
                 ? DataDirectoryVerifier.Verify(files, path, (file, what) => faults.Add(new FileRemark(file, 0, what)))
                 : [path];
-            var stores = directories.Select(store => (store, StoreVerifier.Verify(store, files, stop))).ToList();
+            var stores = directories.Select(store => (store, DataDirectoryVerifier.VerifyStore(files, store, stop))).ToList();
             faults.AddRange(stores.SelectMany(store => store.Item2.Faults));
             var notes = stores.SelectMany(store => store.Item2.Notes)
                 .Where(note => !OwnFiles.Contains(System.IO.Path.GetFileName(note.File)));

@@ -88,13 +88,16 @@ internal ref struct PlainRecord
     }
 
     /// <inheritdoc cref="Record.Hash"/>
-    public readonly ulong Hash(ReadOnlySpan<byte> key)
+    public readonly ulong Hash(ReadOnlySpan<byte> key) => HashOf(key, Entries, Dot, ExpiresAtUnixMilliseconds);
+
+    /// <summary>The <see cref="Record.Hash"/> of any plain record with a vector, a dot and an expiry time.</summary>
+    public static ulong HashOf(ReadOnlySpan<byte> key, ReadOnlySpan<VectorEntry> entries, Dot dot, long? expiresAt)
     {
-        var length = RecordHasher.HashedBytes(key.Length, Entries.Length, siblings: 1, copies: 0);
+        var length = RecordHasher.HashedBytes(key.Length, entries.Length, siblings: 1, copies: 0);
         var buffer = length <= 128 ? stackalloc byte[128] : length <= 2048 ? stackalloc byte[length] : new byte[length];
-        var rest = RecordHasher.BeginHashed(buffer, key, Entries.Length, siblings: 1);
-        foreach (var (actor, counter) in Entries) RecordHasher.WriteDot(ref rest, actor, counter);
-        RecordHasher.WriteSibling(ref rest, Dot.Actor, Dot.Counter, ExpiresAtUnixMilliseconds);
+        var rest = RecordHasher.BeginHashed(buffer, key, entries.Length, siblings: 1);
+        foreach (var (actor, counter) in entries) RecordHasher.WriteDot(ref rest, actor, counter);
+        RecordHasher.WriteSibling(ref rest, dot.Actor, dot.Counter, expiresAt);
         return XxHash3.HashToUInt64(buffer[..length]);
     }
 

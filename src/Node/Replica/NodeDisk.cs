@@ -160,6 +160,7 @@ internal sealed class NodeDisk : IAsyncDisposable
             StaggerSeed = (int)(directory.ReplicaId.Value + directory.Starts),
             CompactionFilter = new ExpiryFilter(node.Clocks, node.Meters),
             RowClassifier = new RecordClassifier(node.Clocks),
+            RowDigester = StoredDigests.Of,
             FreeSpace = reserve,
         };
         var stores = new List<IStorageEngine>();

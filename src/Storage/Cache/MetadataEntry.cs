@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>An index or filter in unmanaged memory. Its members may be used only while a reference is held.</summary>
+/// <summary>An index, filter or digest set in unmanaged memory. Its members may be used only while a reference is held.</summary>
 internal abstract unsafe class MetadataEntry : CacheEntry
 {
     private readonly TableCache _owner;

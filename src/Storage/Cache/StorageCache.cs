@@ -10,6 +10,8 @@ namespace AkkaKv.Storage;
 /// <para>Indexes and filters take priority over data blocks, because reloading one costs as much as reading many blocks. They may use up to
 /// seven eighths of the capacity. Beyond that, filters are evicted before indexes that are in use. A read can briefly exceed either limit
 /// by the index, filter and file that it is using.</para>
+/// <para>The digests of <see cref="StorageOptions.RowDigester"/> count as indexes, but use only the space that indexes and filters leave
+/// free.</para>
 /// </remarks>
 public sealed class StorageCache
 {
@@ -77,6 +79,8 @@ public sealed class StorageCache
     internal ClockCache Metadata { get; }
 
     internal ClockCache Files { get; }
+
+    internal bool HasDigests => Metadata.UsedByOptional > 0;
 
     /// <summary>
     /// Frees about this many bytes of data blocks, and keeps the remaining ones from growing until <see cref="Regrow"/>. Data blocks keep

@@ -11,11 +11,13 @@ public sealed class StoreVerifier
 {
     private readonly IFileSystem _files;
     private readonly string _directory;
+    private readonly RowDigester? _digester;
     private readonly CancellationToken _stop;
     private readonly VerificationReport _report = new();
 
-    private StoreVerifier(IFileSystem files, string directory, CancellationToken stop)
+    private StoreVerifier(IFileSystem files, string directory, RowDigester? digester, CancellationToken stop)
     {
+        _digester = digester;
         _files = files;
         _directory = directory;
         _stop = stop;
@@ -27,7 +29,17 @@ public sealed class StoreVerifier
     /// <param name="stop">Cancels verification between blocks.</param>
     /// <exception cref="IOException">An I/O error occurred, or a process has the store open.</exception>
     /// <exception cref="UnsupportedFormatException">A newer release wrote the store.</exception>
-    public static VerificationReport Verify(string directory, IFileSystem files, CancellationToken stop = default)
+    public static VerificationReport Verify(string directory, IFileSystem files, CancellationToken stop = default) =>
+        Verify(directory, files, digester: null, stop);
+
+    /// <summary>Verifies the store in a directory, and that its tables' digests match their rows.</summary>
+    /// <param name="directory">The store's directory.</param>
+    /// <param name="files">The file system.</param>
+    /// <param name="digester">The store's <see cref="StorageOptions.RowDigester"/>; null to check only the order of the digests.</param>
+    /// <param name="stop">Cancels verification between blocks.</param>
+    /// <exception cref="IOException">An I/O error occurred, or a process has the store open.</exception>
+    /// <exception cref="UnsupportedFormatException">A newer release wrote the store.</exception>
+    public static VerificationReport Verify(string directory, IFileSystem files, RowDigester? digester, CancellationToken stop)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
         ArgumentNullException.ThrowIfNull(files);
@@ -35,7 +47,7 @@ public sealed class StoreVerifier
         // Locking would create the lock file if it does not exist.
         var path = Path.Combine(directory, FileNames.Lock);
         using var directoryLock = files.FileExists(path) ? files.Lock(path) : null;
-        return new StoreVerifier(files, directory, stop).Run();
+        return new StoreVerifier(files, directory, digester, stop).Run();
     }
 
     private VerificationReport Run()
@@ -122,7 +134,7 @@ public sealed class StoreVerifier
             using var file = _files.OpenRead(path);
             _report.Tables++;
             _report.Bytes += file.Length;
-            _report.Rows += TableVerifier.Verify(file, path, info, _report, _stop);
+            _report.Rows += TableVerifier.Verify(file, path, info, _digester, _report, _stop);
         }
         catch (FileNotFoundException)
         {

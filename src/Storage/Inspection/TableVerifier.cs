@@ -5,6 +5,7 @@ namespace AkkaKv.Storage;
 /// <summary>
 /// Reads a whole table and checks that every block's checksum matches, the blocks are contiguous, keys ascend across all blocks, the index
 /// separators and restart points are correct, the filter matches every key, and the properties and manifest entry agree with the rows.
+/// Given the store's <see cref="RowDigester"/>, it also checks that every stored digest belongs to a row.
 /// </summary>
 internal sealed class TableVerifier
 {
@@ -12,6 +13,10 @@ internal sealed class TableVerifier
     private readonly string _path;
     private readonly VerificationReport _report;
     private readonly Dictionary<string, ulong> _properties = [];
+    private readonly RowDigester? _digester;
+
+    /// <summary>The stored digests whose rows have not been seen yet.</summary>
+    private readonly HashSet<ulong> _unmatchedDigests = [];
     private ReadOnlyMemory<byte> _filter;
     private ulong _smallestSequence;
     private ulong _largestSequence;
@@ -20,17 +25,19 @@ internal sealed class TableVerifier
     private long _rows;
     private ulong _deletes;
 
-    private TableVerifier(IReadableFile file, string path, VerificationReport report)
+    private TableVerifier(IReadableFile file, string path, RowDigester? digester, VerificationReport report)
     {
+        _digester = digester;
         _file = file;
         _path = path;
         _report = report;
     }
 
     /// <summary>Returns the table's row count. Adds errors to the report, and throws those that prevent further checks.</summary>
-    public static long Verify(IReadableFile file, string path, TableInfo? info, VerificationReport report, CancellationToken stop)
+    public static long Verify(
+        IReadableFile file, string path, TableInfo? info, RowDigester? digester, VerificationReport report, CancellationToken stop)
     {
-        var verifier = new TableVerifier(file, path, report);
+        var verifier = new TableVerifier(file, path, digester, report);
         verifier.Run(info, stop);
         return verifier._rows;
     }
@@ -60,6 +67,7 @@ internal sealed class TableVerifier
         var block = BlockIO.Read(_file, _path, handle);
         // Opening the table also decodes the summary.
         TableProperties.Parse(block);
+        ReadDigests(DigestSet.In(block), handle.Offset);
         var cursor = new BlockCursor();
         for (cursor.Load(block); cursor.IsValid; cursor.MoveNext())
         {
@@ -73,6 +81,20 @@ internal sealed class TableVerifier
                 throw cursor.Block.Malformed(error.Message);
             }
         }
+    }
+
+    private void ReadDigests(ReadOnlySpan<byte> digests, long offset)
+    {
+        var isSorted = true;
+        for (var index = 0; index < DigestSet.CountOf(digests); index++)
+        {
+            isSorted &= index == 0 || DigestSet.At(digests, index - 1) <= DigestSet.At(digests, index);
+            if (_digester is not null)
+                _unmatchedDigests.Add(DigestSet.At(digests, index));
+        }
+
+        if (!isSorted)
+            AddError(offset, "the digests are not sorted");
     }
 
     /// <summary>Verifies every block in the index and returns the end offset of the last one.</summary>
@@ -142,7 +164,9 @@ internal sealed class TableVerifier
 
         try
         {
-            var (sequence, kind) = TableRow.ReadTag(row.Payload, _smallestSequence, out _);
+            var (sequence, kind) = TableRow.ReadTag(row.Payload, _smallestSequence, out var valueStart);
+            if (_unmatchedDigests.Count > 0)
+                _unmatchedDigests.Remove(_digester!(row.Key, row.Payload[valueStart..]));
             _largestSequence = Math.Max(_largestSequence, sequence);
             if (kind == RowKind.Delete)
                 _deletes++;
@@ -177,6 +201,8 @@ internal sealed class TableVerifier
         Expect("deletes", _deletes);
         Expect("largest-sequence", Math.Max(_largestSequence, _properties.GetValueOrDefault("largest-sequence")));
         Expect("smallest-sequence", _smallestSequence);
+        if (_unmatchedDigests.Count > 0 && _properties.GetValueOrDefault("rows") == (ulong)_rows)
+            AddError(0, $"{_unmatchedDigests.Count} of the stored digests match no row");
 
         void Expect(string name, ulong counted)
         {

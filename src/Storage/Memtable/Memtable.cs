@@ -112,6 +112,9 @@ internal sealed class Memtable : RefCounted
         return node == null ? default : SkipListNode.Value(node);
     }
 
+    /// <summary>Whether <see cref="TryGet"/> would find a row, which may be a tombstone.</summary>
+    public unsafe bool Contains(ReadOnlySpan<byte> key, ulong snapshot) => _rows.Find(key, snapshot) != null;
+
     /// <summary>Prepares for lookups of about <see cref="PrefetchKeys"/> keys.</summary>
     public void Prefetch(ReadOnlySpan<ReadOnlyMemory<byte>> keys)
     {

@@ -58,6 +58,20 @@ internal sealed class ReadView
         return bytes > 0 ? bytes : Levels.EstimateReadBytes(key);
     }
 
+    /// <inheritdoc cref="IStorageEngine.Holds"/>
+    public bool Holds(ReadOnlySpan<byte> key, ulong snapshot, ulong digest)
+    {
+        if (Open.Contains(key, snapshot))
+            return false;
+        foreach (var memtable in Immutable)
+        {
+            if (memtable.Contains(key, snapshot))
+                return false;
+        }
+
+        return Levels.Holds(key, digest);
+    }
+
     /// <summary>Prepares the memtables for lookups of about <see cref="Memtable.PrefetchKeys"/> keys.</summary>
     public void Prefetch(ReadOnlySpan<ReadOnlyMemory<byte>> keys)
     {

@@ -83,6 +83,19 @@ internal sealed class StoreReader(VersionSet versions)
         }
     }
 
+    public bool Holds(ReadOnlySpan<byte> key, ulong digest)
+    {
+        var lease = versions.Lease(out var snapshot);
+        try
+        {
+            return lease.View.Holds(key, snapshot, digest);
+        }
+        finally
+        {
+            lease.Release();
+        }
+    }
+
     public Snapshot TakeSnapshot() => new(versions.Lease(out var sequence), sequence);
 
     public IEnumerable<ReadOnlyMemory<byte>> ReadableKeys(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)

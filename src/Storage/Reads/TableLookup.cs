@@ -45,16 +45,29 @@ internal static class TableLookup
     public static int? EstimateReadBytes(this StoreVersion version, ReadOnlySpan<byte> key)
     {
         var hash = BloomFilter.Hash(key);
-        foreach (var run in version.Runs)
-        {
-            if (run.Find(key) is { } table && version.MayContain(table, key, hash))
-                return table.EstimateReadBytes(key, hash);
-        }
-
-        return 0;
+        return version.NewestCandidate(key, hash) is { } table ? table.EstimateReadBytes(key, hash) : 0;
     }
+
+    /// <summary>
+    /// Only the newest table whose filter matches may confirm a digest. If that table lacks the digest, it may have a newer row.
+    /// </summary>
+    public static bool Holds(this StoreVersion version, ReadOnlySpan<byte> key, ulong digest) =>
+        version.NewestCandidate(key, BloomFilter.Hash(key)) is { } table
+        && !version.Drops.Hides(key, table.Info.SmallestSequence)
+        && table.HasDigest(digest);
 
     /// <summary>For a key in the table's range. Also false if a range drop hides it up to the table's largest sequence number.</summary>
     public static bool MayContain(this StoreVersion version, Table table, ReadOnlySpan<byte> key, ulong hash) =>
         table.MayContain(hash) && !version.Drops.Hides(key, table.Info.LargestSequence);
+
+    private static Table? NewestCandidate(this StoreVersion version, ReadOnlySpan<byte> key, ulong hash)
+    {
+        foreach (var run in version.Runs)
+        {
+            if (run.Find(key) is { } table && version.MayContain(table, key, hash))
+                return table;
+        }
+
+        return null;
+    }
 }

@@ -16,7 +16,7 @@ internal static class BloomFilter
     public static ulong Hash(ReadOnlySpan<byte> key) => XxHash3.HashToUInt64(key);
 
     /// <summary>The approximate share of absent keys that a filter reports. Blocking costs about a third of a bit per key.</summary>
-    public static double FalsePositiveRate(int bitsPerKey) => Math.Pow(0.6185, bitsPerKey - 0.33);
+    public static double FalsePositiveRate(double bitsPerKey) => Math.Pow(0.6185, bitsPerKey - 0.33);
 
     /// <summary>The filter's bytes: its lines, then one byte with the number of probes.</summary>
     public static byte[] Build(ReadOnlySpan<ulong> hashes, int bitsPerKey)

@@ -101,6 +101,13 @@ internal sealed class Table : RefCounted
         return filter is null || filter.MayContain(hash);
     }
 
+    /// <summary>True only if the table has a row with this digest, and no known damage. Performs no disk I/O.</summary>
+    public bool HasDigest(ulong digest)
+    {
+        using var digests = Parts.TryUseDigests();
+        return digests?.Contains(digest) == true && Damage is null && Volatile.Read(ref _damagedBlocks) is null;
+    }
+
     /// <summary>Reads the table's row for a key.</summary>
     /// <exception cref="CorruptionException">The table, or the block that would contain the key, is corrupt.</exception>
     public bool TryGet(ReadOnlySpan<byte> key, out FoundRow row)

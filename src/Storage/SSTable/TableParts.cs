@@ -9,6 +9,7 @@ namespace AkkaKv.Storage;
 /// caller holds a reference to the table.</para>
 /// <para>A lookup without the filter merely reads a block that it might have skipped. A filter that does not fit in the cache is therefore
 /// loaded only once such reads have cost as much as loading it. This keeps a small cache from reloading filters on every lookup.</para>
+/// <para>The digests only save reads. They are loaded once, when the table is checked, and only into free space.</para>
 /// </remarks>
 internal sealed class TableParts(IFileSystem files, string path, TableInfo info, TableCache cache)
 {
@@ -21,6 +22,7 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
     private volatile OpenFile? _file;
     private volatile TableIndex? _index;
     private volatile TableFilter? _filter;
+    private volatile TableDigests? _digests;
     private volatile StrongBox<TableFooter>? _footer;
     private volatile StrongBox<TableProperties>? _properties;
     private volatile CorruptionException? _damage;
@@ -57,6 +59,8 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
     public TableIndex? TryUseIndex() => _index is { } index && index.TryUse() ? index : null;
 
     public TableFilter? TryUseFilter() => _filter is { } filter && filter.TryUse() ? filter : null;
+
+    public TableDigests? TryUseDigests() => _digests is { } digests && digests.TryUse() ? digests : null;
 
     public OpenFile UseFile() => TryUseFile() ?? Load(static parts => parts.LoadFile(mayEvict: true));
 
@@ -129,6 +133,7 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
                 parts.LoadProperties(file.File);
                 (parts.TryUseIndex() ?? parts.LoadIndex(file.File, mayEvict)).Dispose();
                 parts.LoadFilter(file.File, mayEvict);
+                parts.LoadDigests(file.File);
                 return parts._isChecked = true;
             });
         }
@@ -157,6 +162,7 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
         cache.Shared.Files.Remove(_file);
         cache.Shared.Metadata.Remove(_index);
         cache.Shared.Metadata.Remove(_filter);
+        cache.Shared.Metadata.Remove(_digests);
         cache.Shared.Rebalance();
         _keptFile?.Dispose();
     }
@@ -206,8 +212,39 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
 
     private TableFooter LoadFooter(IReadableFile file) => (_footer ??= new(TableFooter.Read(file, path))).Value;
 
-    private TableProperties LoadProperties(IReadableFile file) =>
-        (_properties ??= new(TableProperties.Parse(BlockIO.Read(file, path, LoadFooter(file).Properties)))).Value;
+    private TableProperties LoadProperties(IReadableFile file)
+    {
+        var buffer = default(BlockBuffer);
+        try
+        {
+            return (_properties ??= new(TableProperties.Parse(buffer.Read(file, path, LoadFooter(file).Properties)))).Value;
+        }
+        finally
+        {
+            buffer.Return();
+        }
+    }
+
+    private void LoadDigests(IReadableFile file)
+    {
+        if (LoadProperties(file).Digests == 0)
+            return;
+
+        var buffer = default(BlockBuffer);
+        try
+        {
+            using var digests = new TableDigests(DigestSet.In(buffer.Read(file, path, LoadFooter(file).Properties)), cache);
+            if (!cache.Shared.Metadata.TryAddOptional(digests))
+                return;
+
+            _digests = digests;
+            cache.Shared.Rebalance();
+        }
+        finally
+        {
+            buffer.Return();
+        }
+    }
 
     private TableIndex LoadIndex(IReadableFile file, bool mayEvict)
     {

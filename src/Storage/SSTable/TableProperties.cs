@@ -6,6 +6,9 @@ namespace AkkaKv.Storage;
 /// <param name="Summary">Null unless the table was written with <see cref="StorageOptions.Sharding"/> or a row classifier.</param>
 internal readonly record struct TableProperties(ulong Rows, ulong Deletes, RowSummary? Summary = null)
 {
+    /// <summary>The size of the table's <see cref="DigestSet"/>.</summary>
+    public ulong Digests { get; init; }
+
     /// <exception cref="CorruptionException">The block is malformed.</exception>
     public static TableProperties Parse(Block block)
     {
@@ -19,6 +22,8 @@ internal readonly record struct TableProperties(ulong Rows, ulong Deletes, RowSu
                     properties = properties with { Rows = Read(cursor) };
                 else if (cursor.Key.SequenceEqual("deletes"u8))
                     properties = properties with { Deletes = Read(cursor) };
+                else if (cursor.Key.SequenceEqual(DigestSet.PropertyName))
+                    properties = properties with { Digests = Read(cursor) };
                 else if (cursor.Key.SequenceEqual("summary"u8))
                     properties = properties with { Summary = RowSummary.Decode(cursor.Payload) };
             }

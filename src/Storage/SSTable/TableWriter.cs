@@ -13,6 +13,11 @@ internal sealed class TableWriter : IDisposable
     /// <summary>Blocks are buffered up to this size before they are written to the OS.</summary>
     private const int BufferBytes = 256 << 10;
 
+    /// <summary>A false positive costs a block read and keeps a digest from being confirmed, so large rows get a more exact filter.</summary>
+    private const int LargeRowBloomBits = 16;
+
+    private const int LargeRowBytes = 2 << 10;
+
     private readonly IWritableFile _file;
     private readonly StorageOptions _options;
     private readonly ulong _number;
@@ -27,6 +32,7 @@ internal sealed class TableWriter : IDisposable
     private CompressionBackoff _backoff;
     private byte[] _smallestKey = [];
     private PooledList<ulong> _hashes;
+    private PooledList<ulong> _digests;
     private RowSummaryBuilder? _summary;
     private ulong _largestSequence;
     private ulong _deletes;
@@ -74,6 +80,8 @@ internal sealed class TableWriter : IDisposable
         _block.Add(key, tag[..TableRow.WriteTag(tag, sequence - _smallestSequence, kind)], value);
         var hash = BloomFilter.Hash(key);
         _hashes.Add(hash);
+        if (value.Length >= DigestSet.MinimumValueBytes && _options.RowDigester?.Invoke(key, value) is { } digest and not 0)
+            _digests.Add(digest);
         if (_options.SummarizesRows)
             (_summary ??= new RowSummaryBuilder(_options.RowClassifier, FilteredBefore)).Add(key, hash, kind, value);
         _largestSequence = Math.Max(_largestSequence, sequence);
@@ -96,7 +104,7 @@ internal sealed class TableWriter : IDisposable
         {
             Filter = _options.BloomBitsPerKey == 0
                 ? default
-                : WriteBlock(BloomFilter.Build(_hashes.Items, _options.BloomBitsPerKey), BlockCompression.None),
+                : WriteBlock(BloomFilter.Build(_hashes.Items, BloomBitsPerKey()), BlockCompression.None),
             Index = WriteBlock(_index.Finish(), _options.Compression),
             Properties = WriteBlock(Properties(), BlockCompression.None),
         };
@@ -120,7 +128,14 @@ internal sealed class TableWriter : IDisposable
     {
         _buffer.Return();
         _hashes.Return();
+        _digests.Return();
         _file.Dispose();
+    }
+
+    private int BloomBitsPerKey()
+    {
+        var hasLargeRows = _digests.Count > 0 && Offset / _hashes.Count >= LargeRowBytes;
+        return Math.Max(_options.BloomBitsPerKey, hasLargeRows ? LargeRowBloomBits : 0);
     }
 
     private void FinishDataBlock()
@@ -159,6 +174,8 @@ internal sealed class TableWriter : IDisposable
     {
         var block = new BlockBuilder(restartInterval: 1);
         Add("deletes", _deletes);
+        if (_digests.Count > 0)
+            DigestSet.AddTo(block, _digests.Items);
         Add("largest-sequence", _largestSequence);
         Add("rows", (ulong)_hashes.Count);
         Add("smallest-sequence", _smallestSequence);

@@ -3,10 +3,11 @@ namespace AkkaKv.Storage;
 /// <summary>Which sampled rows of a table were looked up in a newer table, as bits in the order of <see cref="RowSample.Rows"/>.</summary>
 /// <param name="Tested">The rows within the newer table's key range.</param>
 /// <param name="Found">The rows that its Bloom filter reports, including false positives.</param>
-internal readonly record struct SampleProbe(ulong Tested, ulong Found);
+/// <param name="FalsePositiveRate">The probability that the filter reports a row that its table does not have.</param>
+internal readonly record struct SampleProbe(ulong Tested, ulong Found, double FalsePositiveRate);
 
 /// <summary>Looks up the samples of older tables in a newer one. May read its Bloom filter from disk.</summary>
-internal delegate SampleProbe[] ProbeSamples(TableInfo newer, IReadOnlyList<TableInfo> older);
+internal delegate SampleProbe[] ShadowLookup(TableInfo newer, IReadOnlyList<TableInfo> older);
 
 /// <summary>
 /// Looks up sampled rows in Bloom filters. Tables are immutable, so each result is kept while both tables are live. Thread-safe.
@@ -24,7 +25,7 @@ internal sealed class SampleProbes(int bloomBitsPerKey)
         if (bloomBitsPerKey == 0)
             return null;
 
-        return new ShadowLookup((newer, older) => Probe(levels.Find(newer)!, older), BloomFilter.FalsePositiveRate(bloomBitsPerKey));
+        return (newer, older) => Probe(levels.Find(newer)!, older);
     }
 
     /// <summary>Forgets the results for tables that are not in a version, whenever the results have grown by a quarter.</summary>
@@ -58,7 +59,7 @@ internal sealed class SampleProbes(int bloomBitsPerKey)
 
                     filter ??= newer.Parts.UseFilter();
                     if (filter is not null)
-                        _results[pair] = results[i] = Probe(filter, PrefixRange.Of(newer.Info), older[i].Properties.Summary!.Sample!);
+                        _results[pair] = results[i] = Probe(filter, newer.DescribedInfo, older[i].Properties.Summary!.Sample!);
                 }
             }
         }
@@ -74,8 +75,9 @@ internal sealed class SampleProbes(int bloomBitsPerKey)
         return results;
     }
 
-    private static SampleProbe Probe(TableFilter filter, PrefixRange range, RowSample sample)
+    private static SampleProbe Probe(TableFilter filter, TableInfo newer, RowSample sample)
     {
+        var range = PrefixRange.Of(newer);
         var (tested, found) = (0UL, 0UL);
         foreach (var (bit, row) in sample.Rows.Index().Where(row => range.Overlaps(new PrefixRange(row.Item.Prefix, row.Item.Prefix))))
         {
@@ -83,11 +85,6 @@ internal sealed class SampleProbes(int bloomBitsPerKey)
             found |= filter.MayContain(row.Hash) ? 1UL << bit : 0;
         }
 
-        return new SampleProbe(tested, found);
+        return new SampleProbe(tested, found, filter.FalsePositiveRate(newer.Properties.Rows));
     }
 }
-
-/// <summary>Finds the sampled rows that newer tables shadow.</summary>
-/// <param name="Probe">Performs the lookups.</param>
-/// <param name="FalsePositiveRate">The probability that a lookup finds a row that the newer table does not have.</param>
-internal sealed record ShadowLookup(ProbeSamples Probe, double FalsePositiveRate);

@@ -47,7 +47,7 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
         {
             var rows = LargeRows.Of(table.Properties.Summary, minimumBytes: 0);
             rows?.Add(filter);
-            return table.Info.FileBytes * (rows?.ShadowedShare(shadowedRows: 0, falsePositiveRate: 0) ?? 0);
+            return table.Info.FileBytes * (rows?.ShadowedShare(shadowedRows: 0) ?? 0);
         });
     }
 
@@ -92,7 +92,7 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
                 tombstones += visible * rows.Tombstones;
                 expired += visible * expiredRows;
                 var keptBytes = rows.Bytes - expiredBytes - (keepsDeletes ? 0 : rows.DeleteBytes);
-                var shadowedShare = largeRows[i]?.ShadowedShare(rows.Rows - visibleRows[i], shadows!.FalsePositiveRate);
+                var shadowedShare = largeRows[i]?.ShadowedShare(rows.Rows - visibleRows[i]);
                 liveBytes += (kept * (1 - shadowedShare) ?? visible) * keptBytes / rows.Bytes * (table?.FileBytes ?? 0);
             }
         }
@@ -124,7 +124,7 @@ internal sealed class SpaceEstimator(IReadOnlyList<RangeDrop> drops, long? expir
             Array.ForEach(large, rows => rows?.Add(filter));
         foreach (var pairs in OverlappingTables(sources).Where(pair => large[pair.Older] is not null).GroupBy(pair => pair.Newer))
         {
-            var probes = shadows!.Probe(sources[pairs.Key].Table!, [.. pairs.Select(pair => sources[pair.Older].Table!)]);
+            var probes = shadows!(sources[pairs.Key].Table!, [.. pairs.Select(pair => sources[pair.Older].Table!)]);
             foreach (var (pair, probe) in pairs.Zip(probes))
                 large[pair.Older]!.Add(probe);
         }

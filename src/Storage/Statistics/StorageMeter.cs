@@ -58,7 +58,7 @@ internal static class StorageMeter
         PerLevel("table.count", "{table}", "Live SSTables per level.", (stats, level) => stats.Tables.CountPerLevel[level]);
         PerLevel("table.size", "By", "Size of the live SSTables per level.", (stats, level) => stats.Tables.BytesPerLevel[level]);
         Size("block_cache.size", "By", "Size of the data blocks in the block cache.", stats => stats.Cache.UsedBytes);
-        Size("block_cache.pinned", "By", "Size of the indexes and filters in memory.", stats => stats.Cache.PinnedBytes);
+        Size("block_cache.pinned", "By", "Size of the indexes, filters and digests in memory.", stats => stats.Cache.PinnedBytes);
         Count("block_cache.hits", "{block}", "Block cache hits.", stats => stats.Cache.Hits);
         Count("block_cache.misses", "{block}", "Block cache misses.", stats => stats.Cache.Misses);
         Count("block_cache.metadata_loads", "{block}", "Indexes and filters read from SSTables.", stats => stats.Cache.MetadataLoads);

@@ -131,7 +131,7 @@ public sealed record CacheStatistics
     /// <summary>Bytes of the store's cached data blocks.</summary>
     public long UsedBytes { get; init; }
 
-    /// <summary>Bytes of the store's indexes and filters in memory. Not included in <see cref="UsedBytes"/>.</summary>
+    /// <summary>Bytes of the store's indexes, filters and digests in memory. Not included in <see cref="UsedBytes"/>.</summary>
     public long PinnedBytes { get; init; }
 
     /// <summary>Block lookups served from the cache.</summary>

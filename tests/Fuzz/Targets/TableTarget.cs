@@ -31,7 +31,7 @@ internal sealed class TableTarget : FuzzTarget
         files.Overwrite(FilePath, input);
         var report = new VerificationReport();
         using var file = files.OpenRead(FilePath);
-        var isSound = StorageFiles.TryRead(() => TableVerifier.Verify(file, FilePath, null, report, default)) && report.IsSound;
+        var isSound = StorageFiles.TryRead(() => TableVerifier.Verify(file, FilePath, null, null, report, default)) && report.IsSound;
         var isReadable = StorageFiles.TryRead(() => FileInspector.Inspect(FilePath, files, withRows: true, _ => { }));
         isReadable &= StorageFiles.TryRead(() => Read(files, input.Length, isSound));
         Assert.True(isReadable || !isSound, "The table passes verification, but cannot be read.");

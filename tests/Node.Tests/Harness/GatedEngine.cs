@@ -7,7 +7,7 @@ namespace AkkaKv.Node.Tests;
 internal sealed class GatedEngine : IStorageEngine
 {
     /// <summary>A store's single writer has one batch in flight, so the smallest queue must suffice.</summary>
-    private static readonly StorageOptions Options = new() { CommitQueueLimitBytes = 1 };
+    private static readonly StorageOptions Options = new() { CommitQueueLimitBytes = 1, RowDigester = StoredDigests.Of };
 
     private readonly LsmStore _inner = LsmStore.Open("/store", Options, new FaultInjectionFileSystem());
 
@@ -98,6 +98,8 @@ internal sealed class GatedEngine : IStorageEngine
     public Task<ulong> CheckpointAsync(string directory) => _inner.CheckpointAsync(directory);
 
     public int? EstimateReadBytes(ReadOnlySpan<byte> key) => _inner.EstimateReadBytes(key);
+
+    public bool Holds(ReadOnlySpan<byte> key, ulong digest) => _inner.Holds(key, digest);
 
     public long ApproximateSize(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) => _inner.ApproximateSize(from, until);
 

@@ -71,6 +71,9 @@ internal enum PlantedBug
     /// <summary>The row cache keeps a row's previous record after a commit.</summary>
     StaleCacheEntry,
 
+    /// <summary>A store confirms the digest of a record that it does not hold.</summary>
+    WrongDigestConfirmed,
+
     /// <summary>A read returns to its pool while replica requests still refer to it, so their responses reach its next use.</summary>
     OperationReusedTooEarly,
 

@@ -97,6 +97,13 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
         for (var i = 0; i < keys.Length; i++) rows[i] = new MemoryRow(TryGetFromMemory(keys[i].Span, out var value), value);
     }
 
+    /// <summary>In runs with rows on disk, half of the records have a stored digest.</summary>
+    public bool Holds(ReadOnlySpan<byte> key, ulong digest)
+    {
+        if (Simulation.Faults.OnDiskChance == 0 || digest % 2 != 0 || Get(key) is not { } row) return false;
+        return StoredDigests.Of(key, row.Span) == digest || Simulation.Bug == PlantedBug.WrongDigestConfirmed;
+    }
+
     public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ScanDirection direction = ScanDirection.Forward) =>
     [
         .. node.Disk.All.Where(row => IsIn(row.Key, from, until)).Select(row => new StorageRow(row.Key, row.Value.Value)),

@@ -21,13 +21,16 @@ internal sealed class CrashScenario
     /// <summary>A submitted but unacknowledged drop or ingestion, and the rows before it. Neither has a sequence number.</summary>
     private (ulong Sequence, ImmutableSortedDictionary<string, string> Rows)? _beforeChange;
 
+    /// <summary>Every row that was submitted, including those that were replaced or lost.</summary>
+    private readonly List<(string Key, string Value)> _submitted = [];
+
     private ulong _handedIn;
     private ulong _acknowledged;
 
     public CrashScenario(int seed, StorageOptions options)
     {
         _random = new Random(seed);
-        _options = options;
+        _options = options with { RowDigester = Rows.DigestOf };
         _states[0] = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
     }
 
@@ -104,6 +107,9 @@ internal sealed class CrashScenario
             var mayBe = expected.ContainsKey(name) ? MemoryLookup.Found : MemoryLookup.Absent;
             Assert.True(lookup == MemoryLookup.OnDisk || lookup == mayBe, $"{context}: memory errs about {name}");
         }
+
+        foreach (var (key, value) in _submitted.Where(row => store.Holds(row.Key, row.Value)))
+            Assert.True(expected.GetValueOrDefault(key) == value, $"{context}: the digest of an outdated row of {key} was confirmed");
     }
 
     private async Task CommitAsync(LsmStore store, int batches)
@@ -183,6 +189,7 @@ internal sealed class CrashScenario
             {
                 var value = new string((char)_random.Next(256), _random.Next(10) == 0 ? 1_500 : _random.Next(100)) + _random.Next();
                 batch.Put(key, value);
+                _submitted.Add((key, value));
                 state = state.SetItem(key, value);
             }
         }

@@ -106,8 +106,8 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     }
 
     /// <summary>
-    /// Replaces a row's record. Every change to a record must go through this method or <see cref="Remove"/>, so that the Merkle tree, the
-    /// key index and the row cache stay in sync.
+    /// Replaces a row's record. Every change to a record must go through this method, <see cref="ReplaceUnread"/> or
+    /// <see cref="Remove"/>, so that the Merkle tree, the key index and the row cache stay in sync.
     /// </summary>
     /// <param name="row">The row.</param>
     /// <param name="encoded">The new record.</param>
@@ -122,6 +122,17 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         else Batch.Put(row.Key.Span, encoded.Span);
         row.Change(encoded, after, decoded);
         NoteChange(row, before, after);
+    }
+
+    /// <summary>Replaces a record that has not been looked up, but whose digest the store has confirmed, with a plain record.</summary>
+    public void ReplaceUnread(RoundRow row, RowDigest stored, ReadOnlyMemory<byte> encoded)
+    {
+        Invariant.Assert(row.LookupResult is null);
+        row.IsPublished = true;
+        var after = RowDigest.Of(encoded, row.Id.Key.Span);
+        Batch.Put(row.Key.Span, encoded.Span);
+        row.Change(encoded, after, decoded: null);
+        NoteChange(row, stored, after);
     }
 
     /// <summary>Removes a row's record.</summary>

@@ -18,6 +18,14 @@ public static class DataDirectoryVerifier
         return files.FileExists(Path.Combine(path, "identity")) || files.ListFiles(Path.Combine(path, "store-0")).Count > 0;
     }
 
+    /// <summary>Verifies one of a node's stores, including the record hashes in its tables.</summary>
+    /// <param name="files">The file system.</param>
+    /// <param name="path">The store's directory.</param>
+    /// <param name="stop">Cancels verification between blocks.</param>
+    /// <exception cref="IOException">The store is locked by a running node or cannot be read.</exception>
+    public static VerificationReport VerifyStore(IFileSystem files, string path, CancellationToken stop = default) =>
+        StoreVerifier.Verify(path, files, StoredDigests.Of, stop);
+
     /// <summary>Verifies everything in a data directory except the stores' rows, and returns the store directories.</summary>
     /// <param name="files">The file system.</param>
     /// <param name="path">The node's data directory.</param>

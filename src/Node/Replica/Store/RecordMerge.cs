@@ -197,6 +197,16 @@ internal sealed class RecordMerge
     }
 
     /// <summary>
+    /// <see cref="IsOverwrite(Token, ReadOnlySpan{byte}, ReadOnlySpan{byte})"/> for a stored record that is known to be the incoming one's
+    /// direct predecessor (<see cref="StoredDigests.ConfirmPredecessor"/>). It lacks only the incoming dot, which must not be a lost one.
+    /// </summary>
+    public bool IsOverwriteOfPredecessor(Token token, ReadOnlySpan<byte> incoming)
+    {
+        var entries = default(PlainRecord.EntryBuffer);
+        return Purges.PrunedOf(token).IsEmpty && PlainRecord.TryRead(incoming, entries, out var next) && next.Dot.Actor != ActorOf(token);
+    }
+
+    /// <summary>
     /// True if a purge may remove a record: it matches the record that all replicas reported, all of its versions are deleted or expired,
     /// and no later purge has started.
     /// </summary>

@@ -4,8 +4,9 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Serves a store's single-row reads: from the row cache, else from the engine's memory, else through a disk read. Reads that arrived in
-/// one message are looked up in groups, so that their CPU cache misses overlap.
+/// Serves a store's single-row reads: from the row cache, else from the engine's memory, else through a disk read. A digest read needs no
+/// row if the store confirms its hash (<see cref="StoredDigests"/>). Reads that arrived in one message are looked up in groups, so that
+/// their CPU cache misses overlap.
 /// </summary>
 /// <remarks>
 /// The engine shows a committed row before the replica learns of the commit and updates the cache. Rows of the round in flight therefore
@@ -65,6 +66,11 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
                 var bytes = hash == read.KnownHash ? null : record.ToArray();
                 port.Respond(caller, new WorkResponse(number, RecordFor(read, hash, bytes, purgeStates.ValueOf(row.Token).Number)));
             }
+            else if (read.KnownHash != 0 && Holds(row, read.KnownHash))
+            {
+                var confirmed = RecordFor(read, read.KnownHash, default, purgeStates.ValueOf(row.Token).Number);
+                port.Respond(caller, new WorkResponse(number, confirmed));
+            }
             else
             {
                 group[missed++] = (number, read, row);
@@ -111,6 +117,13 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
 
     private static ReplicaRecord RecordFor(ReplicaRead read, ulong hash, ReadOnlyMemory<byte> record, ulong purgeNumber) =>
         new(hash, hash == read.KnownHash ? ReadOnlyMemory<byte>.Empty : record) { PurgeNumber = purgeNumber };
+
+    private bool Holds(RowId row, ulong hash)
+    {
+        Span<byte> rowKey = stackalloc byte[row.Length];
+        row.WriteTo(rowKey);
+        return StoredDigests.Confirms(engine, rowKey, hash);
+    }
 
     private bool IsCommitting(RowId row) => Committing?.Contains(row) == true;
 

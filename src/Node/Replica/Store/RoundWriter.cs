@@ -34,8 +34,11 @@ internal sealed class RoundWriter(
 
     private static readonly ReplicaStored Stored = new();
 
-    private readonly List<(PendingWrite Write, RoundRow Row)> _group = new(GroupLimit);
-    private readonly List<RoundRow> _toLookUp = new(GroupLimit);
+    /// <summary>Each write has the digest of its row if the store has confirmed that the write directly follows it.</summary>
+    private readonly List<(PendingWrite Write, RoundRow Row, RowDigest? Predecessor)> _group = new(GroupLimit);
+
+    /// <summary>The positions in the group of the writes whose rows neither round has.</summary>
+    private readonly List<int> _toLookUp = new(GroupLimit);
     private CommitRound? _committing;
     private long _now;
 
@@ -68,7 +71,7 @@ internal sealed class RoundWriter(
         while (!round.IsFull && TakeGroup(round))
         {
             LookUpNew(round);
-            foreach (ref var next in CollectionsMarshal.AsSpan(_group)) Apply(round, next.Write, next.Row);
+            foreach (ref var next in CollectionsMarshal.AsSpan(_group)) Apply(round, next.Write, next.Row, next.Predecessor);
         }
 
         pending.ParkFollowers();
@@ -92,8 +95,8 @@ internal sealed class RoundWriter(
             if (write.Fetched is null && pending.TryParkBehind(write)) continue;
             var row = round.GetOrAddRow(write.Row, _committing, out var isNew);
             if (write.Fetched is { } fetched) row.Set(fetched);
-            else if (isNew) _toLookUp.Add(row);
-            _group.Add((write, row));
+            else if (isNew) _toLookUp.Add(_group.Count);
+            _group.Add((write, row, null));
         }
 
         return _group.Count > 0;
@@ -101,17 +104,22 @@ internal sealed class RoundWriter(
 
     private void LookUpNew(CommitRound round)
     {
-        foreach (var row in _toLookUp) cache.PrefetchEntry(row.Id.Token);
+        var group = CollectionsMarshal.AsSpan(_group);
+        foreach (var position in _toLookUp) cache.PrefetchEntry(group[position].Row.Id.Token);
         var missed = 0;
         for (var i = 0; i < _toLookUp.Count; i++)
         {
-            if (!round.TryLoad(_toLookUp[i], cache)) _toLookUp[missed++] = _toLookUp[i];
+            ref var next = ref group[_toLookUp[i]];
+            if (round.TryLoad(next.Row, cache)) continue;
+            if (next.Write.Work.Request is ReplicaStore { OmitsValues: false } store && store.HintFor == default)
+                next.Predecessor = StoredDigests.ConfirmPredecessor(engine, next.Row.Key.Span, store.Record.Span);
+            if (next.Predecessor is null) _toLookUp[missed++] = _toLookUp[i];
         }
 
         if (missed == 0) return;
         var keys = new KeyBuffer();
         var rows = new RowBuffer();
-        for (var i = 0; i < missed; i++) keys[i] = _toLookUp[i].Key;
+        for (var i = 0; i < missed; i++) keys[i] = group[_toLookUp[i]].Row.Key;
         try
         {
             engine.TryGetFromMemory(keys[..missed], rows);
@@ -122,10 +130,10 @@ internal sealed class RoundWriter(
             return;
         }
 
-        for (var i = 0; i < missed; i++) round.Load(_toLookUp[i], rows[i]);
+        for (var i = 0; i < missed; i++) round.Load(group[_toLookUp[i]].Row, rows[i]);
     }
 
-    private void Apply(CommitRound round, in PendingWrite write, RoundRow row)
+    private void Apply(CommitRound round, in PendingWrite write, RoundRow row, RowDigest? predecessor)
     {
         try
         {
@@ -143,8 +151,9 @@ internal sealed class RoundWriter(
             }
 
             watch.Note(row.Key.Span);
-            if (pending.TryParkBehind(write) || TryRemoveHintWithoutRow(round, write) || !EnsureLoaded(round, write, row)) return;
-            if (DeferIfHot(round, write, row)) return;
+            if (pending.TryParkBehind(write) || TryRemoveHintWithoutRow(round, write)) return;
+            if (predecessor is { } stored && TryOverwriteUnread(round, write, row, stored)) return;
+            if (!EnsureLoaded(round, write, row) || DeferIfHot(round, write, row)) return;
 
             // Only new writes expire here. A replicated record is stored even if it is late, or a hint would have to deliver it again.
             if (_now >= write.Work.Deadline && write.Work.Request is AssignDotRequest)
@@ -316,6 +325,20 @@ internal sealed class RoundWriter(
         round.ReplyAfterCommit(write, store.AsksForUnseen && RecordMerge.UnseenBy(incoming, row.Record!) is { } held
             ? new ReplicaStored { Unseen = RecordCodec.Encode(held), PurgeNumber = merge.Purges.NumberOf(row.Id.Token) }
             : Stored);
+    }
+
+    /// <summary>The overwrite of <see cref="Store"/> without reading the row. Any unusual case is left to that method.</summary>
+    private bool TryOverwriteUnread(CommitRound round, in PendingWrite write, RoundRow row, RowDigest stored)
+    {
+        var store = (ReplicaStore)write.Work.Request;
+        if (Space is { IsAnyShort: true } || fence.Ring?.Conflicts.IsStrong(store.Key.Span) == true) return false;
+        if (merge.CheckPurgeNumber(row.Id.Token, store.PurgeNumber) is not null) return false;
+        if (!merge.IsOverwriteOfPredecessor(row.Id.Token, store.Record.Span)) return false;
+
+        Observer?.Applied(write, RecordCodec.Decode(engine.Get(row.Key.Span)!.Value), RecordCodec.Decode(store.Record));
+        round.ReplaceUnread(row, stored, store.Record);
+        round.ReplyAfterCommit(write, Stored);
+        return true;
     }
 
     /// <summary>Merges a record that omits values. Any unusual case is left to the whole record, which the sender then sends.</summary>
