@@ -177,10 +177,18 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
         var duration = TimeSpan.FromSeconds(options.Seconds);
         var readBefore = cluster.Processes.Sum(process => process.ReadBytes);
         var length = new LoadLength(duration / 5, duration, int.MaxValue);
-        var window = await cluster.MeasureAsync(name, cluster.Load.RunClosedAsync(workload, InFlight, length, cluster.Stop));
+        var blocksBefore = await CountBlockReadsAsync();
+        var running = cluster.Load.RunClosedAsync(workload, InFlight, length, cluster.Stop);
+        var window = await cluster.MeasureAsync(name, running);
+        var requests = (await running).Start.Done + window.Done;
         log.Rate(name, window.DonePerSecond, "ops/s");
         log.Cost($"{name}: server CPU", window.Used.ServerCpuSeconds * 1e6 / window.Done, "us/op");
         log.Cost($"{name}: p99", window.Latencies.MillisecondsAt(0.99), "ms");
+        log.Cost($"{name}: p99.9", window.Latencies.MillisecondsAt(0.999), "ms");
         log.Cost($"{name}: disk reads", (cluster.Processes.Sum(process => process.ReadBytes) - readBefore) / 1e6, "MB");
+        log.Cost($"{name}: block reads by all nodes", (await CountBlockReadsAsync() - blocksBefore) / requests, "per op");
     }
+
+    private async Task<double> CountBlockReadsAsync() =>
+        (await cluster.Api.MetricsAsync(cluster.Servers.Nodes))["akkakv_storage_block_cache_misses_total"];
 }

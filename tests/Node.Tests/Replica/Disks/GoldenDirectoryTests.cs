@@ -41,6 +41,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("9efd96b3")]
     [InlineData("5ec2adf9")]
     [InlineData("d7a0e4b5")]
+    [InlineData("c740addf")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -134,6 +135,9 @@ public sealed class GoldenDirectoryTests
                 // The keys "expired", "session/1" and "session/3" have expired.
                 Assert.Equal(["cart", "redis/0/session/2", "user/0"], listed.Take(3));
                 break;
+            case "c740addf":
+                await CheckDigestsAsync(kv, node);
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -197,6 +201,17 @@ public sealed class GoldenDirectoryTests
             Enumerable.Range(5_000, 1_001).Select(number => $"{number:D200}"), elements.Select(element => Encoding.UTF8.GetString(element.Bytes.Span)));
         foreach (var flag in GlobalKeyCopies.Default.Snapshot.All)
             Assert.Contains(node.Running.Parts.Disk.Stores, store => store.Get(RowKey.Of(flag.Span)) is not null);
+    }
+
+    private static async Task CheckDigestsAsync(IAkkaKvClient kv, TestNode node)
+    {
+        var store = node.Running.Parts.Disk.Stores.Single();
+        foreach (var key in Enumerable.Range(0, 20).Select(number => $"large/{number}"))
+        {
+            Assert.Equal(key.PadRight(3_000, '.'), await kv.GetAsync<string>(key));
+            var rowKey = RowKey.Of(Encoding.UTF8.GetBytes(key));
+            Assert.True(store.Holds(rowKey, StoredDigests.Of(rowKey, store.Get(rowKey)!.Value.Span)), key);
+        }
     }
 
     private static async Task CheckUsersAsync(TestNode node)
