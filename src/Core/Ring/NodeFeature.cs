@@ -100,6 +100,9 @@ public enum NodeFeature
     /// <summary>A node keeps <see cref="NotFound.IsSloppy"/> when it forwards a response. No ring requires this feature.</summary>
     SloppyReads = 33,
 
+    /// <summary>A node executes and passes on <see cref="MessageKind.RelayedWrite"/>. No ring requires this feature.</summary>
+    Relays = 34,
+
     /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.

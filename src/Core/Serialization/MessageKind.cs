@@ -298,4 +298,7 @@ public enum MessageKind
 
     /// <summary>The response to <see cref="BacklogQuery"/>.</summary>
     BacklogReport = 203,
+
+    /// <summary>A write for several replicas in another data center.</summary>
+    RelayedWrite = 204,
 }

@@ -80,6 +80,7 @@ public static class ProtocolCodec
         DataCenterStatus => MessageKind.DataCenterStatus,
         BacklogQuery => MessageKind.BacklogQuery,
         BacklogReport => MessageKind.BacklogReport,
+        RelayedWrite => MessageKind.RelayedWrite,
         RegisterPrepare => MessageKind.RegisterPrepare,
         PartitionPrepare => MessageKind.PartitionPrepare,
         RegisterQuery => MessageKind.RegisterQuery,
@@ -217,6 +218,7 @@ public static class ProtocolCodec
                 MessageKind.DataCenterStatus => DataCenterCodec.FromWire(Wire.DataCenterStatus.Parser.ParseFrom(span)),
                 MessageKind.BacklogQuery => DataCenterCodec.FromWire(Wire.BacklogQuery.Parser.ParseFrom(span)),
                 MessageKind.BacklogReport => DataCenterCodec.FromWire(Wire.BacklogReport.Parser.ParseFrom(span)),
+                MessageKind.RelayedWrite => RelayWire.Read(new WireReader(bytes)),
                 MessageKind.RegisterPrepare => RegisterWire.ReadPrepare(new WireReader(bytes)),
                 MessageKind.PartitionPrepare => ReplicaCodec.FromWire(Wire.PartitionPrepare.Parser.ParseFrom(span)),
                 MessageKind.RegisterQuery => RegisterWire.ReadQuery(new WireReader(bytes)),
@@ -325,6 +327,9 @@ public static class ProtocolCodec
                 return true;
             case ResolveIntent resolve:
                 IntentWire.Write(ref writer, resolve);
+                return true;
+            case RelayedWrite write:
+                RelayWire.Write(ref writer, write);
                 return true;
             default:
                 return false;

@@ -86,7 +86,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(
             CoordinatorActor.Props(index, node, disk, peers, traffic, path).WithDispatcher(LoopOf(index - 1)), $"coordinator-{index}"))];
         var replicaClientActor = Context.ActorOf(
-            ReplicaClientActor.Props(node, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
+            ReplicaClientActor.Props(node, peers, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
         path.Watches = Context.ActorOf(
             WatchActor.Props(parts, path.Coordinators.Length + 2, path, router, changeLog).WithDispatcher(LoopOf(0)), "watches");
         ImmutableArray<IActorRef> otherRouters = [.. Enumerable.Range(1, path.LoopCount - 1).Select(loop => Context.ActorOf(
@@ -140,15 +140,17 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         IActorRef handoff = ActorRefs.Nobody;
         var settler = new RegisterSettler(_path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
         var repair = new NodeRepair(
-            node, disk, _parts.Repairs, _parts.Background, replicas, settler, range => handoff.Tell(new StrayCopiesFound(range.First)));
+            node, disk, _parts.Repairs, _parts.Background, replicas, peers.IsReachable, settler,
+            range => handoff.Tell(new StrayCopiesFound(range.First)));
         handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair.Exchange, replicas, _parts.Background), "handoff");
-        var antiEntropy = Context.ActorOf(AntiEntropyActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas), "repair");
+        var antiEntropy = Context.ActorOf(
+            AntiEntropyActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas, moves.Log), "repair");
         Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");
         _parts.Reclaim.Compaction.Attach(
             new MemberActors(Context.System, peers.Addresses, ReclaimActor.Path, ReclaimActor.ResponseTimeout).AskAsync);
         Context.ActorOf(ReclaimActor.Props(node, disk, _parts.Reclaim, repair.Purge, _parts.Background), "reclaim");
 
-        var streams = new NodeStreams(node, disk, peers, _parts.Background, repair, replicas.AskAsync);
+        var streams = new NodeStreams(node, disk, peers, _parts.Background, repair, replicas.AskAsync, moves.Log);
         var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, _parts.Repairs), "changes");
         _parts.RingChanges.Attach(changes);
         var transfers = Context.ActorOf(

@@ -40,6 +40,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature LocalRebuilds { get; } =
         Add("local-rebuilds", NodeFeature.Version040, "Replacing a lost node while another data center is unreachable");
 
+    public static GatedFeature LocalCopies { get; } =
+        Add("local-copies", NodeFeature.Version040, "Sending each partition to a new data center only once");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -17,11 +17,12 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     /// <param name="log">Records the results of exchanges.</param>
     /// <param name="scheduler">Schedules the reads of exchanges.</param>
     /// <param name="replicaClient">Sends requests to this node's stores and to other nodes.</param>
+    /// <param name="isReachable">Whether requests can be sent to a member.</param>
     /// <param name="settler">Settles strong keys.</param>
     /// <param name="copiesFound">Called when a purge is blocked by stray copies on this node.</param>
     public NodeRepair(
         NodeContext node, NodeDisk disk, RepairLog log, BackgroundScheduler scheduler, ReplicaClient replicaClient,
-        IRegisterSettler settler, Action<TokenRange> copiesFound)
+        Func<ReplicaId, bool> isReachable, IRegisterSettler settler, Action<TokenRange> copiesFound)
     {
         (_node, _replicaClient) = (node, replicaClient);
         Reads = new ByteRateLimiter(node.Settings.Repair.ReadBytesPerSecond, node.Time);
@@ -53,7 +54,8 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         {
             Targets = [.. disk.Stores.Select((_, store) => IngestionTargetOf(disk, store))],
         };
-        Exchange = new NodeExchange(node, disk, log, Server, replicaClient.AskAsync);
+        var send = RemoteReplay.SenderForExchanges(disk.Hints, node.Self, () => node.Ring, isReachable, replicaClient.AskEachAsync);
+        Exchange = new NodeExchange(node, disk, log, Server, send);
         Purge = new NodePurge(node, disk, purger, Server, replicaClient.AskAsync);
     }
 

@@ -227,6 +227,9 @@ public enum RefusalReason
 
     /// <summary>The record omits a value that the replica does not hold. The sender must send the whole record.</summary>
     MissingValues = 64,
+
+    /// <summary>A relay cannot pass the request to the replica. The sender must send it directly.</summary>
+    NotRelayed = 65,
 }
 
 /// <summary>The replica has not executed the request, and will not.</summary>

@@ -25,6 +25,9 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
 {
     private const int ServingLimit = 8;
 
+    /// <summary>With several data centers, a node also receives the pushes that replay the hints of its neighbors.</summary>
+    private const int SharedPushLimit = 32;
+
     /// <summary>Pruning scans the partition. Without a pause, every key whose vector reaches the threshold would cause a scan.</summary>
     private const long PruningPauseMilliseconds = 10 * 60 * 1000;
 
@@ -35,6 +38,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
     private readonly RepairLog _exchanges;
+    private readonly TransferLog _transfers;
     private readonly IActorRef _self;
     private readonly NodeRepair _repair;
     private readonly PurgeNumberFetcher _purgeNumbers;
@@ -49,9 +53,10 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
 
     public AntiEntropyActor(
         NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RepairLog exchanges, NodeRepair repair,
-        ReplicaClient replicaClient)
+        ReplicaClient replicaClient, TransferLog transfers)
     {
         (_node, _disk, _peers, _exchanges, _repair) = (node, disk, peers, exchanges, repair);
+        _transfers = transfers;
         _self = Self;
         _purgeNumbers = new PurgeNumberFetcher(node, disk, peers, life.CheckIdentity, replicaClient.AskAsync);
         _scrubs =
@@ -91,8 +96,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
 
     public static Props Props(
         NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RepairLog exchanges, NodeRepair repair,
-        ReplicaClient replicaClient) =>
-        Akka.Actor.Props.Create(() => new AntiEntropyActor(node, disk, peers, life, exchanges, repair, replicaClient));
+        ReplicaClient replicaClient, TransferLog transfers) =>
+        Akka.Actor.Props.Create(() => new AntiEntropyActor(node, disk, peers, life, exchanges, repair, replicaClient, transfers));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -136,7 +141,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
     /// <summary>The rejection for a peer's request; null if the request can be served.</summary>
     private ReplicaRefusal? RefusalOf(RepairRequest request)
     {
-        if (_serving >= ServingLimit) return new ReplicaRefusal(RefusalReason.Overloaded, "too many exchanges are in progress");
+        var limit = request is RecordPush && _node.Ring is { DataCenters.Length: > 1 } ? SharedPushLimit : ServingLimit;
+        if (_serving >= limit) return new ReplicaRefusal(RefusalReason.Overloaded, "too many exchanges are in progress");
         if (!_disk.Identity.IsConfirmed)
             return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {_disk.Identity.WaitingFor}");
         if (_disk.Gate.WhyUnverified(request) is { } unverified) return unverified;
@@ -153,7 +159,9 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
 
         // A purge involves all members, including those that do not own the partition.
         if (request is PurgeRequest) return null;
-        return OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Range, (request as TransferQuery)?.RingEpoch);
+        var fenceEpoch = (request as TransferQuery)?.RingEpoch;
+        return OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Range, fenceEpoch)
+            ?? LocalCopy.RefusalOf(_node.Self, ring, request.Range, fenceEpoch, _transfers);
     }
 
     private void OnRing(Ring ring)

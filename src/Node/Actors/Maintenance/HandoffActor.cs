@@ -41,6 +41,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private readonly PeerTable _peers;
     private readonly IActorRef _self;
     private readonly Handoff _handoff;
+    private readonly RemoteReplay _remote;
     private readonly StrayCopies _copies;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -65,6 +66,10 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _replicaClient = replicaClient.Within(ResponseTimeout);
         peers.Lag.Attach(_replicaClient.AskAsync);
         _reports = new HintReports(disk.Hints);
+        _remote = new RemoteReplay(disk.Hints, node.Self, peers.IsReachable, _replicaClient.AskEachAsync, node.Time)
+        {
+            Streams = Math.Max(1, node.Settings.Hints.WindowBytes / PushBytes),
+        };
         _handoff = new Handoff(
             disk.Hints,
             new StoredHints(disk.Stores, _replicaClient.AskLocalAsync) { ReadAhead = 31 },
@@ -73,7 +78,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         {
             Time = node.Time,
             Scheduler = scheduler,
-            Streams = Math.Max(1, node.Settings.Hints.WindowBytes / PushBytes),
+            Remote = _remote,
+            Streams = _remote.Streams,
             NewestRing = () => node.Ring,
             PurgeNumberOf = range => disk.Directory.Purges.Of(TokenRange.Of(range)).Number,
             AdoptPurge = (range, number) => disk.Directory.Purges.Adopt(TokenRange.Of(range), number),
@@ -82,6 +88,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _copies = new StrayCopies(disk.Hints, node.Self, stored, exchange, node.Time)
         {
             NewestRing = () => node.Ring,
+            Remote = _remote,
         };
 
         Receive<PeerOpened>(opened =>
@@ -159,7 +166,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private void BeginRun(Ring ring, ReplicaId target, long now)
     {
         var isMember = ring.MemberOf(target) is not null;
-        if (isMember && !_peers.IsReachable(target)) return;
+        if (_remote.ShouldWait(ring, target) || (isMember && !_peers.IsReachable(target))) return;
         if (!_windows.TryGetValue(target, out var window))
             _windows.Add(target, window = new HandoffWindow(_node.Settings.Hints.WindowBytes / _handoff.Streams, BackOffMilliseconds));
         if (now < window.NextAt || !_running.Add(target)) return;
@@ -190,7 +197,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         var name = _node.Ring?.NameOf(ended.Target);
         if (ended.Report.Records > 0)
         {
-            _node.Meters.HintsReplayed.Add(ended.Report.Records);
+            _node.Meters.HintsReplayed.Add(ended.Report.Records + ended.Report.CompanionHints);
             _log.Info("Replayed {0} hints to {1}", ended.Report.Records, name);
             _node.Events.Add("hints-handed-over", $"{_node.Settings.Name} finished replaying hints to {name}");
         }

@@ -143,7 +143,8 @@ internal sealed class TransferActor : ReceiveActor, IWithTimers
                 };
                 break;
             case (PullStep pull, { } failure):
-                if (_scheduler.Arriving.Contains(pull.Move)) OnPullFailed(pull, result.Source, failure);
+                var isWaiting = pull.IsLocalCopy && failure is RefusalException { Refusal.Reason: RefusalReason.Rebuilding };
+                if (!isWaiting && _scheduler.Arriving.Contains(pull.Move)) OnPullFailed(pull, result.Source, failure);
                 // Wait for the next tick. Otherwise a source that is down would cause a burst of attempts.
                 return;
             case (HandoffStep handoff, null):

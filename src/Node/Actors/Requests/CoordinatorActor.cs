@@ -40,6 +40,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorRef _self;
     private readonly ReplicaSender _replicas;
+    private readonly RelaySender _relays;
     private readonly Outgoing<WorkResponse> _toClients = new();
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(5));
     private Task _adoption = Task.CompletedTask;
@@ -61,6 +62,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _path = path;
         _self = Self;
         _replicas = new ReplicaSender(path, node.Self, _self, loop: sender - 1);
+        // A slow relay is bypassed before its targets are replaced with fallback nodes.
+        _relays = _replicas.UseRelays(node, peers, patience: node.Settings.Hints.StandInAfter / 2);
         _load = traffic.Load.NewPart();
         _replicaTimer = new ReplicaTimer(node.Meters.ReplicaDuration, node.Time);
         _coordinator = new Coordinator(
@@ -173,11 +176,13 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 _sweeper.End();
                 _coordinator.Sweep();
                 _queue.Sweep();
+                _relays.Sweep();
                 break;
             case RingChanged changed:
                 _coordinator.Ring = changed.Ring;
                 break;
             case PeerLost lost:
+                _relays.OnPeerLost(lost.Replica);
                 _coordinator.OnPeerLost(lost.Replica);
                 break;
             default:
@@ -187,7 +192,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _queue.Advance();
         _replicas.Flush();
         _toClients.Flush(_self);
-        if (!_coordinator.IsIdle || _queue.HasPacedRequests) _sweeper.Begin(Context);
+        if (!_coordinator.IsIdle || _queue.HasPacedRequests || !_relays.IsIdle) _sweeper.Begin(Context);
         return true;
     }
 
@@ -292,7 +297,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
 
     private void OnResponse(WorkResponse response)
     {
-        if (!SenderMark.IsOf(response.Number, _mark)) return;
+        if (!SenderMark.IsOf(response.Number, _mark) || _relays.TryConsume(response.Number, response.Message)) return;
         var number = SenderMark.CountOf(response.Number);
         var reply = (ReplicaReply)response.Message;
         _replicaTimer.End(number);

@@ -59,7 +59,7 @@ internal sealed class LoopLaneActor : LaneActor
         _node = node;
         _peer = new LanePeer(peer);
         _connections = new PeerConnections(Self, node.Settings.Security.Remote);
-        _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, address, _log);
+        _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, address, _log) { Loop = loop };
         _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring)
         {
             PeerName = peer.Name,

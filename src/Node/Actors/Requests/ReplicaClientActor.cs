@@ -19,8 +19,12 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class ReplicaClientActor : ReceiveActor
 {
+    /// <summary>Long, because no client waits for these requests, and large pushes share the link.</summary>
+    private static readonly TimeSpan RelayPatience = TimeSpan.FromSeconds(5);
+
     private readonly NodeContext _node;
     private readonly ReplicaSender _replicas;
+    private readonly RelaySender _relays;
     private readonly ulong _mark;
     private readonly Dictionary<ulong, (ReplicaClientRequest Request, long Deadline)> _inFlight = [];
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromSeconds(1));
@@ -28,12 +32,14 @@ internal sealed class ReplicaClientActor : ReceiveActor
 
     /// <summary>Creates the actor.</summary>
     /// <param name="node">This node.</param>
+    /// <param name="peers">The state of the other nodes.</param>
     /// <param name="mark">Marks the numbers of its requests (<see cref="SenderMark"/>).</param>
     /// <param name="path">The node's stores and lanes.</param>
-    public ReplicaClientActor(NodeContext node, ulong mark, RequestPath path)
+    public ReplicaClientActor(NodeContext node, PeerTable peers, ulong mark, RequestPath path)
     {
         (_node, _mark) = (node, mark);
         _replicas = new ReplicaSender(path, node.Self, Self);
+        _relays = _replicas.UseRelays(node, peers, RelayPatience);
         Receive<ReplicaClientRequest>(request => OnRequests([request], path));
         Receive<Batch<ReplicaClientRequest>>(batch => OnRequests(batch.Items, path));
         Receive<WorkResponse>(OnResponse);
@@ -42,8 +48,7 @@ internal sealed class ReplicaClientActor : ReceiveActor
             foreach (var response in batch.Span) OnResponse(response);
             batch.Dispose();
         });
-        Receive<PeerLost>(lost =>
-            FailAll(pending => pending.Request.Replica == lost.Replica, RefusalReason.Unreachable, "the lane was lost"));
+        Receive<PeerLost>(lost => OnPeerLost(lost.Replica));
         Receive<RingChanged>(_ => { });
         Receive<Sweep>(_ => OnSweep());
     }
@@ -52,8 +57,8 @@ internal sealed class ReplicaClientActor : ReceiveActor
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, ulong mark, RequestPath path) =>
-        Akka.Actor.Props.Create(() => new ReplicaClientActor(node, mark, path));
+    public static Props Props(NodeContext node, PeerTable peers, ulong mark, RequestPath path) =>
+        Akka.Actor.Props.Create(() => new ReplicaClientActor(node, peers, mark, path));
 
     /// <inheritdoc/>
     protected override void PostStop() => FailAll(_ => true, RefusalReason.Unreachable, "this node is stopping");
@@ -76,8 +81,16 @@ internal sealed class ReplicaClientActor : ReceiveActor
 
     private void OnResponse(WorkResponse response)
     {
-        if (response.Message is ReplicaReply reply && _inFlight.Remove(response.Number, out var pending))
-            pending.Request.Reply.TrySetResult(reply);
+        var isConsumed = _relays.TryConsume(response.Number, response.Message);
+        if (!isConsumed && response.Message is ReplicaReply reply) Complete(response.Number, reply);
+        _replicas.Flush();
+    }
+
+    private void OnPeerLost(ReplicaId replica)
+    {
+        _relays.OnPeerLost(replica);
+        _replicas.Flush();
+        FailAll(pending => pending.Request.Replica == replica, RefusalReason.Unreachable, "the lane was lost");
     }
 
     private void OnSweep()
@@ -85,12 +98,19 @@ internal sealed class ReplicaClientActor : ReceiveActor
         _sweeper.End();
         var now = Now;
         FailAll(pending => pending.Deadline <= now, RefusalReason.Expired, "the request timed out");
-        if (_inFlight.Count > 0) _sweeper.Begin(Context);
+        _relays.Sweep();
+        _replicas.Flush();
+        if (_inFlight.Count > 0 || !_relays.IsIdle) _sweeper.Begin(Context);
     }
 
     private void FailAll(Func<(ReplicaClientRequest Request, long Deadline), bool> matches, RefusalReason reason, string detail)
     {
         foreach (var number in _inFlight.Where(pending => matches(pending.Value)).Select(pending => pending.Key).ToList())
-            OnResponse(new WorkResponse(number, new ReplicaRefusal(reason, detail)));
+            Complete(number, new ReplicaRefusal(reason, detail));
+    }
+
+    private void Complete(ulong number, ReplicaReply reply)
+    {
+        if (_inFlight.Remove(number, out var pending)) pending.Request.Reply.TrySetResult(reply);
     }
 }

@@ -46,8 +46,14 @@ internal interface IHintSide
 /// <param name="Because">The error for the first withheld record.</param>
 internal readonly record struct HandoffReport(long Records, ReplicaRefusal? Failure, int Withheld = 0, string Because = "")
 {
+    /// <summary>The hints of other targets that the same pushes have settled (<see cref="RemoteReplay"/>).</summary>
+    public long CompanionHints { get; init; }
+
     public HandoffReport Add(HandoffReport later) =>
-        new(Records + later.Records, Failure ?? later.Failure, Withheld + later.Withheld, Withheld > 0 ? Because : later.Because);
+        new(Records + later.Records, Failure ?? later.Failure, Withheld + later.Withheld, Withheld > 0 ? Because : later.Because)
+        {
+            CompanionHints = CompanionHints + later.CompanionHints,
+        };
 }
 
 /// <summary>
@@ -74,6 +80,9 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
     public int Streams { get; init; } = 1;
 
     public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
+
+    /// <summary>Shares pushes among the targets in another data center; null to serve every target separately.</summary>
+    public RemoteReplay? Remote { get; init; }
 
     /// <summary>The node's current ring. Records that were in flight during an ownership change are resent.</summary>
     public Func<Ring?> NewestRing { get; init; } = () => null;
@@ -125,6 +134,7 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
 
     private async Task<PageResult> ReplayPageAsync(Run run, int partition, ReadOnlyMemory<byte> from, CancellationToken cancellation)
     {
+        using var turn = Remote is null ? null : await Remote.TakeTurnAsync(run.Ring, partition, run.Target).ConfigureAwait(false);
         using var slice = await Scheduler.BeginAsync(WorkClass.Recovery, cancellation).ConfigureAwait(false);
         var range = run.Shape.RepairRangeOf(run.Shape.RangeOf(partition, run.Ring.Document.Partitions.Length));
 
@@ -144,7 +154,13 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
 
         var recipients = HintRecipients.Of(run.Ring, partition, run.Target, run.Self);
         var errors = page.Hints.Where(hint => hint.Error is not null).ToDictionary(hint => Token.Of(hint.Key.Span), hint => hint.Error!);
-        var refusal = await SendAsync(page.Hints, range, purgeNumber, recipients, errors, cancellation).ConfigureAwait(false);
+        var rows = page.Hints.Where(hint => !hint.Record.IsEmpty).Select(hint => new ReplicaRow(RowKey.Of(hint.Key.Span), hint.Record));
+        var push = new RecordPush(range, [.. rows]) { PurgeNumber = purgeNumber };
+        var companions = Remote?.CompanionsOf(run.Ring, partition, run.Target, push.Rows) ?? [];
+        var responses = Remote is null || push.Rows.IsEmpty
+            ? []
+            : await Remote.SendAsync(run.Ring, recipients.Concat(companions), push, cancellation).ConfigureAwait(false);
+        var refusal = await SendAsync(push, recipients, responses, errors, cancellation).ConfigureAwait(false);
         if (refusal is not null) return new(new(0, refusal));
         if (HintRecipients.HaveChanged(run.Ring, partition, NewestRing()))
             return new(new(0, new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed")));
@@ -152,27 +168,37 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
 
         var delivered = errors.Count == 0 ? page.Hints : page.Hints.RemoveAll(hint => errors.ContainsKey(Token.Of(hint.Key.Span)));
         if (!delivered.IsEmpty) run.Window.Succeeded();
-        var failure = await SettleAsync(run.Target, delivered, cancellation).ConfigureAwait(false);
-        var report = new HandoffReport(failure is null ? delivered.Length : 0, failure, errors.Count, errors.Values.FirstOrDefault(""));
+        var shared = RemovalsOf(companions.Where(companion => responses[companion] is ReplicaStored), page.Hints);
+        var failure = await SettleAsync([.. delivered.Select(hint => RemovalOf(run.Target, hint)), .. shared], cancellation)
+            .ConfigureAwait(false);
+        var report = new HandoffReport(failure is null ? delivered.Length : 0, failure, errors.Count, errors.Values.FirstOrDefault(""))
+        {
+            CompanionHints = failure is null ? shared.Count : 0,
+        };
         var sentBytes = recipients.Length * delivered.Sum(hint => (long)hint.Key.Length + hint.Record.Length);
         return new(report, sentBytes, failure is null ? page.Next : default);
     }
 
     /// <summary>Sends the deliverable records and adds the errors for the rest to <paramref name="errors"/>, keyed by token.</summary>
+    /// <param name="push">The records.</param>
+    /// <param name="recipients">The nodes that need them.</param>
+    /// <param name="responses">The responses of the nodes to which the whole push has already been sent.</param>
+    /// <param name="errors">The undeliverable records.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
     private async Task<ReplicaRefusal?> SendAsync(
-        ImmutableArray<HintedRecord> hints, RepairRange range, ulong purgeNumber, ImmutableArray<ReplicaId> recipients,
+        RecordPush push, ImmutableArray<ReplicaId> recipients, Dictionary<ReplicaId, ReplicaReply> responses,
         Dictionary<Token, string> errors, CancellationToken cancellation)
     {
-        ImmutableArray<ReplicaRow> rows =
-            [.. hints.Where(hint => !hint.Record.IsEmpty).Select(hint => new ReplicaRow(RowKey.Of(hint.Key.Span), hint.Record))];
-        if (rows.IsEmpty) return null;
+        if (push.Rows.IsEmpty) return null;
         foreach (var recipient in recipients)
         {
             var reply = await RowDelivery.SendAsync(
-                new RecordPush(range, rows) { PurgeNumber = purgeNumber },
-                push => send(recipient, push, cancellation),
+                push,
+                part => ReferenceEquals(part, push) && responses.TryGetValue(recipient, out var response)
+                    ? Task.FromResult(response)
+                    : send(recipient, part, cancellation),
                 (row, error) => errors[RowKey.TokenOf(row.RowKey.Span)] = error.Detail).ConfigureAwait(false);
-            if (reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale) AdoptPurge(range, stale.PurgeNumber);
+            if (reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale) AdoptPurge(push.Range, stale.PurgeNumber);
             if (reply is not ReplicaStored)
             {
                 return reply as ReplicaRefusal
@@ -183,10 +209,24 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
         return null;
     }
 
-    private async Task<ReplicaRefusal?> SettleAsync(ReplicaId target, ImmutableArray<HintedRecord> hints, CancellationToken cancellation)
+    private static RemoveHintRequest RemovalOf(ReplicaId target, HintedRecord hint) =>
+        new(hint.Key, target, hint.HintHash, hint.RecordHash);
+
+    /// <summary>
+    /// Removals for the companions that have acknowledged a page. They carry the hash from the page, because a companion's own hint may be
+    /// newer than the record that was sent.
+    /// </summary>
+    private List<RemoveHintRequest> RemovalsOf(IEnumerable<ReplicaId> companions, ImmutableArray<HintedRecord> hints) =>
+    [
+        .. from companion in companions
+           from hint in hints
+           where !hint.Record.IsEmpty && index.HashOf(companion, Token.Of(hint.Key.Span)) is not null
+           select RemovalOf(companion, hint),
+    ];
+
+    private async Task<ReplicaRefusal?> SettleAsync(IReadOnlyList<RemoveHintRequest> removals, CancellationToken cancellation)
     {
-        var removals = hints.Select(hint => new RemoveHintRequest(hint.Key, target, hint.HintHash, hint.RecordHash));
-        var replies = await local.SettleAsync([.. removals], cancellation).ConfigureAwait(false);
+        var replies = await local.SettleAsync(removals, cancellation).ConfigureAwait(false);
         return replies.FirstOrDefault(reply => reply is not ReplicaStored) as ReplicaRefusal;
     }
 

@@ -57,6 +57,9 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     /// <inheritdoc cref="Handoff.NewestRing"/>
     public Func<Ring?> NewestRing { get; init; } = () => null;
 
+    /// <inheritdoc cref="Handoff.Remote"/>
+    public RemoteReplay? Remote { get; init; }
+
     /// <summary>True if this node has a record of a partition that it does not own. Reads the disk on the calling thread.</summary>
     public bool HoldsAny(Ring ring, int partition) => !IsWriter(ring, partition) && side.HoldsAny(ring.RangeOf(partition));
 
@@ -142,6 +145,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
             // The range may date from a ring with a different partition count.
             for (var partition = ring.PartitionOf(range.First); partition <= ring.PartitionOf(range.Last); partition++)
             {
+                using var turn = Remote is null ? null : await Remote.TakeTurnAsync(ring, partition, target).ConfigureAwait(false);
                 var recipients = HintRecipients.Of(ring, partition, target, self);
                 var isLast = partition == ring.PartitionOf(range.Last);
                 var refusal = await GiveAndRemoveAsync(ring, partition, recipients, () => Given(isLast), cancellation)

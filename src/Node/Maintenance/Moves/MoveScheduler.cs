@@ -30,6 +30,9 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
     /// <summary>Partitions that were dropped during the current scan, which may still list them.</summary>
     private readonly HashSet<int> _droppedDuringScan = [];
 
+    /// <summary>For each arriving partition that is a <see cref="LocalCopy"/>, the member index of its source.</summary>
+    private readonly Dictionary<int, int> _importers = [];
+
     private Ring? _ring;
     private int _memberIndex;
     private TokenRange? _handingOff;
@@ -71,6 +74,12 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
             where RingMoves.CurrentPullersOf(ring.Document, entry.Item).Contains(_memberIndex)
             select (entry.Index, entry.Item.ChangedInEpoch));
         foreach (var ended in _failedPulls.Keys.Except(Arriving).ToList()) _failedPulls.Remove(ended);
+        _importers.Clear();
+        foreach (var (partition, _) in Arriving)
+        {
+            if (LocalCopy.ImporterFor(ring.Document, partition, _memberIndex) is { } importer) _importers.Add(partition, importer);
+        }
+
         return true;
     }
 
@@ -128,19 +137,22 @@ internal sealed class MoveScheduler(ReplicaId self, int parallelPulls, long retr
         // Lost replicas go first. Retries go last, so that a source that is down does not hold up the partitions of the others.
         var untried = Arriving.Where(move => !_failedPulls.ContainsKey(move)).OrderBy(move => !HasLostReplica(ring, move.Partition));
         var retries = from failed in _failedPulls where now >= failed.Value.NotBefore orderby failed.Value.NotBefore select failed.Key;
-        // A reconciliation may wait for another data center, so it yields to all other pulls.
-        foreach (var move in untried.Concat(retries).OrderBy(move => IsReconciling(move.Partition)))
+        // A reconciliation may wait for another data center, and a local copy for its importer, so they yield to all other pulls.
+        var moves = untried.Concat(retries).OrderBy(move => IsReconciling(move.Partition) || _importers.ContainsKey(move.Partition));
+        foreach (var move in moves)
         {
             if (_pulling.Count >= parallelPulls) break;
             var range = ring.RangeOf(move.Partition);
             if (_handingOff?.Overlaps(range) == true || isPulled(move) || !_pulling.TryAdd(move, range)) continue;
-            var owners = RingMoves.SourcesOf(ring.Document, ring.PartitionAt(move.Partition), _memberIndex);
+            var isLocalCopy = _importers.TryGetValue(move.Partition, out var importer);
+            var owners = isLocalCopy ? [importer] : RingMoves.SourcesOf(ring.Document, ring.PartitionAt(move.Partition), _memberIndex);
             var sources = CopySources.Ordered(ring, move.Partition, self, ring.MembersAt(owners).Select(owner => owner.ReplicaId));
             // Begin with the remote owners, so that the attempts during an outage fail before they read anything.
             if (IsReconciling(move.Partition)) sources.Reverse();
             yield return new PullStep(ring, move.Partition, sources, _failedPulls.GetValueOrDefault(move).Failures)
             {
                 Work = HasLostReplica(ring, move.Partition) || sources.Any(IsShortOfSpace) ? WorkClass.Recovery : WorkClass.Move,
+                IsLocalCopy = isLocalCopy,
             };
         }
     }

@@ -12,6 +12,9 @@ internal sealed record PullStep(Ring Ring, int Partition, IReadOnlyList<ReplicaI
 {
     public WorkClass Work { get; init; }
 
+    /// <summary>True if the only source is another new owner (<see cref="LocalCopy"/>).</summary>
+    public bool IsLocalCopy { get; init; }
+
     /// <summary>True for the second pull of a <see cref="LocalRebuild"/>.</summary>
     public bool IsReconciliation => Ring.PartitionAt(Partition).Phase == MovePhase.Moved;
 

@@ -31,7 +31,7 @@ internal sealed class MoveWorker(
             Work = step.Work,
             IsOwner = step.Ring.OwnerIdsOf(step.Partition).Contains(self),
             HasStrongKeys = step.Ring.Conflicts.HasStrong || step.Ring.Conflicts.HasBecoming,
-            DefersSettling = LocalRebuild.IsCopying(step.Ring.Document, step.Ring.PartitionAt(step.Partition)),
+            DefersSettling = step.IsLocalCopy || LocalRebuild.IsCopying(step.Ring.Document, step.Ring.PartitionAt(step.Partition)),
         };
         try
         {

@@ -57,7 +57,7 @@ internal sealed class PartitionPull(
     /// <summary>False if the ring has no strong keys, so that a source need not search its rows for them after an exchange.</summary>
     public bool HasStrongKeys { get; init; } = true;
 
-    /// <summary>True if a second pull settles the strong keys (<see cref="LocalRebuild"/>).</summary>
+    /// <summary>True if another pull settles the strong keys (<see cref="LocalRebuild"/>, <see cref="LocalCopy"/>).</summary>
     public bool DefersSettling { get; init; }
 
     /// <summary>The source that is being read, or that was being read when the transfer failed.</summary>

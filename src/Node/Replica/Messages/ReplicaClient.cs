@@ -23,6 +23,14 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
     public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
         AskAsync(new ReplicaClientRequest(replica, request, timeout) { RingEpoch = ringEpoch }, cancellation);
 
+    /// <inheritdoc cref="SendToReplicas"/>
+    public Task<ReplicaReply[]> AskEachAsync(IReadOnlyList<ReplicaId> replicas, ReplicaRequest request, CancellationToken cancellation)
+    {
+        List<ReplicaClientRequest> requests = [.. replicas.Select(replica => new ReplicaClientRequest(replica, request, timeout))];
+        actor.Tell(new Batch<ReplicaClientRequest>(requests), ActorRefs.NoSender);
+        return Task.WhenAll(requests.Select(sent => ResponseToAsync(sent, cancellation)));
+    }
+
     /// <summary>Sends many requests to this node's stores in one message. Returns the responses in the same order.</summary>
     public Task<ReplicaReply[]> AskLocalAsync(IReadOnlyList<ReplicaRequest> requests, CancellationToken cancellation) =>
         AskLocalAsync(requests, long.MaxValue, cancellation);
@@ -66,6 +74,11 @@ internal sealed class ReplicaClient(IActorRef actor, NodeContext node, int store
     private Task<ReplicaReply> AskAsync(ReplicaClientRequest request, CancellationToken cancellation)
     {
         actor.Tell(request, ActorRefs.NoSender);
+        return ResponseToAsync(request, cancellation);
+    }
+
+    private Task<ReplicaReply> ResponseToAsync(ReplicaClientRequest request, CancellationToken cancellation)
+    {
         // The actor may have stopped and would then never respond, so apply a timeout here as well.
         return request.Reply.Task.WaitAsync(2 * timeout, node.Time, cancellation).ContinueWith(
             task => task.IsFaulted ? new ReplicaRefusal(RefusalReason.Expired, "the request timed out") : task.GetAwaiter().GetResult(),

@@ -12,6 +12,12 @@ internal interface ILanePort
     /// <summary>An exchange or purge request.</summary>
     void ToRepair(ReplicaWork work);
 
+    /// <summary>A relayed write for this node. Its response goes to the origin, which need not be the peer.</summary>
+    void ToReplica(ReplicaId origin, ReplicaWork work);
+
+    /// <summary>A relayed write for the lane to another member. If that lane rejects it, the rejection goes to the peer.</summary>
+    void ToLane(ReplicaId member, LaneWork work);
+
     /// <summary>A request for the Redis server.</summary>
     void ToRedis(ulong number, RedisRequest request);
 
@@ -129,8 +135,11 @@ internal sealed class LaneProtocol
         Debug.Assert(work.RingEpoch == long.MaxValue || work.RingEpoch <= RingEpoch, "No sender may use a newer ring than the lane.");
         if (work.Request is WriteWithdrawal)
             return Outbox.TryWithdrawWrite(work.Number) ? new ReplicaRefusal(RefusalReason.Unreachable, "it was withdrawn") : null;
-        if (!Outbox.IsOpen) return new ReplicaRefusal(RefusalReason.Unreachable, $"the lane to {PeerName} is closed");
-        return Enqueue(work.Number, work.Request, work.Deadline, work.RingEpoch);
+        var refusal = Outbox.IsOpen
+            ? Enqueue(work.Number, work.Request, work.Deadline, work.RingEpoch)
+            : new ReplicaRefusal(RefusalReason.Unreachable, $"the lane to {PeerName} is closed");
+        // The origin must not mistake a relay's failure for that of the target.
+        return refusal is not null && IsFromOtherNode(work.Request) ? refusal with { Reason = RefusalReason.NotRelayed } : refusal;
     }
 
     /// <summary>Queues the response to a peer's request.</summary>
@@ -207,8 +216,12 @@ internal sealed class LaneProtocol
         var request = new HeldRequest(item.Number, message, deadline, ringEpoch);
         if (message is ReplicaReply or ClientReply or RedisRequest || ringEpoch <= RingEpoch) Dispatch(request);
         else if (_held.Count < HeldLimit) _held.Enqueue(request);
-        else Reject(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
+        else if (!IsFromOtherNode(message))
+            Reject(new(item.Number, new ReplicaRefusal(RefusalReason.Overloaded, "too many requests are waiting for the ring")));
     }
+
+    /// <summary>True for a request that the lane's sender only passes on. Its number means nothing to that sender.</summary>
+    private static bool IsFromOtherNode(IProtocolMessage request) => request is RelayedWrite { Targets.IsEmpty: true };
 
     private bool IsStrongWrite(IProtocolMessage message) =>
         message is StepVector || (message is WriteRequest write && _ring()?.Conflicts.IsStrong(write.Key.Span) == true);
@@ -224,6 +237,9 @@ internal sealed class LaneProtocol
                 break;
             case BacklogQuery query:
                 Enqueue(number, _port.ReportBacklog(query), long.MaxValue);
+                break;
+            case RelayedWrite write:
+                Relay(write, held);
                 break;
             case RepairRequest request:
                 _port.ToRepair(new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
@@ -250,6 +266,16 @@ internal sealed class LaneProtocol
                 _port.Report($"{PeerName} sent an unexpected {message.GetType().Name} on its lane", null);
                 break;
         }
+    }
+
+    /// <summary>Passes a write on without waiting for the local store, under the origin's deadline and ring.</summary>
+    private void Relay(RelayedWrite write, in HeldRequest held)
+    {
+        var forTargets = write.Targets.IsEmpty ? write : write with { Targets = [] };
+        foreach (var target in write.Targets)
+            _port.ToLane(target.Replica, new LaneWork(target.Number, forTargets, held.Deadline) { RingEpoch = held.RingEpoch });
+        var request = write.Trace is null ? write.Request : write.Request with { Trace = write.Trace };
+        _port.ToReplica(write.Origin, new ReplicaWork(held.Number, request, held.Deadline) { RingEpoch = held.RingEpoch });
     }
 
     /// <summary>Queues a message for the peer. Returns null on success, or the rejection.</summary>

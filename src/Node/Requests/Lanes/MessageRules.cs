@@ -49,7 +49,7 @@ internal static class MessageRules
             or MessageKind.ReplicaRefusal or MessageKind.HintSettled or MessageKind.HintReport or MessageKind.RegisterPrepare
             or MessageKind.RegisterQuery or MessageKind.RegisterAccept or MessageKind.RegisterVote or MessageKind.PartitionPrepare
             or MessageKind.RegisterVectorQuery or MessageKind.RegisterVector or MessageKind.SignOfLife or MessageKind.BacklogQuery
-            or MessageKind.BacklogReport => MessageRule.NodesOnly,
+            or MessageKind.BacklogReport or MessageKind.RelayedWrite => MessageRule.NodesOnly,
 
         // The change feed
         MessageKind.ChangeSubscribe or MessageKind.ChangeSubscribed or MessageKind.ChangePoll or MessageKind.ChangeBatch

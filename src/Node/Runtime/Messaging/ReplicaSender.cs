@@ -13,8 +13,26 @@ namespace AkkaKv.Node;
 /// <param name="loop">The event loop whose lanes to use.</param>
 internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef sender, int loop = 0)
 {
+    private static readonly ReplicaRefusal NoLane = new(RefusalReason.Unreachable, "there is no lane to the replica");
+
     private readonly Outgoing<ReplicaWork> _toStores = new();
     private readonly Outgoing<LaneWork> _toLanes = new();
+    private RelaySender? _relays;
+
+    /// <summary>Sends each write to another data center only once. The actor must pass its events to the result.</summary>
+    /// <param name="node">This node.</param>
+    /// <param name="peers">The state of the other nodes.</param>
+    /// <param name="patience">See <see cref="RelayEnvironment.PatienceMilliseconds"/>.</param>
+    public RelaySender UseRelays(NodeContext node, PeerTable peers, TimeSpan patience)
+    {
+        var environment = new RelayEnvironment(self, node.Time, () => node.Ring, IsUsable, (long)patience.TotalMilliseconds)
+        {
+            IsSilent = peers.IsSilent,
+        };
+        return _relays = new RelaySender(environment, SendDirectly);
+
+        bool IsUsable(ReplicaId member) => peers.IsReachable(member) && peers.Features.Knows(member, NodeFeature.Relays);
+    }
 
     /// <summary>Queues a request until the next <see cref="Flush"/>.</summary>
     /// <param name="replica">The target replica; the local replica for this node's stores.</param>
@@ -26,17 +44,26 @@ internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef 
     {
         path.Lag?.Writes.OnSent(replica, number, request, deadline);
         if (replica == self)
+        {
             _toStores.Add(path.StoreOf(request), new ReplicaWork(number, request, deadline) { RingEpoch = ringEpoch });
-        else if (path.LaneOf(replica, loop) is { } lane)
-            _toLanes.Add(lane, new LaneWork(number, request, deadline) { RingEpoch = ringEpoch });
-        else
-            sender.Tell(new WorkResponse(number, new ReplicaRefusal(RefusalReason.Unreachable, "there is no lane to the replica")), sender);
+            return;
+        }
+
+        var work = new LaneWork(number, request, deadline) { RingEpoch = ringEpoch };
+        if (_relays?.TryDefer(replica, work) != true) SendDirectly(replica, work);
     }
 
     /// <summary>Sends the queued requests, in one message per store and lane.</summary>
     public void Flush()
     {
+        _relays?.Flush();
         _toStores.Flush(sender);
         _toLanes.Flush(sender);
+    }
+
+    private void SendDirectly(ReplicaId replica, LaneWork work)
+    {
+        if (path.LaneOf(replica, loop) is { } lane) _toLanes.Add(lane, work);
+        else sender.Tell(new WorkResponse(work.Number, NoLane), sender);
     }
 }

@@ -23,15 +23,35 @@ internal sealed class LaneDelivery(
     private readonly Outgoing<ReplicaWork> _toStores = new();
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
     private readonly Outgoing<WorkResponse> _toSenders = new();
+    private readonly Outgoing<LaneWork> _toLanes = new();
 
     /// <summary>The newest ring that this node has requested from the peer, and when.</summary>
     private (long Epoch, long At) _ringQuery;
+
+    /// <summary>The index of the lane's event loop.</summary>
+    public int Loop { get; init; }
 
     /// <inheritdoc/>
     public void ToStore(ReplicaWork work) => _toStores.Add(receivers.Path.StoreOf(work.Request), work);
 
     /// <inheritdoc/>
     public void ToRepair(ReplicaWork work) => receivers.Repair.Tell(work, lane);
+
+    /// <inheritdoc/>
+    public void ToReplica(ReplicaId origin, ReplicaWork work)
+    {
+        // The lane to a new member may not exist yet. The origin then resends the write, or stores a hint.
+        if (receivers.Path.LaneOf(origin, Loop) is not { } laneToOrigin) return;
+        var receiver = work.Request is RepairRequest ? receivers.Repair : receivers.Path.StoreOf(work.Request);
+        receiver.Tell(work, laneToOrigin);
+    }
+
+    /// <inheritdoc/>
+    public void ToLane(ReplicaId member, LaneWork work)
+    {
+        if (receivers.Path.LaneOf(member, Loop) is { } next) _toLanes.Add(next, work);
+        else lane.Tell(new WorkResponse(work.Number, new ReplicaRefusal(RefusalReason.NotRelayed, "the relay has no lane to it")), lane);
+    }
 
     /// <inheritdoc/>
     public void ToRedis(ulong number, RedisRequest request) =>
@@ -89,6 +109,7 @@ internal sealed class LaneDelivery(
 
     public void Flush()
     {
+        _toLanes.Flush(lane);
         _toStores.Flush(lane);
         _toCoordinators.Flush(lane);
         _toSenders.Flush(lane);

@@ -16,14 +16,17 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
     private readonly PeerTable _peers;
     private readonly NodeRepair _repair;
     private readonly SendToReplica _send;
+    private readonly TransferLog _transfers;
     private readonly StreamClient _client;
     private readonly PagedRowSource _pages;
     private readonly ReplicaRestore _restore;
 
     public NodeStreams(
-        NodeContext node, NodeDisk disk, PeerTable peers, BackgroundScheduler scheduler, NodeRepair repair, SendToReplica send)
+        NodeContext node, NodeDisk disk, PeerTable peers, BackgroundScheduler scheduler, NodeRepair repair, SendToReplica send,
+        TransferLog transfers)
     {
         (_node, _disk, _peers, _repair, _send) = (node, disk, peers, repair, send);
+        _transfers = transfers;
         var rows = new StoreRows(disk.Stores, disk.LastChanges);
         _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace, node.Time);
         Server = new StreamServer(rows, disk.Directory.Purges, peers.Sessions, RefusalOf, bytes => node.Meters.StreamedBytes.Add(bytes))
@@ -100,6 +103,7 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
             return why;
         return _node.Ring is { } ring
             ? OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Partition, request.FenceEpoch)
+                ?? LocalCopy.RefusalOf(_node.Self, ring, request.Partition, request.FenceEpoch, _transfers)
             : new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
     }
 
