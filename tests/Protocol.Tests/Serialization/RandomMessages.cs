@@ -33,6 +33,7 @@ internal static class RandomMessages
         if (type == typeof(Consistency)) return new Consistency(random.Next(-4, 6));
         if (type == typeof(WriteRequest)) return Of(OneOf(random, typeof(Put), typeof(Delete)), random);
         if (type == typeof(ClientRequest)) return Of(OneOf(random, typeof(Get), typeof(Put), typeof(Delete), typeof(Add)), random);
+        if (type == typeof(ReplicaRequest)) return Of(OneOf(random, typeof(ReplicaStore), typeof(RegisterAccept), typeof(RecordPush)), random);
         if (type == typeof(ClientReply))
             return Of(OneOf(random, typeof(Written), typeof(Deleted), typeof(Found), typeof(NotFound), typeof(RequestTimeout)), random);
         if (type == typeof(StepVector)) return new StepVector([.. Enumerable.Range(0, random.Next(1, 5)).Select(_ => Step(random))]);

@@ -181,6 +181,10 @@ internal static class Samples
         ["hint-report-v1"] = new HintReport(new byte[] { 0x05, 0x80 }, 16),
         ["backlog-query-v1"] = new BacklogQuery([Replica]),
         ["backlog-report-v1"] = new BacklogReport(1_500, HasHints: true) { LagMilliseconds = 80 },
+        ["relayed-store-v1"] = new RelayedWrite(
+            Replica, new ReplicaStore(Bytes("name"), Bytes("record")) { PurgeNumber = 6 }, [new(new ReplicaId(0x1122), 7), new(new ReplicaId(0x3344), 8)]),
+        ["relayed-accept-v1"] = new RelayedWrite(Replica, new RegisterAccept(Bytes("name"), Bytes("record")), []),
+        ["relayed-push-v1"] = new RelayedWrite(Replica, new RecordPush(Range, [new ReplicaRow(Bytes("row"), Bytes("record"))]), []),
         ["data-center-query-v1"] = new DataCenterQuery("east", 9_000, IsUrgent: true),
         ["data-center-status-v1"] = new DataCenterStatus("west", IsServing: true, 8_900),
         ["put-strict-v1"] = new Put("name", "john") { IsStrict = true, W = Consistency.Quorum },

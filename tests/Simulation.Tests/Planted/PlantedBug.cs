@@ -136,4 +136,10 @@ internal enum PlantedBug
 
     /// <summary>A missing key has an empty context, so a write with it replaces everything.</summary>
     MissingKeyHasNoContext,
+
+    /// <summary>A relay acknowledges a write for its targets when it passes it on. This and the next bug are used by <see cref="RelayTests"/>.</summary>
+    RelayAcknowledgesForTargets,
+
+    /// <summary>A new owner lets its neighbors copy a partition that it has not fully received.</summary>
+    ImporterServesUnfinishedPull,
 }

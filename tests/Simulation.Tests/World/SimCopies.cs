@@ -4,24 +4,24 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Runs the real <see cref="StrayCopies"/> on a simulated disk, to collapse excess hints into ranges and replay them. In place of a Merkle
-/// exchange, all rows are pushed and the receiver merges them.
+/// Runs the real <see cref="StrayCopies"/> on a simulated disk, to collapse excess hints into ranges and replay them. Without
+/// <see cref="Simulation.HasMerkleTrees"/>, all rows are pushed in place of an exchange, and the receiver merges them.
 /// </summary>
 internal sealed class SimCopies : IPartitionExchange
 {
     private const int RowsAtOnce = 2;
 
     private readonly SimNode _node;
-    private readonly SimHandoff _handoff;
+    private readonly SendToReplica _push;
     private readonly StoredCopies _side;
     private readonly StrayCopies _copies;
 
-    public SimCopies(SimNode node, SimHandoff handoff)
+    public SimCopies(SimNode node, SimHandoff handoff, RemoteReplay remote)
     {
         _node = node;
-        _handoff = handoff;
+        _push = RemoteReplay.SenderForExchanges(node.Replica.Hints, node.Id, () => node.Ring, node.IsReachable, handoff.AskEachAsync);
         _side = new StoredCopies([node.Replica.Engine], node.Id, (_, request, _) => handoff.AskOwnAsync(request), _ => handoff.AskOwnAsync(new StoreBarrier()));
-        _copies = new StrayCopies(node.Replica.Hints, node.Id, _side, this, node.Time) { NewestRing = () => node.Ring };
+        _copies = new StrayCopies(node.Replica.Hints, node.Id, _side, this, node.Time) { NewestRing = () => node.Ring, Remote = remote };
     }
 
     private Simulation Simulation => _node.Simulation;
@@ -69,6 +69,7 @@ internal sealed class SimCopies : IPartitionExchange
     public async Task<ExchangeReport> CompareAsync(int partition, int partitions, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)
     {
         if (_node.Ring.Document.Partitions.Length != partitions) return new ExchangeReport { Outcome = ExchangeOutcome.Failed, Refusal = RefusalReason.StaleRing };
+        if (Simulation.HasMerkleTrees) return await ExchangeAsync(partition, partitions, peer, cancellation);
         var shape = new LeafShape(16);
         var leaves = shape.RangeOf(partition, _node.Ring.Document.Partitions.Length);
         var range = new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)shape.LeafBits);
@@ -76,11 +77,23 @@ internal sealed class SimCopies : IPartitionExchange
         foreach (var rows in _node.Disk.Rows.Where(row => tokens.Contains(Simulation.TokenOf(row.Key))).ToList().Chunk(RowsAtOnce))
         {
             var push = new RecordPush(range, [.. rows.Select(row => new ReplicaRow(RowKey.Of(Encoding.UTF8.GetBytes(row.Key)), row.Value.Value))]) { PurgeNumber = _node.Replica.Purges.Of(tokens).Number };
-            var reply = await _handoff.AskAsync(peer, push, cancellation);
+            var reply = await _push(peer, push, cancellation);
             if (reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale) _node.Replica.Purges.Adopt(tokens, stale.PurgeNumber);
             if (reply is ReplicaRefusal refusal) return new ExchangeReport { Outcome = ExchangeOutcome.Failed, Refusal = refusal.Reason, Detail = refusal.Detail };
         }
 
         return new ExchangeReport { Outcome = ExchangeOutcome.Mended };
+    }
+
+    private Task<ExchangeReport> ExchangeAsync(int partition, int partitions, ReplicaId peer, CancellationToken cancellation)
+    {
+        var repair = _node.Mover.Repair;
+        var range = SimRepair.Shape.RepairRangeOf(partition, partitions);
+        var remote = new NodeExchange.PeerSide(peer, SendAsync, number => _node.Replica.Purges.Adopt(TokenRange.Of(range), number));
+        repair.UpdateTree();
+        return PartitionExchange.RunAsync(repair.Server, remote, repair, range, ExchangeMode.Give, cancellation);
+
+        Task<ReplicaReply> SendAsync(ReplicaId to, ReplicaRequest request, CancellationToken token) =>
+            request is RecordPush ? _push(to, request, token) : repair.SendAsync(to, request, token);
     }
 }

@@ -15,6 +15,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     private readonly SimNode _node;
     private readonly SimStorage _replica;
     private readonly Handoff _handoff;
+    private readonly RemoteReplay _remote;
     private readonly HintReports _reports;
     private readonly SimCopies _copies;
     private readonly Dictionary<ReplicaId, HandoffWindow> _windows = [];
@@ -35,9 +36,11 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     {
         _node = node;
         _replica = node.Replica;
+        _remote = new RemoteReplay(_replica.Hints, node.Id, node.IsReachable, AskEachAsync, node.Time) { GatherMilliseconds = 300 };
         _handoff = new Handoff(_replica.Hints, this, AskAsync, this)
         {
             Time = node.Time,
+            Remote = _remote,
             Streams = Simulation.Faults.ReplaceAfterMilliseconds > 0 ? 3 : 1,
             NewestRing = () => node.Ring,
             PurgeNumberOf = range => _replica.Purges.Of(TokenRange.Of(range)).Number,
@@ -45,7 +48,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         };
         _reports = new HintReports(_replica.Hints);
         node.Lag.Attach(AskAsync);
-        _copies = new SimCopies(node, this);
+        _copies = new SimCopies(node, this, _remote);
         _hints = new StoredHints([_replica.Engine], SettleAsync);
     }
 
@@ -80,7 +83,8 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         {
             _isTicking = false;
             Report();
-            foreach (var target in Served.Where(target => !_running.Contains(target)).ToList()) Begin(target);
+            var waiting = _replica.Hints.Targets.Where(target => _remote.ShouldWait(_node.Ring, target)).ToList();
+            foreach (var target in Served.Except(waiting).Where(target => !_running.Contains(target)).ToList()) Begin(target);
             if (IsFull && !_isCollapsing) Collapse();
             if (!_isClearing && LateCopies is { } partition) Clear(partition);
             LookAfter();
@@ -165,7 +169,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         var answer = new TaskCompletionSource<ReplicaReply>();
         var rows = request is RecordPush push ? push.Rows : [];
         _node.Later(AnswerMicroseconds, () => answer.TrySetResult(new ReplicaRefusal(RefusalReason.Expired, "nobody answered")));
-        Ask(peer, request, new Sent { Known = [.. rows.Select(row => _node.Disk.KnownTo(row.Record)!.Value)] }, reply => answer.TrySetResult(reply));
+        Ask(peer, request, new Sent { Known = [.. rows.Select(row => _node.Disk.KnownTo(row.Record) ?? DotSet.Empty)] }, reply => answer.TrySetResult(reply));
         return answer.Task;
     }
 
@@ -174,6 +178,9 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     {
         if (_questions.Remove(number, out var take)) take(reply);
     }
+
+    public Task<ReplicaReply[]> AskEachAsync(IReadOnlyList<ReplicaId> peers, ReplicaRequest request, CancellationToken cancellation) =>
+        Task.WhenAll(peers.Select(peer => AskAsync(peer, request, cancellation)));
 
     private void Ask(ReplicaId peer, ReplicaRequest request, Sent sent, Action<ReplicaReply> take)
     {

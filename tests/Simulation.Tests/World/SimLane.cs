@@ -51,7 +51,7 @@ internal sealed class SimLane : ILanePort
     public SimLane(SimNode node, SimNode peer)
     {
         (_node, _peer) = (node, peer);
-        _lane = new LaneProtocol(this, Settings, node.Time, () => node.Ring) { PeerName = peer.Name };
+        _lane = new LaneProtocol(this, Simulation.Lanes ?? Settings, node.Time, () => node.Ring) { PeerName = peer.Name };
     }
 
     private Simulation Simulation => _node.Simulation;
@@ -64,9 +64,17 @@ internal sealed class SimLane : ILanePort
         number |= SenderMark.Of((int)caller, (byte)_node.Incarnation);
         _node.Sent[number] = sent;
         _node.Lag.Writes.OnSent(_peer.Id, number, request, deadline);
-        if (Simulation.Network.Loses(_node, _peer, request)) return;
+        var work = new LaneWork(number, request, deadline) { RingEpoch = ringEpoch };
+        if (_node.RelaysOf(caller)?.TryDefer(_peer, work) != true) Transmit(work);
+    }
+
+    /// <summary>Queues a request, unless it is lost.</summary>
+    public void Transmit(LaneWork work)
+    {
+        if (work.Request is RelayedWrite && !_peer.SupportsRelays) throw new SimulationFault($"{_peer} cannot decode a relayed write.");
+        if (Simulation.Network.Loses(_node, _peer, (work.Request as RelayedWrite)?.Request ?? work.Request)) return;
         Open();
-        Send(new LaneWork(number, request, deadline) { RingEpoch = ringEpoch });
+        Send(work);
     }
 
     /// <summary>Takes back a write that the router has forwarded, if it is still queued.</summary>
@@ -129,6 +137,28 @@ internal sealed class SimLane : ILanePort
         }
     }
 
+    void ILanePort.ToReplica(ReplicaId origin, ReplicaWork work)
+    {
+        ILanePort laneToOrigin = _node.LaneTo(Simulation.NodeOf(origin));
+        if (origin != _peer.Id) Simulation.Checker.Cover($"relayed {work.Request.GetType().Name}");
+        if (work.Request is RepairRequest) laneToOrigin.ToRepair(work);
+        else laneToOrigin.ToStore(work);
+    }
+
+    void ILanePort.ToLane(ReplicaId member, LaneWork work)
+    {
+        if (Simulation.Bug == PlantedBug.RelayAcknowledgesForTargets && work.Request is RelayedWrite { Request: not RegisterAccept })
+            Answer(work.Number, new ReplicaStored(), null);
+        if (_node.IsLaneOpen(member))
+        {
+            _node.LaneTo(Simulation.NodeOf(member)).Transmit(work);
+            return;
+        }
+
+        Simulation.Checker.Cover("not relayed");
+        Answer(work.Number, new ReplicaRefusal(RefusalReason.NotRelayed, "the lane is closed"), null);
+    }
+
     void ILanePort.ToRedis(ulong number, RedisRequest request) => throw new SimulationFault("Simulated nodes do not publish.");
 
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work)
@@ -147,6 +177,7 @@ internal sealed class SimLane : ILanePort
         // Ignore responses addressed to an earlier incarnation.
         if (!SenderMark.IsOf(answer.Number, SenderMark.Of(caller, (byte)_node.Incarnation))) return true;
         _node.Lag.Writes.OnResponse(_peer.Id, answer.Number, answer.Message);
+        if (_node.RelaysOf((SimAsker)caller)?.TryConsume(answer) == true) return true;
         _node.Answered((SimAsker)caller, SenderMark.CountOf(answer.Number), _peer, _node.Sent[answer.Number], answer.Message);
         return true;
     }
@@ -207,7 +238,8 @@ internal sealed class SimLane : ILanePort
     private void Answer(ulong number, IProtocolMessage reply, DotSet? known)
     {
         if (Simulation.Network.Loses(_node, _peer, reply)) return;
-        _peer.Sent[number].Answered = known;
+        // A request that has bypassed its relay may be answered twice.
+        _peer.Sent[number].Answered ??= known;
         Open();
         _lane.SendResponse(new WorkResponse(number, reply));
     }

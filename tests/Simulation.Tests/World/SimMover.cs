@@ -23,7 +23,7 @@ internal sealed class SimMover
         _node = node;
         node.Disk.Files.CreateDirectory("/");
         _moves = new NodeMoves(new TransferLog(node.Disk.Files, "/transfers"));
-        Repair = new SimRepair(node);
+        Repair = new SimRepair(node, _moves.Log);
         var seed = Simulation.Chance.Seed;
         // Some seeds read the sources as if they ran the first releases.
         IRowSource source = seed % 5 == 0 ? new PagedRowSource(Repair.SendAsync) : new SimRowSource(node);
@@ -110,7 +110,7 @@ internal sealed class SimMover
             && !sources.Any(source => source.Disk.All.Any(row => range.Contains(RowKey.TokenOf(row.Key))));
 
         // The shipped check decides, so that the delay cannot hide a missing fence.
-        bool Rejects(SimNode source) => source.Replica.TakenEpoch < pull.Move.Epoch && source.Mover.Repair.RefusalOf(
+        bool Rejects(SimNode source) => (pull.IsLocalCopy || source.Replica.TakenEpoch < pull.Move.Epoch) && source.Mover.Repair.RefusalOf(
             SimRepair.Shape.RepairRangeOf(SimRepair.Shape.RangeOf(pull.Partition, pull.Ring.Document.Partitions.Length)), pull.Move.Epoch) is not null;
     }
 
@@ -125,6 +125,7 @@ internal sealed class SimMover
             _ => ("stray partitions counted", result.Stray.Count),
         };
         Simulation.Checker.Cover(outcome);
+        if (result is { Step: PullStep { IsLocalCopy: true }, Failure: null }) Simulation.Checker.Cover("partition copied locally");
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{_node}: {outcome}: {partition} {result.Failure?.Message}");
         if (result is { Step: PullStep, Failure: not null }) Tick();
         else StartDueSteps();

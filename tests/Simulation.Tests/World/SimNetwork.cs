@@ -25,6 +25,9 @@ internal sealed class SimNetwork
     /// <summary>Set by a scenario to delay the frames between data centers.</summary>
     public long WanMicroseconds { get; set; }
 
+    /// <summary>The encoded size of the messages between data centers. They are counted once a scenario sets it.</summary>
+    public long? WanBytes { get; set; }
+
     private Faults Faults => _simulation.Faults;
 
     private Chance Chance => _simulation.Chance;
@@ -56,6 +59,7 @@ internal sealed class SimNetwork
     public void Carry(SimNode from, SimNode to, IProtocolMessage message)
     {
         var (kind, bytes) = (ProtocolCodec.KindOf(message), ProtocolCodec.Encode(message));
+        CountWanBytes(from, to, message);
         var now = _simulation.Events.Now;
         var wanDelay = from.DataCenter == to.DataCenter ? 0 : WanMicroseconds;
         var arrival = Math.Max(now + Delay() + wanDelay, _arrivals.GetValueOrDefault((from, to)) + 1);
@@ -71,6 +75,7 @@ internal sealed class SimNetwork
     public void Send(SimNode from, SimNode to, object message, Action deliver)
     {
         var (stamp, physical) = (from.Clock.Next(), from.Clocks.PhysicalMilliseconds);
+        CountWanBytes(from, to, message);
         var copies = Chance.Of(Faults.DuplicateChance) ? 2 : 1;
         for (var copy = 0; copy < copies; copy++)
         {
@@ -99,6 +104,12 @@ internal sealed class SimNetwork
             Send(to, from, reply, () => _ = from.Incarnation == incarnation && response.TrySetResult(reply));
         });
         return response.Task;
+    }
+
+    private void CountWanBytes(SimNode from, SimNode to, object message)
+    {
+        if (WanBytes is not null && from.DataCenter != to.DataCenter && message is IProtocolMessage encodable)
+            WanBytes += ProtocolCodec.Encode(encodable).Length;
     }
 
     private void Arrive(SimNode from, SimNode to, IProtocolMessage message)

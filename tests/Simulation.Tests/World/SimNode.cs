@@ -30,6 +30,8 @@ internal sealed class SimNode : ICoordinatorPort
     private ulong _lastTicket;
     private bool _isSweeping;
     private SimHandoff? _handoff;
+    private SimRelays? _writeRelays;
+    private SimRelays? _hintRelays;
     private SimMover? _mover;
     private SimTransactions? _transactions;
 
@@ -113,6 +115,9 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>True if the node has been replaced, and never starts again.</summary>
     public bool IsRetired { get; private set; }
 
+    /// <summary>False to act as if the node ran a release without <see cref="NodeFeature.Relays"/>.</summary>
+    public bool SupportsRelays { get; set; } = true;
+
     public void Start()
     {
         if (IsRetired) return;
@@ -155,6 +160,8 @@ internal sealed class SimNode : ICoordinatorPort
             Ring = Simulation.Bug == PlantedBug.PolicyForgotten && Id.Value == 1 ? Simulation.RingWithoutPolicies : Ring,
         };
         Router = SimRouterPort.RouterOf(this);
+        _writeRelays = new SimRelays(this, patienceMilliseconds: 25);
+        _hintRelays = new SimRelays(this, patienceMilliseconds: 250);
         _handoff = new SimHandoff(this);
         IsUp = true;
         foreach (var other in Simulation.Nodes.Where(other => other != this && other.IsUp)) Greet(other);
@@ -204,6 +211,14 @@ internal sealed class SimNode : ICoordinatorPort
         if (!_lanes.TryGetValue(other, out var lane)) _lanes.Add(other, lane = new SimLane(this, other));
         return lane;
     }
+
+    /// <summary>Null for a component that sends no writes.</summary>
+    public SimRelays? RelaysOf(SimAsker caller) => caller switch
+    {
+        SimAsker.Coordinator when SupportsRelays => _writeRelays,
+        SimAsker.Handoff when SupportsRelays => _hintRelays,
+        _ => null,
+    };
 
     /// <summary>The handoff state, for failure messages.</summary>
     public string StateOfHandoff => $"{this}: {_handoff}, {_mover}";
@@ -260,6 +275,8 @@ internal sealed class SimNode : ICoordinatorPort
         if (isLaneOpen) _laneOpen.Add(other.Id);
         if (!IsUp) return;
         foreach (var number in _open.Where(ask => ask.Value == other.Id).Select(ask => ask.Key).ToList()) _open.Remove(number);
+        _writeRelays!.OnPeerLost(other.Id);
+        _hintRelays!.OnPeerLost(other.Id);
         Coordinator.OnPeerLost(other.Id);
         Router.OnPeerLost(other.Id);
         Watches?.Step(hub => hub.OnPeerLost(other.Id));

@@ -4,18 +4,22 @@ using AkkaKv.Storage;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Connects the real <see cref="RepairServer"/> and <see cref="PartitionExchange"/> to one process's store and to the network. There are no
-/// Merkle trees, so a handoff offers every record, and a pull streams from every source.
+/// Connects the real <see cref="RepairServer"/> and <see cref="PartitionExchange"/> to one process's store and to the network. Without
+/// <see cref="Simulation.HasMerkleTrees"/>, a handoff offers every record, and a pull streams from every source.
 /// </summary>
 internal sealed class SimRepair : IPartitionExchange, IReplicaRows, IRecordWriter, IRateLimiter
 {
     private readonly SimNode _node;
+    private readonly TransferLog _transfers;
+    private readonly SimMerkleTree? _tree;
 
-    public SimRepair(SimNode node)
+    public SimRepair(SimNode node, TransferLog transfers)
     {
         _node = node;
+        _transfers = transfers;
+        _tree = Simulation.HasMerkleTrees ? new SimMerkleTree(node.Disk) : null;
         Settler = Simulation.Moves.SettlerOf(node);
-        Server = new RepairServer(tree: null, this, this, this) { Purges = node.Replica.Purges, Settler = Settler };
+        Server = new RepairServer(_tree?.Tree, this, this, this) { Purges = node.Replica.Purges, Settler = Settler };
     }
 
     public static LeafShape Shape { get; } = new(12);
@@ -49,14 +53,21 @@ internal sealed class SimRepair : IPartitionExchange, IReplicaRows, IRecordWrite
     public Task<ReplicaReply> SendAsync(ReplicaId peer, ReplicaRequest request, CancellationToken cancellation)
     {
         var (other, query, epoch) = (Simulation.NodeOf(peer), (RepairRequest)request, _node.Ring.Epoch);
+        other.Mover.Repair.UpdateTree();
         return Simulation.Network.CallAsync(_node, other, request, async () =>
             other.Mover.Repair.RefusalOf(query.Range, (query as TransferQuery)?.RingEpoch)
             ?? await other.Mover.Repair.Server.AskAsync(query, epoch, CancellationToken.None));
     }
 
     /// <summary>Why this node cannot serve the records of a partition; null if it can.</summary>
-    public ReplicaRefusal? RefusalOf(RepairRange range, long? fenceEpoch) => OwnerCheck.RefusalOf(
-        _node.Id, _node.Ring, Simulation.Bug == PlantedBug.MovePulledBeforeFence ? long.MaxValue : _node.Replica.TakenEpoch, range, fenceEpoch);
+    public ReplicaRefusal? RefusalOf(RepairRange range, long? fenceEpoch)
+    {
+        var appliedEpoch = Simulation.Bug == PlantedBug.MovePulledBeforeFence ? long.MaxValue : _node.Replica.TakenEpoch;
+        if (OwnerCheck.RefusalOf(_node.Id, _node.Ring, appliedEpoch, range, fenceEpoch) is { } refusal) return refusal;
+        return Simulation.Bug == PlantedBug.ImporterServesUnfinishedPull
+            ? null
+            : LocalCopy.RefusalOf(_node.Id, _node.Ring, range, fenceEpoch, _transfers);
+    }
 
     public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
     {
@@ -79,6 +90,9 @@ internal sealed class SimRepair : IPartitionExchange, IReplicaRows, IRecordWrite
     }
 
     ValueTask IRateLimiter.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
+
+    /// <summary>Brings the Merkle tree, if there is one, up to date with the disk.</summary>
+    public void UpdateTree() => _tree?.Update();
 
     private void Overwrite(byte[] rowKey, ReadOnlyMemory<byte> record)
     {

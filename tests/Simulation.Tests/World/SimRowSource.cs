@@ -14,6 +14,7 @@ internal sealed class SimRowSource(SimNode node) : IRowSource
         var (simulation, move) = (node.Simulation, (source, request.Partition, request.FenceEpoch));
         if (simulation.Bug == PlantedBug.PullResumesAfterReceivedRow && _received.TryGetValue(move, out var last)) request = request with { After = last };
         if (!request.After.IsEmpty) simulation.Checker.Cover("pull resumed");
+        node.Mover.Repair.UpdateTree();
         var other = simulation.NodeOf(source);
         var process = other.Mover.Repair;
         using var frames = FrameScan.CheckedFrames(process, process.Server.Purges, request, Check).GetEnumerator();

@@ -60,7 +60,7 @@ internal sealed class Simulation
     private Simulation(
         int seed, Faults? faults, IReadOnlyList<string> names, int replicas, int writeQuorum, int readQuorum,
         PlantedBug bug, bool isTraced, bool isScripted, bool looksInside = true, int dataCenters = 1, int spares = 0, bool isModelled = true,
-        WatchShape? watches = null, int partitions = 16, bool hasSloppyReads = true)
+        WatchShape? watches = null, int partitions = 16, bool hasSloppyReads = true, bool hasSpareSite = false, LaneSettings? lanes = null)
     {
         // Continuations between events must also run on this thread, not on a test runner thread.
         SynchronizationContext.SetSynchronizationContext(null);
@@ -72,6 +72,7 @@ internal sealed class Simulation
         IsModelled = isModelled;
         HasSloppyReads = hasSloppyReads;
         Watches = watches;
+        Lanes = lanes;
         HandsOver = TellsHints = Hedges = !isScripted;
         Faults = faults ?? Faults.Draw(Chance);
         HintLimitBytes = Faults.HintLimitBytes;
@@ -82,7 +83,7 @@ internal sealed class Simulation
         Oracle = new ClientOracle(this, haveSteadyClocks: Faults.ClockJumpEveryMilliseconds == 0);
         var ids = Enumerable.Range(1, names.Count).Select(place => new ReplicaId((ulong)place)).ToList();
         if (!isScripted) Chance.Shuffle(ids);
-        Nodes = [.. ids.Select((id, place) => new SimNode(this, names[place], id) { DataCenter = $"dc{place % dataCenters + 1}" })];
+        Nodes = [.. ids.Select((id, place) => new SimNode(this, names[place], id) { DataCenter = $"dc{SiteOf(place) + 1}" })];
         var document = RingOf([.. Nodes.Take(names.Count - spares)], partitions, replicas, writeQuorum, readQuorum, isScripted);
         // Every fourth seed uses the formats from before the upgrade, and so do the recorded seeds of the planted bugs.
         if (bug == PlantedBug.None && seed % 4 != 0) document = document.Needing(NodeFeature.Version040);
@@ -90,6 +91,8 @@ internal sealed class Simulation
         RingWithoutPolicies = new Ring(document with { ConflictRules = [] });
         foreach (var node in Nodes) node.Disk.Ring = Ring;
         foreach (var node in Nodes) node.Start();
+
+        int SiteOf(int place) => hasSpareSite && place >= names.Count - spares ? dataCenters : place % dataCenters;
     }
 
     public EventQueue Events { get; }
@@ -112,6 +115,12 @@ internal sealed class Simulation
     /// <summary>The limits of the nodes' watches; null if the nodes serve none.</summary>
     public WatchShape? Watches { get; }
 
+    /// <summary>Null for tiny frames, which split records.</summary>
+    public LaneSettings? Lanes { get; }
+
+    /// <summary>Whether pulls can compare Merkle trees. Set it before the first move.</summary>
+    public bool HasMerkleTrees { get; set; }
+
     /// <summary>The size of each row cache: none, one that evicts constantly, or one that holds all keys.</summary>
     public int RowCacheBytes { get; }
 
@@ -130,7 +139,7 @@ internal sealed class Simulation
     /// True if all clients use one key for a few requests, and then leave it. A lost value then shows in the final read, where a long
     /// history would have replaced it anyway.
     /// </summary>
-    public bool HasShortHistories { get; private set; }
+    public bool HasShortHistories { get; set; }
 
     public ImmutableArray<SimNode> Nodes { get; }
 
@@ -181,7 +190,7 @@ internal sealed class Simulation
     /// <summary>Whether routers hedge the requests of a silent coordinator. A scripted test enables this explicitly.</summary>
     public bool Hedges { get; set; }
 
-    public ImmutableArray<string> Keys { get; private set; } = [];
+    public ImmutableArray<string> Keys { get; set; } = [];
 
     /// <summary>A cluster without random faults or clients; N=3, W=2, R=2. Replica IDs ascend in the order of the names.</summary>
     public static Simulation Scripted(params IReadOnlyList<string> names) =>
@@ -199,9 +208,9 @@ internal sealed class Simulation
     /// <summary>A cluster with the given faults, for a test that supplies its own clients.</summary>
     public static Simulation With(
         Faults faults, int seed, int nodes, int replicas = 3, PlantedBug bug = PlantedBug.None, bool isTraced = false, int spares = 0, bool isModelled = true,
-        WatchShape? watches = null, int partitions = 16, int dataCenters = 1) =>
+        WatchShape? watches = null, int partitions = 16, int dataCenters = 1, bool hasSpareSite = false, LaneSettings? lanes = null) =>
         new(seed, faults, Names(nodes + spares), replicas, writeQuorum: 2, readQuorum: 2, bug, isTraced, isScripted: false, spares: spares, isModelled: isModelled,
-            watches: watches, partitions: partitions, dataCenters: dataCenters);
+            watches: watches, partitions: partitions, dataCenters: dataCenters, hasSpareSite: hasSpareSite, lanes: lanes);
 
     /// <summary>A, B, C and so on.</summary>
     public static IReadOnlyList<string> Names(int count) =>

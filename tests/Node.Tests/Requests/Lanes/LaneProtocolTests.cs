@@ -10,6 +10,8 @@ public sealed class LaneProtocolTests : ILanePort
     private readonly MemoryAccount _memory = MemoryAccount.Standalone();
     private Ring? _ring;
     private readonly List<ReplicaWork> _toStore = [];
+    private readonly List<(ReplicaId Origin, ulong Number, long RingEpoch)> _relayed = [];
+    private readonly List<(ReplicaId Member, LaneWork Work)> _passedOn = [];
     private readonly List<long> _ringsWanted = [];
     private readonly List<LaneItem> _sent = [];
 
@@ -88,6 +90,24 @@ public sealed class LaneProtocolTests : ILanePort
         Assert.Equal(7UL, Assert.Single(_toStore).Number);
     }
 
+    [Fact]
+    public void Relay_should_pass_a_write_on_under_the_ring_and_number_of_its_origin()
+    {
+        var (origin, target) = (new ReplicaId(2), new ReplicaId(3));
+        var ring = Rings.Of(new ReplicaId(1), origin, target);
+        _ring = new Ring(ring with { Epoch = 5 });
+        var write = new RelayedWrite(origin, new ReplicaStore("key"u8.ToArray(), "record"u8.ToArray()), [new RelayTarget(target, 8)]);
+
+        _lane.Received(new LaneFrame(1, 1, [new LaneItem(7, MessageKind.RelayedWrite, TimeSpan.Zero, ProtocolCodec.Encode(write))], 4, default));
+
+        Assert.Equal((origin, 7UL, 4L), Assert.Single(_relayed));
+        var (member, work) = Assert.Single(_passedOn);
+        Assert.Equal((target, 8UL, 4L), (member, work.Number, work.RingEpoch));
+        _lane.CloseOutbound();
+        Assert.Equal(RefusalReason.NotRelayed, _lane.SendRequest(work)?.Reason);
+        Assert.Equal(RefusalReason.Unreachable, _lane.SendRequest(work with { Request = write })?.Reason);
+    }
+
     void ILanePort.ToStore(ReplicaWork work) => _toStore.Add(work);
 
     void ILanePort.ToRepair(ReplicaWork work) => Assert.Fail("Nobody has asked that.");
@@ -99,6 +119,10 @@ public sealed class LaneProtocolTests : ILanePort
     bool ILanePort.TryDeliverResponse(WorkResponse response) => false;
 
     void ILanePort.Reported(HintReport report) => Assert.Fail("Nobody has told that.");
+
+    void ILanePort.ToReplica(ReplicaId origin, ReplicaWork work) => _relayed.Add((origin, work.Number, work.RingEpoch));
+
+    void ILanePort.ToLane(ReplicaId member, LaneWork work) => _passedOn.Add((member, work));
 
     ReplicaReply ILanePort.ReportBacklog(BacklogQuery query) => new BacklogReport(0, HasHints: false);
 
