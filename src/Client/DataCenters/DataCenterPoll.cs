@@ -8,6 +8,7 @@ internal sealed class DataCenterPoll(NodeLink link)
     private const long TimeoutMilliseconds = 1_000;
 
     private long _sentAt = long.MinValue / 2;
+    private DataCenterStatus? _status;
 
     /// <summary>False for a node of an earlier release.</summary>
     public bool IsSupported { get; set; }
@@ -15,8 +16,10 @@ internal sealed class DataCenterPoll(NodeLink link)
     /// <summary>See <see cref="DataCenterStatus"/>. True until the node reports otherwise.</summary>
     public bool IsServing { get; private set; } = true;
 
-    /// <summary>See <see cref="DataCenterStatus"/>.</summary>
-    public long? CaughtUpThrough { get; private set; }
+    /// <summary>See <see cref="DataCenterStatus"/>. Null also if a member that is down may hold some of the client's writes.</summary>
+    /// <param name="millisecondsAway">For how long the client has used the source.</param>
+    public long? CaughtUpThrough(long millisecondsAway) =>
+        _status?.DowntimeMilliseconds <= millisecondsAway ? null : _status?.CaughtUpThrough;
 
     public void SendIfDue(string source, bool isUrgent, long intervalMilliseconds, long now)
     {
@@ -30,7 +33,7 @@ internal sealed class DataCenterPoll(NodeLink link)
         if (reply is NotReady) IsServing = false;
         if (reply is not DataCenterStatus status) return;
         IsServing = status.IsServing;
-        CaughtUpThrough = status.CaughtUpThrough;
+        _status = status;
 
         // A load balancer that spans data centers belongs to none of them.
         if (link is HttpLink && status.DataCenter != link.DataCenter) link.DataCenter = null;

@@ -24,6 +24,9 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
     private long? _unavailableSince;
     private volatile AkkaKvDataCenter? _selection;
 
+    /// <summary>Set if the option names a data center that the cluster does not have.</summary>
+    private string? _unknownHome;
+
     /// <summary>True if the cluster is known to have several data centers.</summary>
     public bool IsActive { get; private set; }
 
@@ -32,7 +35,8 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     /// <summary>Why the links that are open cannot be used; null if one can.</summary>
     public string? OutageReason => _selection is { } selection && !_links.Any(link => link.IsOpen && Includes(link))
-        ? $"data center {selection.Current} is unreachable{(settings.AllowsDataCenterFailover ? "" : ", and failover is disabled")}"
+        ? (selection.IsFailedOver ? null : _unknownHome)
+            ?? $"data center {selection.Current} is unreachable{(settings.AllowsDataCenterFailover ? "" : ", and failover is disabled")}"
         : null;
 
     /// <summary>False if a link is known to lead to another data center than the current one.</summary>
@@ -48,6 +52,8 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         _candidates = owners?.DataCenters ?? [.. configured.Select(link => link.DataCenter).OfType<string>().Distinct()];
         IsActive = _candidates.Count > 0 && owners is not { SpansDataCenters: false };
         _home.Update(fallback: _candidates.Count > 0 ? _candidates[0] : null);
+        var usesOnlyEndpoints = !settings.AllowsDirectConnections && configured.All(link => link.DataCenter is not null);
+        CheckHomeExists(areAllKnown: owners is not null || usesOnlyEndpoints);
         if (!IsActive) Use(_candidates is [var only] ? only : null);
         else if (_current is null) ChooseFirst(now);
         else if (_current == _home.Name) _failback.Reset();
@@ -77,10 +83,20 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         foreach (var link in _links) link.Poll.SendIfDue(_current!, isUrgent: false, _pollInterval, now);
     }
 
+    private void CheckHomeExists(bool areAllKnown)
+    {
+        var isUnknown = IsActive && areAllKnown && settings.DataCenter is { } name && !_candidates.Contains(name);
+        var problem = isUnknown
+            ? $"the option DataCenter is '{settings.DataCenter}', but the usable data centers are {Phrases.List(_candidates)}"
+            : null;
+        if (problem is not null && problem != _unknownHome) ClientLog.UnknownDataCenter(settings.Log, problem);
+        _unknownHome = problem;
+    }
+
     private void ChooseFirst(long now)
     {
         _undecidedSince ??= now;
-        if (!_home.IsAwaitingResponse || now - _undecidedSince >= _pollInterval) Use(_home.Name);
+        if (!_home.IsAwaitingResponse || now - _undecidedSince >= _pollInterval) MoveTo(_home.Name, now);
     }
 
     private void CheckFailover(long now)
@@ -96,18 +112,18 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         if (now - _unavailableSince < _failoverDelay) return;
         ClientLog.FailedOver(settings.Log, _current!, target);
         ClientTelemetry.RecordDataCenterChange("failover", target);
-        Use(target);
+        MoveTo(target, now);
     }
 
     private void CheckFailback(long now)
     {
         var home = _home.Name!;
-        var poll = ServingLinksIn(home).Select(link => link.Poll).MaxBy(poll => (poll.IsSupported, poll.CaughtUpThrough));
+        var poll = ServingLinksIn(home).Select(link => link.Poll).MaxBy(poll => (poll.IsSupported, _failback.WatermarkOf(poll, now)));
         if (_failback.Advance(poll, now))
         {
             ClientLog.FailedBack(settings.Log, home);
             ClientTelemetry.RecordDataCenterChange("failback", home);
-            Use(home);
+            MoveTo(home, now);
         }
         else if (_failback.IsPausing)
         {
@@ -125,6 +141,12 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     private IEnumerable<NodeLink> ServingLinksIn(string dataCenter) =>
         _candidates.Contains(dataCenter) ? _links.Where(link => link.DataCenter == dataCenter && link.IsOpen && link.Poll.IsServing) : [];
+
+    private void MoveTo(string? dataCenter, long now)
+    {
+        _failback.Arrive(now);
+        Use(dataCenter);
+    }
 
     private void Use(string? dataCenter)
     {

@@ -25,12 +25,19 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
     private readonly long _wait = (long)settings.FailbackAfter.TotalMilliseconds;
     private readonly long _lagLimit = (long)settings.SilenceLimit.TotalMilliseconds;
     private readonly long _pauseLimit = (long)Math.Min(settings.SilenceLimit.TotalMilliseconds, settings.Timeout.TotalMilliseconds / 2);
+    private long _arrivedAt = long.MinValue / 2;
     private long? _availableSince;
     private long? _pausedAt;
     private long? _drainedAt;
     private int _doublings;
 
     public bool IsPausing => _pausedAt is not null;
+
+    /// <summary>The time up to which a link's data center is known to have all writes that the client has made elsewhere.</summary>
+    public long? WatermarkOf(DataCenterPoll home, long now) => home.CaughtUpThrough(millisecondsAway: now - _arrivedAt);
+
+    /// <summary>Records that the client begins to use another data center.</summary>
+    public void Arrive(long now) => _arrivedAt = now;
 
     /// <summary>Returns true if the client must return now.</summary>
     /// <param name="home">The most advanced link to the home; null while the home is unavailable.</param>
@@ -47,7 +54,7 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
         if (IsPausing) return AdvancePause(home, now);
         if (!home.IsSupported) return now - _availableSince >= UnverifiedWaitFactor * _wait;
         var isStable = now - _availableSince >= _wait << _doublings;
-        if (isStable && now - home.CaughtUpThrough <= _lagLimit) _pausedAt = now;
+        if (isStable && now - WatermarkOf(home, now) <= _lagLimit) _pausedAt = now;
         return false;
     }
 
@@ -61,7 +68,7 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
     private bool AdvancePause(DataCenterPoll home, long now)
     {
         _drainedAt = hasWritesInFlight() ? null : _drainedAt ?? now;
-        if (home.CaughtUpThrough > _drainedAt + RoundingMilliseconds) return true;
+        if (WatermarkOf(home, now) > _drainedAt + RoundingMilliseconds) return true;
         if (now - _pausedAt < _pauseLimit) return false;
         _doublings = Math.Min(_doublings + 1, MaximumDoublings);
         Restart();

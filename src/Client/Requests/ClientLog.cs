@@ -15,6 +15,9 @@ internal static partial class ClientLog
         Level = LogLevel.Warning, Message = "Data center {Source} is unavailable. Failed over to {Target}, which may lack recent writes")]
     public static partial void FailedOver(ILogger log, string source, string target);
 
+    [LoggerMessage(Level = LogLevel.Error, Message = "The client cannot use its home, because {Problem}")]
+    public static partial void UnknownDataCenter(ILogger log, string problem);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "Failed back to data center {Home}")]
     public static partial void FailedBack(ILogger log, string home);
 

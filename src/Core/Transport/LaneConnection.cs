@@ -44,6 +44,9 @@ internal abstract class LaneConnection : IDisposable
     /// <summary>The port of the other end; 0 if it is unknown.</summary>
     internal int RemotePort { get; private protected init; }
 
+    /// <summary>Called after each read that completes no message, on the thread that read. Set it before <see cref="Listen"/>.</summary>
+    public Action? OnPartialRead { get; set; }
+
     /// <summary>Connects to a node and sends a hello.</summary>
     /// <param name="host">The node's host.</param>
     /// <param name="port">The node's lane port.</param>

@@ -31,6 +31,7 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
     /// <summary>How much of <see cref="Output"/> has been sent.</summary>
     private int _sent;
     private bool _needsPreface = true;
+    private bool _hasReadMessage;
     private TaskCompletionSource<LaneHello>? _hello;
     private Action<IProtocolMessage>? _take;
     private Action<string>? _onEnded;
@@ -249,7 +250,9 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
         if (count <= 0) return;
         if (_tls is null) _received.Advance(count);
         else _tls.Records.Advance(count);
+        _hasReadMessage = false;
         Deliver();
+        if (!_hasReadMessage) OnPartialRead?.Invoke();
     }
 
     private void Deliver()
@@ -269,6 +272,7 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
         _needsPreface = false;
         while ((_hello ?? (object?)_take) is not null && _received.Next() is { } message)
         {
+            _hasReadMessage = true;
             if (_hello is not { } hello)
             {
                 _take!(message);

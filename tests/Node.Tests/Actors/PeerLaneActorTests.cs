@@ -33,6 +33,28 @@ public sealed class PeerLaneActorTests : TestKit
     private PeerState Peer => _node.Parts.Peers.States[LoneNode.Second];
 
     [Fact]
+    public void Slowly_arriving_frame_should_keep_the_lane_open_and_be_acknowledged()
+    {
+        _lane.Tell(Hello());
+        _lane.Tell(new LaneWelcome(Expect<LaneHello>().Session, Hello()));
+        var connection = new FakeConnection(CreateTestProbe());
+        _lane.Tell(new ConnectionAccepted(connection, Hello()));
+        Tick();
+
+        for (var step = 0; step < 20; step++)
+        {
+            _node.Time.Advance(TimeSpan.FromMilliseconds(250));
+            connection.OnPartialRead!();
+            connection.Sent.ExpectMsg(new LaneAck(PeerSession, Through: 0), Eventually.Limit);
+            Tick();
+        }
+
+        Assert.True(Peer.IsOpen);
+        RunPastSilenceLimit();
+        Assert.False(Peer.IsOpen);
+    }
+
+    [Fact]
     public void Hello_of_the_peer_should_be_welcomed_and_answered_with_one_of_its_own()
     {
         _lane.Tell(Hello());

@@ -61,6 +61,28 @@ public sealed class DataCenterSelectorTests
     }
 
     [Fact]
+    public void Unknown_data_center_should_be_reported_with_the_known_ones()
+    {
+        var nodes = ConnectToWest(new AkkaKvClientOptions { DataCenter = "wset", DisableDataCenterFailover = true });
+
+        Assert.Equal("the option DataCenter is 'wset', but the usable data centers are east and west", nodes.Dispatcher.Links.OutageReason);
+    }
+
+    [Theory]
+    [InlineData(4_000, null)]
+    [InlineData(6_000, 9_000L)]
+    public void Watermark_should_count_only_if_the_ignored_members_were_down_before_the_client_arrived(long downtime, long? expected)
+    {
+        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false);
+        var home = new HttpLink("http://west").Poll;
+        failback.Arrive(now: 5_000);
+
+        home.Received(new DataCenterStatus("west", IsServing: true, CaughtUpThrough: 9_000) { DowntimeMilliseconds = downtime });
+
+        Assert.Equal(expected, failback.WatermarkOf(home, now: 10_000));
+    }
+
+    [Fact]
     public void Earlier_release_should_get_no_queries_and_a_minute_to_catch_up()
     {
         var nodes = ConnectToWest(new AkkaKvClientOptions());

@@ -20,14 +20,17 @@ internal sealed class LivenessWorld
     private readonly EventQueue _events = new();
     private readonly Link[,] _links;
     private readonly List<Host> _hosts;
+    private readonly Func<int, int> _dataCenterOf;
     private double _loss;
     private long _lossEndedAt = Never;
 
     /// <param name="seed">The seed.</param>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="isReleased">Selects the nodes that behave like a release without gossip.</param>
-    public LivenessWorld(int seed, int nodes, Func<int, bool>? isReleased = null)
+    /// <param name="dataCenterOf">Places the nodes in data centers.</param>
+    public LivenessWorld(int seed, int nodes, Func<int, bool>? isReleased = null, Func<int, int>? dataCenterOf = null)
     {
+        _dataCenterOf = dataCenterOf ?? (_ => 0);
         Chance = new Chance(seed);
         _links = new Link[nodes, nodes];
         _hosts = [.. Enumerable.Range(0, nodes).Select(place => new Host(place, isReleased?.Invoke(place) == true))];
@@ -39,6 +42,12 @@ internal sealed class LivenessWorld
 
     /// <summary>True while open lanes send heartbeats to monitored members. False is the same as stalled event loops.</summary>
     public bool LanesSendHeartbeats { get; set; }
+
+    /// <summary>Returns the extra delay of a message between data centers, in milliseconds. Such messages stay in order.</summary>
+    public Func<long> WanDelay { get; set; } = () => 0;
+
+    /// <summary>How often a node has found its lane to another data center silent for longer than the limit.</summary>
+    public int SilentWanLanes { get; private set; }
 
     public Chance Chance { get; }
 
@@ -125,7 +134,7 @@ internal sealed class LivenessWorld
         foreach (var other in _hosts) _links[host.Place, other.Place].Lane = null;
         var settings = host.IsReleased ? Settings with { FullMeshLimit = int.MaxValue } : Settings;
         host.Liveness = new Liveness(IdOf(host.Place), host.Starts, settings);
-        host.Liveness.Use(Cluster, _hosts.Select(member => IdOf(member.Place)), Now);
+        host.Liveness.Use(Cluster, _hosts.Select(member => IdOf(member.Place)), Now, peer => IsWan(host.Place, PlaceOf(peer)));
         var process = host.Starts;
         _events.After(Chance.Between(0, (int)Settings.Interval * 1000), () => Tick(host, process));
     }
@@ -140,6 +149,7 @@ internal sealed class LivenessWorld
             if (other == host) continue;
             var isOpen = IsLaneOpen(host, other);
             host.Liveness.Lane(IdOf(other.Place), isOpen, Now, supportsGossip: !other.IsReleased);
+            if (isOpen && IsWanLaneSilent(host, other)) SilentWanLanes++;
             var sendsHeartbeat = LanesSendHeartbeats && isOpen && host.Liveness.IsMonitored(IdOf(other.Place), Now);
             if (sendsHeartbeat || _links[host.Place, other.Place].IsBusy) After(Chance.Between(1, 20), () => SendFrame(host, other));
         }
@@ -148,6 +158,13 @@ internal sealed class LivenessWorld
         foreach (var health in host.Liveness.AllHealth) Check(host, health);
         foreach (var peer in host.Liveness.Recipients) SendHeartbeat(host, _hosts[PlaceOf(peer)], host.Liveness.HeartbeatFor(peer, Now));
     }
+
+    private bool IsWan(int one, int other) => _dataCenterOf(one) != _dataCenterOf(other);
+
+    /// <summary>Counts only acknowledgments, as the lanes of further event loops do.</summary>
+    private bool IsWanLaneSilent(Host host, Host other) => IsWan(host.Place, other.Place)
+        && _links[host.Place, other.Place] is { IsBusy: true } link
+        && Now - link.AcknowledgedAt > Settings.SuspectAfter + host.Liveness.AllowanceOf(IdOf(other.Place), Now).Response;
 
     private static int PlaceOf(ReplicaId replica) => (int)replica.Value - 1;
 
@@ -168,14 +185,26 @@ internal sealed class LivenessWorld
         Send(from, to, () =>
         {
             to.Liveness.Heard(IdOf(from.Place), Now);
-            Send(to, from, () => from.Liveness.Responded(IdOf(to.Place), Now));
+            Send(to, from, () =>
+            {
+                _links[from.Place, to.Place].AcknowledgedAt = Now;
+                from.Liveness.Responded(IdOf(to.Place), Now);
+            });
         });
     }
 
     private void Send(Host from, Host to, Action receive)
     {
         if (_links[from.Place, to.Place].IsCut || Chance.Of(Loss)) return;
-        _events.After(Chance.Between(200, 20_000), () =>
+        long delay = Chance.Between(200, 20_000);
+        if (IsWan(from.Place, to.Place))
+        {
+            ref var arrivesAt = ref _links[from.Place, to.Place].LastArrival;
+            arrivesAt = Math.Max(arrivesAt + 1, _events.Now + delay + (WanDelay() * 1000));
+            delay = arrivesAt - _events.Now;
+        }
+
+        _events.After(delay, () =>
         {
             if (!to.IsUp || _links[from.Place, to.Place].IsCut) return;
             var process = to.Starts;
@@ -244,6 +273,10 @@ internal sealed class LivenessWorld
         public bool IsBusy;
         public long? HealedAt;
         public long? DeliveredAt;
+        public long? AcknowledgedAt;
+
+        /// <summary>When the latest message arrives, in microseconds.</summary>
+        public long LastArrival;
         public (long Since, ulong Process)? Lane;
     }
 

@@ -83,6 +83,23 @@ public sealed class FailoverScenarios
     }
 
     [Fact]
+    public void Client_should_fail_back_while_a_node_that_was_down_before_the_failover_stays_down()
+    {
+        var cluster = new TwoSiteCluster();
+        cluster.Crash(cluster.NodesIn(Remote)[0]);
+        cluster.Simulation.Wait(3_000);
+        cluster.Crash(cluster.NodesIn(Home));
+        cluster.WriteAndRead(1_200);
+        Assert.Equal(Remote, cluster.Current);
+
+        cluster.Start(cluster.NodesIn(Home));
+        cluster.WriteAndRead(7_000);
+
+        Assert.Equal(Home, cluster.Current);
+        cluster.AssertAllWritesAreReadable();
+    }
+
+    [Fact]
     public void Client_should_fail_back_while_a_minority_of_its_home_is_down()
     {
         var cluster = FailOver();

@@ -18,6 +18,9 @@ internal sealed class SimNode : ICoordinatorPort
     private readonly Dictionary<SimNode, SimLane> _lanes = [];
     private readonly HashSet<ReplicaId> _unreachable = [];
 
+    /// <summary>When this process last lost each peer, in microseconds.</summary>
+    private readonly Dictionary<ReplicaId, long> _lostAt = [];
+
     /// <summary>The unreachable peers that are only suspected: their lanes are still open.</summary>
     private readonly HashSet<ReplicaId> _laneOpen = [];
 
@@ -125,8 +128,9 @@ internal sealed class SimNode : ICoordinatorPort
         Replica = Simulation.Bug == PlantedBug.None ? new SimStorage(this) : new BuggyStorage(this);
         CatchUp = new CatchUp(Simulation.TellsHints && Incarnation > 0);
         CatchUp.Use(Ring.Members.Select(member => member.ReplicaId).Where(member => member != Id));
-        Lag = new LagMonitor(new LagEnvironment(Id, Time, IsReachable, Replica.Hints.PendingSince));
+        Lag = new LagMonitor(new LagEnvironment(Id, Time, IsReachable, Replica.Hints.PendingSince) { DowntimeOf = DowntimeOf });
         Lag.Use(Ring);
+        _lostAt.Clear();
         Coordinator = new Coordinator(
             new CoordinatorEnvironment(Id, IsReachable, IsBehind, Time, 1 << 20, RequestLimit: 1000, HedgeMilliseconds)
             {
@@ -239,6 +243,12 @@ internal sealed class SimNode : ICoordinatorPort
 
     public bool IsReachable(ReplicaId replica) => !_unreachable.Contains(replica);
 
+    /// <summary>As in the failure detector, this counts only peers that are silent, which a merely suspected one is not.</summary>
+    public TimeSpan DowntimeOf(ReplicaId replica) =>
+        !IsReachable(replica) && Simulation.NodeOf(replica) is { IsUp: false } && _lostAt.TryGetValue(replica, out var lostAt)
+            ? TimeSpan.FromMicroseconds(Simulation.Events.Now - lostAt)
+            : TimeSpan.Zero;
+
     /// <summary>Whether messages can be sent to a peer, even a suspected one.</summary>
     public bool IsLaneOpen(ReplicaId replica) => IsReachable(replica) || _laneOpen.Contains(replica);
 
@@ -257,6 +267,7 @@ internal sealed class SimNode : ICoordinatorPort
 
         Simulation.Trace.Add($"{this} has lost {other}");
         _unreachable.Add(other.Id);
+        _lostAt[other.Id] = Simulation.Events.Now;
         if (isLaneOpen) _laneOpen.Add(other.Id);
         if (!IsUp) return;
         foreach (var number in _open.Where(ask => ask.Value == other.Id).Select(ask => ask.Key).ToList()) _open.Remove(number);

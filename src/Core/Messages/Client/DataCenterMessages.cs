@@ -16,4 +16,11 @@ internal sealed record DataCenterQuery(string Source, long SentAt, bool IsUrgent
 /// A time on the client's clock. The reachable local members have every write that the source acknowledged before it. Null if hints are
 /// pending, or a member has not reported.
 /// </param>
-internal sealed record DataCenterStatus(string DataCenter, bool IsServing, long? CaughtUpThrough) : ClientReply;
+internal sealed record DataCenterStatus(string DataCenter, bool IsServing, long? CaughtUpThrough) : ClientReply
+{
+    /// <summary>
+    /// Set if <see cref="CaughtUpThrough"/> ignores members of the source that are down. They have been down for at least this long, and
+    /// may hold hints for earlier writes.
+    /// </summary>
+    public long? DowntimeMilliseconds { get; init; }
+}

@@ -16,4 +16,10 @@ internal sealed record BacklogReport(long AgeMilliseconds, bool HasHints) : Repl
 {
     /// <summary>How far the responding node's data center is behind that of the targets.</summary>
     public long LagMilliseconds { get; init; }
+
+    /// <summary>The members of the responding node's data center that are down.</summary>
+    public ImmutableArray<MemberDowntime> Downtimes { get; init; } = [];
 }
+
+/// <summary>A lower bound of the time since a member was last heard from.</summary>
+internal sealed record MemberDowntime(ReplicaId Member, long Milliseconds);

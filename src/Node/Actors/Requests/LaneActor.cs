@@ -38,6 +38,9 @@ internal abstract class LaneActor : ActorBase, IWithTimers
             case LaneAck ack:
                 OnAck(ack);
                 return true;
+            case FrameProgress:
+                OnFrameProgress();
+                return true;
             case LaneTick:
                 OnTick();
                 return true;
@@ -58,6 +61,8 @@ internal abstract class LaneActor : ActorBase, IWithTimers
     protected abstract void OnAck(LaneAck ack);
 
     protected abstract void OnFrame(LaneFrame frame);
+
+    protected abstract void OnFrameProgress();
 
     protected abstract void OnTick();
 }

@@ -24,6 +24,7 @@ namespace AkkaKv.Node;
 /// LanePump             sends the messages queued in this event loop iteration
 /// LaneAck              opens the lane, and frees capacity for more frames
 /// LaneFrame            from the peer              -> stores, coordinators, request senders; LaneAck
+/// FrameProgress        counts as a sign of life   -> LaneAck
 /// RingChanged          releases the requests that were waiting for this ring
 /// LaneTick             sends a heartbeat, and checks for silence; rare while the lane is idle
 /// ConnectionEnded      closes the lane if it used that connection   -> LoopLaneLost to the parent
@@ -34,6 +35,7 @@ internal sealed class LoopLaneActor : LaneActor
     private const long ReconnectMilliseconds = 2_000;
 
     private readonly NodeContext _node;
+    private readonly Liveness _liveness;
     private readonly LanePeer _peer;
     private readonly PeerConnections _connections;
     private readonly LaneDelivery _delivery;
@@ -57,8 +59,9 @@ internal sealed class LoopLaneActor : LaneActor
         int loop, NodeContext node, PeerTable peers, LaneReceivers receivers, RingMember peer, PeerAddress address, FrameDelay delay)
     {
         _node = node;
+        _liveness = peers.Liveness;
         _peer = new LanePeer(peer);
-        _connections = new PeerConnections(Self, node.Settings.Security.Remote);
+        _connections = new PeerConnections(Self, node.Settings.Security.Remote, node.Time);
         _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, address, _log);
         _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring)
         {
@@ -83,6 +86,8 @@ internal sealed class LoopLaneActor : LaneActor
     }
 
     private long Now => Monotonic.Milliseconds(_node.Time);
+
+    private DelayAllowance Allowance => _liveness.AllowanceOf(_peer.ReplicaId, Now);
 
     public static Props Props(
         int loop, NodeContext node, PeerTable peers, LaneReceivers receivers, RingMember peer, PeerAddress address, FrameDelay delay) =>
@@ -169,7 +174,7 @@ internal sealed class LoopLaneActor : LaneActor
     {
         if (_state != State.Closed || _route is not { Target: { } target, Welcome: { } welcome } || Now < _mayConnectAt) return;
         _state = State.Connecting;
-        _connections.BeginConnect(target.Host, welcome, target.Hello);
+        _connections.BeginConnect(target.Host, welcome, target.Hello, Allowance);
     }
 
     private bool IsConnecting(LaneWelcome welcome) => _state == State.Connecting && welcome.Session == _route.Welcome?.Session;
@@ -195,6 +200,7 @@ internal sealed class LoopLaneActor : LaneActor
         if (ack.Session != _lane.Outbox.Session || !_lane.Outbox.IsOpen) return;
         _state = State.Open;
         _peer.ReceivedAt = Now;
+        _liveness.Heard(_peer.ReplicaId, _peer.ReceivedAt);
         _peer.Activity.Acknowledged(ack.Through);
         _lane.Received(ack);
     }
@@ -222,6 +228,13 @@ internal sealed class LoopLaneActor : LaneActor
         _delivery.Flush();
     }
 
+    protected override void OnFrameProgress()
+    {
+        if (_inboundSession == 0) return;
+        _liveness.Heard(_peer.ReplicaId, Now);
+        _connections.AcknowledgeProgress(_inboundSession);
+    }
+
     private void OnRing(Ring ring)
     {
         _peer.Member = ring.MemberOf(_peer.ReplicaId) ?? _peer.Member;
@@ -246,7 +259,7 @@ internal sealed class LoopLaneActor : LaneActor
         activity.DiscountPause(_peer.ReceivedAt, LaneActivity.LongestTickMilliseconds(_node.Settings), now);
         activity.Tick(mayIdle: true, now);
         var silent = activity.SilentFor(_peer.ReceivedAt, now);
-        if (silent > _node.Settings.LaneSilence.TotalMilliseconds) Fail($"silent for {silent} ms", isSilent: true);
+        if (silent > _node.Settings.LaneSilence.TotalMilliseconds + Allowance.Response) Fail($"silent for {silent} ms", isSilent: true);
         else if (activity.IsIdle) StartTimer(isAsleep: true);
         else SendHeartbeat();
     }

@@ -33,6 +33,7 @@ namespace AkkaKv.Node;
 /// LanePump            sends the messages queued in this event loop iteration
 /// LaneAck             frees capacity for more frames
 /// LaneFrame           from the peer              -> stores, coordinators, request senders; LaneAck
+/// FrameProgress       counts as a sign of life   -> LaneAck
 /// RingChanged         releases the requests that were waiting for this ring
 /// LaneTick            sends a heartbeat while the lane is open and not idle, and a hello while it is closed
 /// ConnectionEnded, DisassociatedEvent            close the outbound direction if it used that connection
@@ -69,7 +70,7 @@ internal sealed class PeerLaneActor : LaneActor
         _peers = peers;
         _peer = new LanePeer(peer);
         _address = new PeerAddress(Context.System, node, peers.Addresses, _peer);
-        _connections = new PeerConnections(Self, node.Settings.Security.Remote);
+        _connections = new PeerConnections(Self, node.Settings.Security.Remote, node.Time);
         _fallback = new LaneFallback(Self, _peer, _address, _log);
         _delivery = new LaneDelivery(Self, node, peers.CatchUp, receivers, _peer, _address, _log);
         _lane = new LaneProtocol(_delivery, node.Settings.Lanes, node.Time, () => node.Ring)
@@ -87,6 +88,8 @@ internal sealed class PeerLaneActor : LaneActor
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     private long RingEpoch => _node.Ring?.Document.Epoch ?? 0;
+
+    private DelayAllowance Allowance => _peers.Liveness.AllowanceOf(_peer.ReplicaId, Now);
 
     private bool IsOutboundOpen => _lane.Outbox.IsOpen;
 
@@ -237,7 +240,7 @@ internal sealed class PeerLaneActor : LaneActor
     }
 
     private void Connect(LaneWelcome welcome) =>
-        _connections.BeginConnect(_address.Remote.Host ?? _peer.Member.Host, welcome, _handshake.Hello(welcome.Session));
+        _connections.BeginConnect(_address.Remote.Host ?? _peer.Member.Host, welcome, _handshake.Hello(welcome.Session), Allowance);
 
     private void OnConnected(ConnectionMade connected)
     {
@@ -349,6 +352,14 @@ internal sealed class PeerLaneActor : LaneActor
         _delivery.Flush();
     }
 
+    protected override void OnFrameProgress()
+    {
+        if (_inboundSession == 0) return;
+        _peer.ReceivedAt = Now;
+        _peers.Liveness.Heard(_peer.ReplicaId, _peer.ReceivedAt);
+        _connections.AcknowledgeProgress(_inboundSession);
+    }
+
     private void OnRing(Ring ring)
     {
         _peer.Member = ring.MemberOf(_peer.ReplicaId) ?? _peer.Member;
@@ -391,7 +402,7 @@ internal sealed class PeerLaneActor : LaneActor
         SetAsleep(activity.IsIdle && !hasNews);
         var silent = activity.SilentFor(_peer.ReceivedAt, now);
         var gap = activity.IsIdle ? LaneActivity.KeepAliveMilliseconds : _node.Settings.LaneHeartbeat.TotalMilliseconds / 2;
-        if (silent > _node.Settings.LaneSilence.TotalMilliseconds) CloseOutbound($"silent for {silent} ms");
+        if (silent > _node.Settings.LaneSilence.TotalMilliseconds + Allowance.Response) CloseOutbound($"silent for {silent} ms");
         else if (now - _frameSentAt >= gap) SendHeartbeat();
     }
 

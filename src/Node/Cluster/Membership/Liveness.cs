@@ -112,7 +112,11 @@ internal sealed class Liveness
     }
 
     /// <summary>Sets the ring members, which may include this node.</summary>
-    public void Use(Guid cluster, IEnumerable<ReplicaId> members, long now)
+    /// <param name="cluster">The cluster's ID.</param>
+    /// <param name="members">The members.</param>
+    /// <param name="now">In monotonic milliseconds.</param>
+    /// <param name="isRemote">Whether a member is in another data center; null if none is.</param>
+    public void Use(Guid cluster, IEnumerable<ReplicaId> members, long now, Func<ReplicaId, bool>? isRemote = null)
     {
         lock (_gate)
         {
@@ -126,6 +130,7 @@ internal sealed class Liveness
             }
 
             foreach (var member in all) _peers.TryAdd(member, new PeerEvidence(_settings, now));
+            foreach (var (member, evidence) in _peers) evidence.Delay.IsRemote = isRemote?.Invoke(member) == true;
             _schedule.Use(_peers);
         }
     }
@@ -152,6 +157,12 @@ internal sealed class Liveness
         lock (_gate) return !_peers.TryGetValue(peer, out var evidence) || evidence.Monitor.IsMonitored(now);
     }
 
+    /// <summary>What a member's lanes must add to their timeouts.</summary>
+    public DelayAllowance AllowanceOf(ReplicaId peer, long now)
+    {
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) ? evidence.Delay.AllowanceAt(now) : default;
+    }
+
     /// <summary>Records that a frame on a member's lane asked for an acknowledgment.</summary>
     public void AckRequested(ReplicaId peer, long now)
     {
@@ -161,7 +172,7 @@ internal sealed class Liveness
         }
     }
 
-    /// <summary>Records that a message arrived on a member's lane.</summary>
+    /// <summary>Records that a message, or part of one, arrived on a member's lane.</summary>
     public void Heard(ReplicaId peer, long now)
     {
         lock (_gate)

@@ -11,7 +11,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>Receiving messages from a member is not enough. If only one direction of a link is cut, the member's messages still arrive, but it
 /// receives nothing. So every heartbeat echoes the latest one that its sender received, and a stale echo counts as silence.</para>
-/// <para>Silence counts only while this node expects a response (<see cref="PeerMonitor"/>).</para>
+/// <para>Silence counts only while this node expects a response (<see cref="PeerMonitor"/>). A member in another data center
+/// gets more time (<see cref="LinkDelay"/>).</para>
 /// <para>Probation keeps request routing from flapping while a link is unstable. A restarted member is trusted immediately.</para>
 /// </remarks>
 internal sealed class PeerEvidence
@@ -45,9 +46,12 @@ internal sealed class PeerEvidence
         _settings = settings;
         HeardAt = RespondedAt = _closedAt = now;
         Monitor = new PeerMonitor(settings, now);
+        Delay = new LinkDelay(settings);
     }
 
     public PeerMonitor Monitor { get; }
+
+    public LinkDelay Delay { get; }
 
     /// <summary>When the member's latest message arrived.</summary>
     public long HeardAt { get; private set; }
@@ -83,16 +87,16 @@ internal sealed class PeerEvidence
     public Suspicion SuspicionOf(ReplicaId subject) => new(subject, Known);
 
     /// <summary>True if the member's latest message is recent enough for its reports to count.</summary>
-    public bool IsHeard(long now) => now - HeardAt <= _settings.SuspectAfter;
+    public bool IsHeard(long now) => now - HeardAt <= _settings.SuspectAfter + Delay.AllowanceAt(now).Silence;
 
     /// <summary>True if this node has expected a message from the member for too long.</summary>
-    public bool IsSilent(long now) => WaitedSince(HeardAt, now) > _settings.SuspectAfter;
+    public bool IsSilent(long now) => WaitedSince(HeardAt, now) > _settings.SuspectAfter + SilenceAllowance(now);
 
     /// <summary>True if a recent heartbeat echoed a new heartbeat of this node. Lane traffic does not count.</summary>
-    public bool ExchangesHeartbeats(long now) => now - _echoChangedAt <= _settings.SuspectAfter;
+    public bool ExchangesHeartbeats(long now) => now - _echoChangedAt <= _settings.SuspectAfter + Delay.AllowanceAt(now).Response;
 
     /// <summary>True if the member's next message or echo is late. The member may not be suspected yet.</summary>
-    public bool IsLate(long now) => WaitedSince(Math.Min(HeardAt, RespondedAt), now) > _settings.LateAfter;
+    public bool IsLate(long now) => WhyUnresponsive(now, _settings.LateAfter) is not null;
 
     /// <summary>True if the member has raised its incarnation since a suspicion, and is still alive.</summary>
     public bool HasRefuted(Incarnation suspected, long now) => suspected < Known && IsHeard(now);
@@ -120,11 +124,15 @@ internal sealed class PeerEvidence
             if (_systems.Count > SystemLimit) _systems.RemoveAt(0);
         }
 
-        if (heartbeat.Echo != LatestHeartbeat?.Echo) _echoChangedAt = now;
+        var isNewEcho = heartbeat.Echo != LatestHeartbeat?.Echo;
+        if (isNewEcho) _echoChangedAt = now;
         (Known, Echo, LatestHeartbeat, HeartbeatAt) = (heartbeat.Incarnation, heartbeat.SentAt, heartbeat, now);
         Heard(now);
         // The echo may be a clock reading from before this machine rebooted, and can then be in the future.
         if (heartbeat.Echo > now) return true;
+        // Any other heartbeat may echo one that the member received long ago.
+        var isPrompt = heartbeat.IsReply || heartbeat.Echo > Monitor.RegularSince;
+        if (isNewEcho && isPrompt) Delay.Observe(now - heartbeat.Echo, now);
         Responded(heartbeat.Echo);
         Monitor.Echoed(heartbeat.Echo);
         return true;
@@ -205,16 +213,30 @@ internal sealed class PeerEvidence
     /// <summary>The time since an event, counting only the time for which a response has been expected.</summary>
     private long WaitedSince(long at, long now) => Monitor.ExpectedSince is { } since ? now - Math.Max(at, since) : 0;
 
-    private string? WhyOverdue(long now, long limit)
+    /// <summary>Only a watched member keeps sending. Any other just responds, which takes a round trip.</summary>
+    private long SilenceAllowance(long now)
+    {
+        var allowance = Delay.AllowanceAt(now);
+        return Monitor.IsWatched && HeardAt > Monitor.ExpectedSince ? allowance.Silence : allowance.Response;
+    }
+
+    private string? WhyUnresponsive(long now, long limit)
     {
         var (silent, unanswered) = (WaitedSince(HeardAt, now), WaitedSince(RespondedAt, now));
-        if (silent > limit) return Text($"it has been silent for {silent} ms");
-        if (unanswered > limit) return Text($"its messages arrive, but it has received nothing for {unanswered} ms");
+        if (silent > limit + SilenceAllowance(now)) return Text($"it has been silent for {silent} ms");
+        var isUnanswered = unanswered > limit + Delay.AllowanceAt(now).Response;
+        return isUnanswered ? Text($"its messages arrive, but it has received nothing for {unanswered} ms") : null;
+    }
+
+    private string? WhyOverdue(long now, long limit)
+    {
+        if (WhyUnresponsive(now, limit) is { } reason) return reason;
         if (_isLaneOpen) return null;
         // Suspect the member sooner if an open connection broke and nothing has arrived since. If the connection merely cannot be opened,
-        // the full timeout applies.
-        var isBroken = _wasLaneOpen && HeardAt <= _closedAt && now - _closedAt > _settings.SuspectAfter / 4;
-        return isBroken || now - _closedAt > _settings.SuspectAfter ? Text($"its lane has been closed for {now - _closedAt} ms") : null;
+        // the full timeout applies, plus the several round trips of a handshake.
+        var (closed, delay) = (now - _closedAt, Delay.AllowanceAt(now).Measured);
+        var isBroken = _wasLaneOpen && HeardAt <= _closedAt && closed > (_settings.SuspectAfter / 4) + delay;
+        return isBroken || closed > _settings.SuspectAfter + (2 * delay) ? Text($"its lane has been closed for {closed} ms") : null;
     }
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);

@@ -23,7 +23,6 @@ internal sealed class PeerMonitor
     private long _ackRequestedAt;
     private long? _acknowledgedAt;
     private long? _repliedAt;
-    private bool _isWatched = true;
 
     /// <summary>Starts by watching and probing the member.</summary>
     public PeerMonitor(LivenessSettings settings, long now)
@@ -32,11 +31,13 @@ internal sealed class PeerMonitor
         RegularSince = ExpectedSince = _ackRequestedAt = now;
     }
 
+    public bool IsWatched { get; private set; } = true;
+
     /// <summary>Since when the member has been sent a heartbeat every interval because it is watched; null if it is not.</summary>
     public long? RegularSince { get; private set; }
 
     /// <summary>True if the member is watched, but its acknowledgments replace the regular heartbeats.</summary>
-    public bool IsWatchedByLane => _isWatched && RegularSince is null;
+    public bool IsWatchedByLane => IsWatched && RegularSince is null;
 
     /// <summary>Since when responses have been expected without interruption; null if none is.</summary>
     public long? ExpectedSince { get; private set; }
@@ -45,7 +46,7 @@ internal sealed class PeerMonitor
     public bool IsHeartbeatDue { get; private set; } = true;
 
     /// <summary>True if the member is watched, or has left a probe unanswered for more than one retry.</summary>
-    public bool IsMonitored(long now) => _isWatched || now - _probe?.Since > 2 * _interval;
+    public bool IsMonitored(long now) => IsWatched || now - _probe?.Since > 2 * _interval;
 
     /// <summary>Starts a probe at the next tick.</summary>
     public void RequestProbe() => _isProbeRequested = true;
@@ -92,7 +93,7 @@ internal sealed class PeerMonitor
     {
         // One missing acknowledgment restarts the heartbeats, so a stalled event loop cannot cause a suspicion.
         var isAcknowledging = mayUseLane && now - _acknowledgedAt <= _interval * 3 / 2;
-        _isWatched = isWatched;
+        IsWatched = isWatched;
         RegularSince = isWatched && !isAcknowledging ? RegularSince ?? now : null;
         if (_isProbeRequested) _probe = (_probe?.Since ?? now, now);
         _isProbeRequested = false;

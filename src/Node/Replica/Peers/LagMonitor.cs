@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -15,6 +16,9 @@ internal sealed record LagEnvironment(
 
     /// <summary>Whether a member may hold hints for this node. This is all that an earlier release reports.</summary>
     public Func<ReplicaId, bool> MayHoldHints { get; init; } = _ => false;
+
+    /// <summary>A lower bound of the time since this node last heard from a member that is down; zero for any other member.</summary>
+    public Func<ReplicaId, TimeSpan> DowntimeOf { get; init; } = _ => TimeSpan.Zero;
 }
 
 /// <summary>Upper bounds of the replication lag between this node's data center and another.</summary>
@@ -43,6 +47,7 @@ internal sealed class LagMonitor(LagEnvironment environment)
     private Dictionary<ReplicaId, Source> _sources = [];
     private string _localDataCenter = "";
     private int _localQuorum;
+    private Dictionary<string, int> _writeQuorums = [];
     private volatile SendToReplica? _send;
 
     public RemoteWrites Writes { get; } = new(environment.Time);
@@ -60,6 +65,8 @@ internal sealed class LagMonitor(LagEnvironment environment)
         {
             _localDataCenter = ring.DataCenterOf(environment.Self);
             _localQuorum = ring.Quorums.MostOf(ring.ReplicasIn(_localDataCenter));
+            _writeQuorums = ring.DataCenters
+                .ToDictionary(name => name, name => ring.Quorums.Of(ring.Document.WriteQuorum, ring.ReplicasIn(name)));
             var members = ring.DataCenters.Length > 1 ? ring.Members : [];
             _sources = members.ToDictionary(member => member.ReplicaId, SourceOf);
             Writes.Use(members.Where(member => member.DataCenter != _localDataCenter).Select(member => member.ReplicaId));
@@ -86,6 +93,7 @@ internal sealed class LagMonitor(LagEnvironment environment)
             return new BacklogReport(Math.Max(writeAge, hintAge ?? 0), HasHints: hintsSince is not null)
             {
                 LagMilliseconds = (long)(lag?.Inbound.TotalMilliseconds ?? 0),
+                Downtimes = [.. SourcesIn(_localDataCenter).Select(DowntimeOf).Where(down => down.Milliseconds > 0)],
             };
         }
     }
@@ -97,12 +105,14 @@ internal sealed class LagMonitor(LagEnvironment environment)
         lock (_gate)
         {
             var local = ReachableLocalSources.ToList();
-            // A remote member that is down may hold the client's writes as hints, and so may a local fallback node.
-            var sources = SourcesIn(query.Source).Concat(local).ToList();
+            // A remote member that is down may hold the client's writes as hints, unless it was down before the client arrived. So may a
+            // local fallback node.
+            var downtime = DowntimeIn(query.Source);
+            var sources = SourcesIn(query.Source).Where(source => downtime is null || IsReachable(source)).Concat(local).ToList();
             var isKnown = sources.Count > 0 && sources.TrueForAll(source => !source.MayHoldHints);
             long? lag = isKnown ? Now - sources.Min(source => source.DeliveredThrough) : null;
             var isServing = _sources.Count == 0 || local.Count >= _localQuorum;
-            return new DataCenterStatus(_localDataCenter, isServing, query.SentAt - lag);
+            return new DataCenterStatus(_localDataCenter, isServing, query.SentAt - lag) { DowntimeMilliseconds = downtime };
         }
     }
 
@@ -121,6 +131,28 @@ internal sealed class LagMonitor(LagEnvironment environment)
                 Inbound: AgeOf(reachable.Min(source => source.DeliveredThrough)),
                 Outbound: AgeOf(reachable.Min(source => source.ReceivedThrough)));
         }
+    }
+
+    /// <summary>The inbound lag behind all remote members, including those that are down. Null if one has never reported.</summary>
+    public TimeSpan? LongestInboundLag()
+    {
+        lock (_gate)
+        {
+            var remote = _sources.Values.Where(source => source.DataCenter != _localDataCenter).ToList();
+            if (remote.Count == 0 || !remote.TrueForAll(source => source.HasReported)) return null;
+            return AgeOf(remote.Min(source => source.DeliveredThrough));
+        }
+    }
+
+    /// <summary>For how long a data center's unreachable members have coordinated no write; null if none is known to be down.</summary>
+    /// <remarks>If they are fewer than W, every such write has also reached one of the others, which has then heard from them.</remarks>
+    private long? DowntimeIn(string dataCenter)
+    {
+        var members = SourcesIn(dataCenter).ToLookup(IsReachable);
+        var down = members[false].ToList();
+        if (down.Count == 0 || down.Count >= _writeQuorums.GetValueOrDefault(dataCenter)) return null;
+        var downtimes = members[true].SelectMany(witness => down.Select(member => witness.DowntimeOf(member.Id)));
+        return downtimes.DefaultIfEmpty().Min() is > 0 and var shortest ? shortest : null;
     }
 
     private void QueryMembers(bool isUrgent)
@@ -168,6 +200,8 @@ internal sealed class LagMonitor(LagEnvironment environment)
 
     private bool IsReachable(Source source) => environment.IsReachable(source.Id);
 
+    private MemberDowntime DowntimeOf(Source source) => new(source.Id, (long)environment.DowntimeOf(source.Id).TotalMilliseconds);
+
     private TimeSpan AgeOf(long watermark) => TimeSpan.FromMilliseconds(Math.Max(0, Now - watermark));
 
     /// <summary>A member's watermarks. Until it reports, they are the time at which this process first knew of it.</summary>
@@ -175,6 +209,8 @@ internal sealed class LagMonitor(LagEnvironment environment)
     {
         /// <summary>A year. It keeps the report of a member with a broken clock from overflowing.</summary>
         private const long LongestAgeMilliseconds = 365L * 24 * 60 * 60 * 1_000;
+
+        private ImmutableArray<MemberDowntime> _downtimes = [];
 
         public ReplicaId Id => id;
 
@@ -188,9 +224,14 @@ internal sealed class LagMonitor(LagEnvironment environment)
 
         public bool MayHoldHints { get; private set; } = true;
 
+        public bool HasReported { get; private set; }
+
         public long QueriedAt { get; private set; } = long.MinValue;
 
         public bool IsQueryPending { get; private set; }
+
+        /// <summary>For how many milliseconds another member was down at this one's latest report; 0 if it was not.</summary>
+        public long DowntimeOf(ReplicaId member) => _downtimes.FirstOrDefault(down => down.Member == member)?.Milliseconds ?? 0;
 
         public void BeginQuery(long now)
         {
@@ -207,6 +248,8 @@ internal sealed class LagMonitor(LagEnvironment environment)
             DeliveredThrough = QueriedAt - Math.Min(report.AgeMilliseconds, LongestAgeMilliseconds);
             ReceivedThrough = QueriedAt - Math.Min(report.LagMilliseconds, LongestAgeMilliseconds);
             MayHoldHints = report.HasHints;
+            HasReported = true;
+            _downtimes = report.Downtimes;
         }
     }
 }

@@ -143,7 +143,8 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         Restarted.Retain(members);
         CatchUp.Use(members.Where(member => member != context.Self));
         Lag.Use(ring);
-        Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time));
+        var local = ring.DataCenterOf(context.Self);
+        Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time), peer => ring.DataCenterOf(peer) != local);
         Progress.Use(ring.Document.Generation);
         Features.Use(ring.Document);
     }
@@ -159,5 +160,6 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     {
         ReportsBacklog = member => Features.Knows(member, NodeFeature.Version040),
         MayHoldHints = member => CatchUp.LacksFrom(other => other == member),
+        DowntimeOf = member => Liveness.Downtimes.GetValueOrDefault(member),
     });
 }

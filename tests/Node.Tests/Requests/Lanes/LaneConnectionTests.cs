@@ -214,6 +214,25 @@ public sealed class LaneConnectionTests : IDisposable
         near.Dispose();
     }
 
+    [Fact]
+    public async Task Frame_that_needs_several_reads_should_report_its_progress()
+    {
+        using var loop = LoopOf("a loop");
+        var (near, far, _) = await ConnectAsync(null, null, loop);
+        var (frames, partialReads) = (new Collected(), 0);
+        far.OnPartialRead = () => Interlocked.Increment(ref partialReads);
+        far.Listen(frames.Add, frames.End);
+        near.Listen(_ => { }, _ => { });
+
+        // The frame is larger than the first receive buffer.
+        near.Send(Frame(1, bytes: 90_000));
+
+        await Eventually.HoldsAsync(() => !frames.Messages.IsEmpty, "the frame has arrived");
+        Assert.NotEqual(0, Volatile.Read(ref partialReads));
+        near.Dispose();
+        far.Dispose();
+    }
+
     private static LaneFrame Frame(ulong sequence, int bytes)
     {
         var body = new byte[bytes];
