@@ -10,6 +10,7 @@ internal sealed class LaneProxy : IDisposable
     private readonly TcpListener _listener;
     private readonly ConcurrentDictionary<int, TcpClient> _sources = new();
     private volatile int _silent = -1;
+    private volatile bool _areAllSilent;
 
     public LaneProxy()
     {
@@ -31,6 +32,8 @@ internal sealed class LaneProxy : IDisposable
 
     /// <summary>Keeps a connection open, but drops its bytes in both directions.</summary>
     public void Silence(int connection) => _silent = connection;
+
+    public void SilenceAll() => _areAllSilent = true;
 
     public void Dispose()
     {
@@ -61,7 +64,7 @@ internal sealed class LaneProxy : IDisposable
         var buffer = new byte[16 * 1024];
         while (await source.ReadAsync(buffer) is > 0 and var count)
         {
-            if (connection != _silent) await target.WriteAsync(buffer.AsMemory(0, count));
+            if (connection != _silent && !_areAllSilent) await target.WriteAsync(buffer.AsMemory(0, count));
         }
     }
 }

@@ -12,6 +12,8 @@ namespace AkkaKv.Node;
 /// <list type="number">
 /// <item>More than half of the other members have confirmed it. If one of them was down and missed the latest state, another has seen
 /// it.</item>
+/// <item>The ring has several data centers, and a witness (see below) and more than half of the other local members have confirmed it.
+/// Without the witness, a data center that was restored from snapshots would confirm itself.</item>
 /// <item>A timeout has elapsed and no peer has objected. After a cluster-wide power loss no peer may be available, and a node must not wait
 /// forever.</item>
 /// <item>There is nothing to verify: this process created the directory, there is no ring yet, or the ring has only one member.</item>
@@ -36,6 +38,7 @@ internal sealed class IdentityCheck
     private readonly HashSet<ReplicaId> _outlivedBy = [];
     private readonly UnverifiedProgress? _progress;
     private HashSet<ReplicaId>? _others;
+    private HashSet<ReplicaId> _localOthers = [];
     private bool _hasWitness;
     private volatile bool _isVerified;
     private long? _startedAt;
@@ -87,9 +90,16 @@ internal sealed class IdentityCheck
     }
 
     /// <summary>Sets the other members of the ring.</summary>
-    public void Use(IEnumerable<ReplicaId> others)
+    /// <param name="others">All of them.</param>
+    /// <param name="local">Those in this node's data center; null if the ring has only one.</param>
+    public void Use(IEnumerable<ReplicaId> others, IEnumerable<ReplicaId>? local = null)
     {
-        lock (_gate) _others = [.. others];
+        lock (_gate)
+        {
+            _others = [.. others];
+            _localOthers = [.. local ?? []];
+        }
+
         Evaluate();
     }
 
@@ -141,7 +151,8 @@ internal sealed class IdentityCheck
             if (_objections.Count > 0) return;
             var hasMajority = _others.Count == 0 || _others.Count(_confirmedBy.Contains) > _others.Count / 2;
             if (hasMajority || _hasWitness) _isVerified = true;
-            if (hasMajority || _time.GetElapsedTime(_startedAt.Value) >= _timeout) _isConfirmed = true;
+            var isConfirmedLocally = _hasWitness && _localOthers.Count(_confirmedBy.Contains) > _localOthers.Count / 2;
+            if (hasMajority || isConfirmedLocally || _time.GetElapsedTime(_startedAt.Value) >= _timeout) _isConfirmed = true;
         }
 
         // Event loops take the lock, so it must not be held during a sync.

@@ -128,7 +128,8 @@ internal sealed class NodeLifecycle
         _context.Ring = ring;
         if (before is not null) _context.Events.Add(before, ring);
         else WarmUp = Task.Run(() => CoordinatorWarmUp.Run(ring, _context.Time));
-        _disk.Identity.Use(others);
+        var local = others.Where(member => ring.DataCenterOf(member) == ring.DataCenterOf(_context.Self));
+        _disk.Identity.Use(others, ring.DataCenters.Length > 1 ? local : null);
         ServeIfConfirmed();
     }
 

@@ -100,6 +100,52 @@ public sealed class DamageTests
     }
 
     [Fact]
+    public async Task Rebuild_should_skip_a_remote_owner_only_if_the_local_ones_are_intact()
+    {
+        await using var cluster = new TestCluster(4, $$"""
+            {{Bare}}
+            akkakv.cluster { expect = 4, partitions = 16, replicas-by-data-center = ["west=1"] }
+            """);
+        foreach (var node in cluster.Nodes) node.Hocon += $"\nakkakv.node.data-center = {(node.Name == "n4" ? "west" : "east")}";
+        await cluster.StartAllAsync();
+        await FillAsync(cluster, "one");
+        await cluster[3].StopAsync();
+        await LoseStoresAsync(cluster[0]);
+        await RepairedAsync(cluster[0], "one", "its store was lost while west was down");
+
+        // After this write, the loss of two stores leaves its only copy in west.
+        await cluster[3].StartAsync();
+        await cluster.ConnectedAsync();
+        await cluster[2].StopAsync();
+        Assert.Equal(204, (int)(await cluster.Http.PutAsync("/kv/late?w=each-quorum&strict=true", "v")).Status);
+        await cluster[3].StopAsync();
+        await LoseStoresAsync(cluster[0], cluster[1]);
+        await cluster[2].StartAsync();
+        foreach (var node in cluster.Nodes.Take(2))
+        {
+            await Eventually.HoldsAsync(
+                async () => Enumerable.Range(0, Keys).All(key => OwnRow(node, key, "one"))
+                    && (await DisksAsync(node)).GetProperty("rebuild").TryGetProperty("waitingFor", out var waitingFor)
+                    && waitingFor.ToString().Contains("n4", StringComparison.Ordinal),
+                $"{node.Name} has the local rows, and waits for n4");
+        }
+
+        await cluster[3].StartAsync();
+        foreach (var node in cluster.Nodes.Take(2))
+        {
+            await RepairedAsync(node, "one", "west returned");
+            Assert.NotNull(StoreOf(node).Get(RowKey.Of("late"u8)));
+        }
+
+        static async Task LoseStoresAsync(params TestNode[] nodes)
+        {
+            foreach (var node in nodes) await node.StopAsync();
+            foreach (var node in nodes) Directory.Delete(Path.Combine(node.DataDirectory, "store-0"), recursive: true);
+            await Task.WhenAll(nodes.Select(node => node.StartAsync()));
+        }
+    }
+
+    [Fact]
     public async Task Missing_store_should_be_rebuilt_under_the_same_replica_id()
     {
         await using var cluster = await TestCluster.StartAsync(hocon: Bare);

@@ -26,6 +26,18 @@ public sealed class IdentityCheckTests
         Assert.True(_check.IsConfirmed);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Local_majority_should_confirm_only_with_a_witness(bool hasWitness)
+    {
+        _check.Use(Others, local: Others[..2]);
+        _check.Confirmed(Others[0], hasWitness);
+        Assert.False(_check.IsConfirmed);
+        _check.Confirmed(Others[1]);
+        Assert.Equal(hasWitness, _check.IsConfirmed);
+    }
+
     [Fact]
     public void Timeout_should_confirm_the_disk_when_no_peer_is_reachable()
     {
