@@ -12,6 +12,12 @@ internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, 
 
     /// <summary>The time since the node started; null if it runs a release that exports no states.</summary>
     public TimeSpan? Uptime { get; init; }
+
+    /// <summary>True if the cluster has several data centers, and the node supports local backups.</summary>
+    public bool SpansDataCenters { get; init; }
+
+    /// <summary>The scope of a backup that begins now; null for a complete backup.</summary>
+    public LocalScope? Local { get; init; }
 }
 
 /// <summary>The cluster as a backup sees it. Failures throw <see cref="CliException"/>. Thread-safe.</summary>
@@ -57,21 +63,31 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
     /// <summary>Long, because a busy node throttles exports.</summary>
     private static readonly TimeSpan ExportAttemptLimit = TimeSpan.FromSeconds(45);
 
+    /// <summary>True to take a local backup even if no other data center is down.</summary>
+    public bool PrefersLocal { get; init; }
+
     public async Task<ClusterMetadata> DescribeAsync(BackupManifest? backup, CancellationToken cancellation)
     {
         var metadata = ReadMetadata(await SendAsync(Post("metadata", QueryOf(backup)), cancellation));
+        if ((backup is null ? metadata.Local : backup.Local) is { HasMajority: false }) return WithoutRestoreState(metadata);
         try
         {
             return metadata with { Restore = await RestoreApi.ReadLatestAsync(client, timeout, isOptional: true, cancellation) };
         }
         catch (CliException)
         {
-            // The state needs a quorum of its owners, which a backup may not. The ring shows whether there has ever been a restore.
-            return metadata with { Restore = metadata.Ring.Features.Contains(NodeFeature.Restore) ? null : new RestoreResponse() };
+            return WithoutRestoreState(metadata);
         }
     }
 
-    private static ClusterMetadata ReadMetadata(KvResponse response)
+    /// <summary>The state needs a quorum of its owners, which a backup may not. The ring shows if there has ever been a restore.</summary>
+    private static ClusterMetadata WithoutRestoreState(ClusterMetadata metadata) =>
+        metadata with { Restore = metadata.Ring.Features.Contains(NodeFeature.Restore) ? null : new RestoreResponse() };
+
+    private static LocalScope ScopeOf(LocalBackupInfo local, DateTimeOffset now) =>
+        new(local.DataCenter, local.Mode) { CaughtUpTo = local.LagMs is { } lag ? now.AddMilliseconds(-lag) : null };
+
+    private ClusterMetadata ReadMetadata(KvResponse response)
     {
         var metadata = AdminQuery.Read<BackupMetadataResponse>(response);
         try
@@ -81,6 +97,8 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
             return new ClusterMetadata(metadata.Time, ring, RingCodec.Decode(ring), minimumToken)
             {
                 Uptime = metadata.UptimeMs is { } uptime ? TimeSpan.FromMilliseconds(uptime) : null,
+                SpansDataCenters = metadata.Local is not null,
+                Local = metadata.Local is { } local && (local.IsRequired || PrefersLocal) ? ScopeOf(local, metadata.Time) : null,
             };
         }
         catch (Exception e) when (e is FormatException or OverflowException or InvalidDataException)
@@ -112,12 +130,12 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
 
     public async Task<bool?> HoldAsync(BackupManifest backup, bool isRenewal, CancellationToken cancellation)
     {
-        var request = Post("hold", $"cluster={backup.ClusterId}&id={backup.HoldId}&renew={(isRenewal ? "true" : "false")}");
+        var request = Post("hold", $"{HoldQueryOf(backup)}&renew={(isRenewal ? "true" : "false")}");
         return AdminQuery.Read<BackupHoldResponse>(await SendAsync(request, cancellation)).Held;
     }
 
     public Task ReleaseAsync(BackupManifest backup, CancellationToken cancellation) =>
-        SendAsync(Post("release", $"cluster={backup.ClusterId}&id={backup.HoldId}"), cancellation);
+        SendAsync(Post("release", HoldQueryOf(backup)), cancellation);
 
     public Task<ReadOnlyMemory<byte>> ExportAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>
@@ -169,8 +187,17 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         cancellation);
 
     /// <summary>Always names a snapshot, because the node would otherwise begin one. Earlier releases ignore the parameter.</summary>
-    private static string QueryOf(BackupManifest? backup) =>
-        backup is null ? "snapshot=0" : $"cluster={backup.ClusterId}&snapshot={backup.SnapshotId}";
+    private static string QueryOf(BackupManifest? backup)
+    {
+        if (backup is null) return "snapshot=0";
+        var query = $"cluster={backup.ClusterId}&snapshot={backup.SnapshotId}";
+        return backup.Local is null ? query : $"{query}{QueryOf(backup.Local)}&since={backup.StartedAt.ToUnixTimeMilliseconds()}";
+    }
+
+    private static string QueryOf(LocalScope? local) =>
+        local is null ? "" : $"&dataCenter={Uri.EscapeDataString(local.DataCenter)}&mode={Uri.EscapeDataString(local.Mode)}";
+
+    private static string HoldQueryOf(BackupManifest backup) => $"cluster={backup.ClusterId}&id={backup.HoldId}{QueryOf(backup.Local)}";
 
     private static KvRequest Post(string verb, string query) =>
         new() { Method = HttpMethod.Post, Target = $"/cluster/backup:{verb}?{query}" };

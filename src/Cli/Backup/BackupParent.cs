@@ -2,7 +2,7 @@ namespace AkkaKv.Cli;
 
 /// <summary>What a new incremental backup builds on.</summary>
 /// <param name="Chain">Its parent.</param>
-/// <param name="Previous">The cluster's latest backup, which is the parent unless the level is above 0.</param>
+/// <param name="Previous">The cluster's latest backup of the same scope, which is the parent unless the level is above 0.</param>
 /// <param name="Level">See <see cref="BackupManifest.Level"/>.</param>
 /// <param name="ScrubbedTo">See <see cref="BackupManifest.ScrubbedTo"/>.</param>
 internal sealed record BackupParent(BackupChain Chain, BackupManifest Previous, int Level = 0, string? ScrubbedTo = null)
@@ -24,7 +24,11 @@ internal sealed record BackupParent(BackupChain Chain, BackupManifest Previous, 
         {
             foreach (var id in ids.Reverse())
             {
-                if ((await repository.ReadManifestAsync(id, cancellation))?.ClusterId != cluster.Ring.ClusterId) continue;
+                var manifest = await repository.ReadManifestAsync(id, cancellation);
+                if (manifest is null || manifest.ClusterId != cluster.Ring.ClusterId) continue;
+                // Complete and local backups form separate chains, so a key that is only missing locally is not recorded as deleted.
+                if (cluster.Local is null && manifest.Local is not null) continue;
+                if (!LocalScope.AreAlike(manifest.Local, cluster.Local)) return null;
                 var latest = await repository.OpenAsync(id, cancellation);
                 var incrementals = ids.Count(other => BackupId.Order.Compare(other, latest.Manifests[^1].Id) > 0);
                 if (ChainPolicy.Choose(latest.Manifests, incrementals, keep, cluster.Time) is not var (skipped, level)) return null;

@@ -23,7 +23,7 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
     {
         var ids = await repository.ListIdsAsync(cancellation);
         await repository.CheckKeyAsync(ids, cancellation);
-        var checkpoint = await repository.ReadCheckpointAsync(cancellation) is { } found
+        var checkpoint = cluster.Local is null && await repository.ReadCheckpointAsync(cancellation) is { } found
             && found.ClusterId == cluster.Ring.ClusterId
             && found.DecodeRing().Generation == cluster.Ring.Generation
             && now - found.CheckpointedAt <= ResumeWindow
@@ -47,9 +47,9 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
         return Begin(BackupId.After(ids, cluster.Time), cluster.Ring.ClusterId, parent, cluster);
     }
 
-    /// <summary>A new backup that replaces this one, with the same sequence number and parent.</summary>
+    /// <summary>A new backup that replaces this one, with the same sequence number, parent and scope.</summary>
     public BackupPlan Restarted(ClusterMetadata cluster) =>
-        Begin(BackupId.At(Checkpoint.Id, cluster.Time), Checkpoint.ClusterId, Parent, cluster);
+        Begin(BackupId.At(Checkpoint.Id, cluster.Time), Checkpoint.ClusterId, Parent, cluster with { Local = Checkpoint.Local });
 
     /// <summary>The inclusive token ranges that remain, split into equal slices for parallel downloads.</summary>
     public IEnumerable<(ulong First, ulong Last)> Remaining(int slices)
@@ -82,6 +82,7 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
             ScrubbedTo = parent?.ScrubbedTo,
             ClusterId = clusterId,
             StartedAt = cluster.Time,
+            Local = cluster.Local,
             LastRestoreId = cluster.Restore?.Id,
             PartialReason = RestoreOverlap.ReasonOf(cluster.Restore),
             HighestRevision = Math.Max(cluster.MinimumFencingToken, parent?.Previous.HighestRevision ?? 0),

@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Cli;
 
 /// <summary>Executes a plan: downloads the remaining ranges, checkpoints the progress and commits the manifest.</summary>
@@ -65,6 +67,8 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
     private async Task CheckpointAsync(CancellationToken cancellation)
     {
         held.EnsureHeld();
+        // An earlier release would resume the checkpoint of a local backup, and commit it as a complete one.
+        if (plan.Checkpoint.Local is not null) return;
         await repository.WriteCheckpointAsync(Current() with { CheckpointedAt = time.GetUtcNow() }, cancellation);
     }
 
@@ -78,7 +82,7 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
             CompletedAt = cluster.Time,
             CheckpointedAt = null,
             SnapshotId = 0,
-            PartialReason = RestoreOverlap.ReasonOf(plan.Checkpoint, cluster.Restore),
+            PartialReason = PartialReasonOf(cluster),
         };
         if (cluster.Ring.Epoch > manifest.DecodeRing().Epoch) manifest = manifest with { Ring = cluster.EncodedRing };
         if (await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..])
@@ -91,6 +95,17 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
         held.EnsureHeld();
         await repository.WriteManifestAsync(manifest, cancellation);
         return manifest;
+    }
+
+    private string? PartialReasonOf(ClusterMetadata cluster)
+    {
+        var backup = plan.Checkpoint;
+        var restore = RestoreOverlap.ReasonOf(backup, cluster.Restore);
+        if (backup.Local is not { } local) return restore;
+        var hasStrongKeys = cluster.Ring.Features.Contains(NodeFeature.Transactions)
+            || cluster.Ring.ConflictRules.Any(rule => rule.Policy == ConflictPolicy.Strong);
+        var reason = local.Describe(backup.StartedAt, hasStrongKeys);
+        return restore is null ? reason : $"{reason}. In addition, {restore}";
     }
 
     private BackupManifest Current()

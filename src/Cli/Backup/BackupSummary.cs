@@ -25,6 +25,9 @@ internal sealed record BackupSummary(string Id)
     /// <inheritdoc cref="BackupManifest.PartialReason"/>
     public string? PartialReason { get; init; }
 
+    /// <inheritdoc cref="BackupManifest.Local"/>
+    public LocalScope? Local { get; init; }
+
     /// <summary>True if the backup is neither damaged nor partial.</summary>
     public bool IsComplete => Problem is null && PartialReason is null;
 
@@ -39,6 +42,7 @@ internal sealed record BackupSummary(string Id)
         StartedAt = manifest.StartedAt,
         CompletedAt = manifest.CompletedAt!.Value,
         PartialReason = manifest.PartialReason,
+        Local = manifest.Local,
         Keys = manifest.Keys,
         StoredBytes = manifest.StoredBytes,
     };

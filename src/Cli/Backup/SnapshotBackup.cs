@@ -43,6 +43,12 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
                 warn(e.Message);
                 plan = plan.Restarted(await source.DescribeAsync(backup: null, cancellation));
             }
+            catch (CliException e) when (backup.Local is not null && e.Error is BackupErrors.Incomplete or BackupErrors.IsolationLost)
+            {
+                // A local backup cannot resume.
+                await EndAsync(backup, cancellation);
+                throw;
+            }
             catch (CliException e) when (e.Error == RangeDownload.ParentError)
             {
                 await EndAsync(backup, cancellation);
@@ -56,6 +62,7 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
     {
         // Nodes of earlier releases have no snapshots, and cannot be members of a ring with transactions.
         if (!plan.Checkpoint.DecodeRing().Features.Contains(Protocol.NodeFeature.Transactions)) return plan;
+        if (plan.Checkpoint.Local is { HasMajority: false }) return plan;
         for (var isWaiting = false; ; isWaiting = true)
         {
             if (await source.TryBeginSnapshotAsync(plan.Checkpoint.ClusterId, cancellation) is { } snapshot)

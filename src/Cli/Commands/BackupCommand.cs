@@ -37,6 +37,18 @@ internal static class BackupCommand
         writer.WriteString("completedAt", backup.CompletedAt.UtcDateTime);
         writer.WriteNumber("keys", backup.Keys);
         writer.WriteNumber("bytes", backup.StoredBytes);
+        if (backup.Local is not { } local) return;
+        writer.WriteStartObject("local");
+        writer.WriteString("dataCenter", local.DataCenter);
+        writer.WriteString("mode", local.Mode);
+        if (local.CaughtUpTo is { } time) writer.WriteString("caughtUpTo", time.UtcDateTime);
+        writer.WriteEndObject();
+    }
+
+    public static void WarnOfPartial(IEnumerable<BackupSummary> backups, Terminal terminal)
+    {
+        foreach (var backup in backups.Where(backup => backup.PartialReason is not null))
+            terminal.Warn(BackupSummary.PartialWarning(backup.Id, backup.PartialReason!));
     }
 
     public static void WriteArray<T>(Utf8JsonWriter writer, string name, IEnumerable<T> items, Action<T> write)

@@ -5,8 +5,9 @@ namespace AkkaKv.Cli;
 internal static class BackupCreateCommand
 {
     private const string Description =
-        "Create a backup. It contains every write that was acknowledged before it began, or else it fails. If the target has an earlier "
-        + "backup of the cluster, only the changes are copied. An interrupted backup resumes when you run the command again.";
+        "Create a backup. It contains every write that was acknowledged before it began, or else it fails or states what it may lack, "
+        + "as when another data center is down. If the target has an earlier backup of the cluster, only the changes are copied. "
+        + "An interrupted backup resumes when you run the command again.";
 
     public static Command Create(Terminal terminal, BackupEnvironment environment)
     {
@@ -15,8 +16,9 @@ internal static class BackupCreateCommand
             "--keep", "Delete older backups, except this many intact ones and those they build on", 1, 100_000, 0);
         keep.DefaultValueFactory = null;
         var full = new Option<bool>("--full") { Description = "Store all keys, without building on an earlier backup" };
-        var strict = new Option<bool>("--strict") { Description = "Exit with 1 if the backup is partial, because a restore is unfinished" };
-        var command = new Command("create", Description) { location, keep, full, strict };
+        var strict = new Option<bool>("--strict") { Description = "Exit with 1 if the backup is partial, and so may lack keys" };
+        var local = new Option<bool>("--local") { Description = "Take a partial backup from the server's data center if another is slow" };
+        var command = new Command("create", Description) { location, keep, full, strict, local };
         var key = new BackupKeyOption(command);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each request, including retries");
 
@@ -25,16 +27,37 @@ internal static class BackupCreateCommand
             using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
             using var connection = client.Connect(parsed, terminal);
             var repository = new BackupRepository(target, key.Read(parsed));
-            var source = new BackupClient(connection, client.TimeoutOf(parsed));
+            var source = new BackupClient(connection, client.TimeoutOf(parsed)) { PrefersLocal = parsed.GetValue(local) };
             int? kept = parsed.GetValue(keep) is > 0 and var count ? count : null;
             var report = new Report(terminal, client.IsJson(parsed));
 
             var cluster = await source.DescribeAsync(backup: null, cancellation);
+            if (source.PrefersLocal && !cluster.SpansDataCenters) throw NoLocalBackups();
             await using var held = await target.LockAsync(cancellation);
-            var first = await BackupPlan.ChooseAsync(
-                repository, cluster, parsed.GetValue(full), kept, terminal.Time.GetUtcNow(), report.Warn, cancellation);
             var cleanup = new BackupCleanup(source, repository, held, report.Warn);
-            var (manifest, isResumed) = await new SnapshotBackup(source, terminal.Time, report.Warn).RunAsync(first, async plan =>
+            var (manifest, isResumed) = await new LocalFallback(source, report.Warn).RunAsync(cluster, PlanAndRunAsync, cancellation);
+            if (manifest.PartialReason is { } reason)
+                report.Warn($"{BackupSummary.PartialWarning(manifest.Id, reason)} It does not count toward --keep.");
+
+            // The backup exists now, so later failures must not hide that, unless they show that it is damaged.
+            // A local backup expires no other backup, and does not silence the alert that the last complete one is old.
+            IReadOnlyList<string> deleted = [];
+            var isClean = await report.TryAsync("old files were not deleted", async () =>
+                deleted = await cleanup.RunAsync(manifest, manifest.Local is null ? kept : null, cancellation));
+            var isRecorded = manifest.Local is not null || await report.TryAsync(
+                "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
+            report.Finished(manifest, isResumed, deleted, target.Location);
+            var isAcceptable = manifest.PartialReason is null || !parsed.GetValue(strict);
+            return (int)(isRecorded && isClean && isAcceptable ? ExitCode.Success : ExitCode.Failed);
+
+            async Task<(BackupManifest, bool)> PlanAndRunAsync(ClusterMetadata current)
+            {
+                var first = await BackupPlan.ChooseAsync(
+                    repository, current, parsed.GetValue(full), kept, terminal.Time.GetUtcNow(), report.Warn, cancellation);
+                return await new SnapshotBackup(source, terminal.Time, report.Warn).RunAsync(first, RunAsync, cancellation);
+            }
+
+            async Task<BackupManifest> RunAsync(BackupPlan plan)
             {
                 report.Starting(plan);
                 await cleanup.FreeSpaceAsync(plan, cancellation);
@@ -43,22 +66,14 @@ internal static class BackupCreateCommand
                 await BackupDisplay.FollowAsync(
                     terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
                 return await running;
-            }, cancellation);
-            if (manifest.PartialReason is { } reason)
-                report.Warn($"{BackupSummary.PartialWarning(manifest.Id, reason)} It does not count toward --keep.");
-
-            // The backup exists now, so later failures must not hide that, unless they show that it is damaged.
-            IReadOnlyList<string> deleted = [];
-            var isClean = await report.TryAsync("old files were not deleted", async () =>
-                deleted = await cleanup.RunAsync(manifest, kept, cancellation));
-            var isRecorded = await report.TryAsync(
-                "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
-            report.Finished(manifest, isResumed, deleted, target.Location);
-            var isAcceptable = manifest.PartialReason is null || !parsed.GetValue(strict);
-            return (int)(isRecorded && isClean && isAcceptable ? ExitCode.Success : ExitCode.Failed);
+            }
         });
         return command;
     }
+
+    private static CliException NoLocalBackups() => new(
+        ExitCode.Failed, "--local needs a cluster with several data centers, and a server of version 0.4.0 or later.",
+        "Omit --local to take a complete backup.");
 
     /// <summary>Prints notices as they occur or, with --json, as part of the result.</summary>
     private sealed class Report(Terminal terminal, bool isJson)
@@ -109,7 +124,8 @@ internal static class BackupCreateCommand
 
             terminal.WriteLine($"Created {(manifest.ParentId is null ? "full" : "incremental")} backup {manifest.Id} in {location}: "
                 + $"{manifest.Keys:N0} {(manifest.Keys == 1 ? "key" : "keys")}, {Units.Bytes(manifest.StoredBytes)} written.");
-            terminal.WriteLine($"It contains every write acknowledged before {Units.Moment(manifest.StartedAt)}.");
+            var writes = manifest.Local is { } local ? $"write of an ordinary key that data center {local.DataCenter}" : "write";
+            terminal.WriteLine($"It contains every {writes} acknowledged before {Units.Moment(manifest.StartedAt)}.");
             if (deleted.Count > 0) terminal.WriteLine($"Deleted {deleted.Count:N0} old {(deleted.Count == 1 ? "backup" : "backups")}.");
         }
     }

@@ -32,8 +32,7 @@ internal static class BackupListCommand
         else terminal.OutputConsole().Write(TableOf(backups));
         if (unfinished is not null) terminal.WriteLine($"Backup {unfinished} is still running or was interrupted.");
         foreach (var problem in backups.Select(backup => backup.Problem).OfType<string>()) terminal.Warn(problem);
-        foreach (var backup in backups.Where(backup => backup.PartialReason is not null))
-            terminal.Warn(BackupSummary.PartialWarning(backup.Id, backup.PartialReason!));
+        BackupCommand.WarnOfPartial(backups, terminal);
     }
 
     private static Table TableOf(IReadOnlyList<BackupSummary> backups)

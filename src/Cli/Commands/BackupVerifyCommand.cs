@@ -30,10 +30,16 @@ internal static class BackupVerifyCommand
                 terminal, parsed.GetValue(json), verifying, () => ((double)done / total, $"{Units.Bytes(done)} checked"));
             var results = await verifying;
             if (parsed.GetValue(json)) PrintJson(results, terminal);
-            else results.ForEach(backup => terminal.WriteLine(backup.Problem ?? $"Backup {backup.Id} is intact."));
+            else Print(results, terminal);
             return (int)(results.All(backup => backup.Problem is null) ? ExitCode.Success : ExitCode.Failed);
         });
         return command;
+    }
+
+    private static void Print(List<BackupSummary> results, Terminal terminal)
+    {
+        foreach (var backup in results) terminal.WriteLine(backup.Problem ?? $"Backup {backup.Id} is intact.");
+        BackupCommand.WarnOfPartial(results, terminal);
     }
 
     private static void PrintJson(List<BackupSummary> results, Terminal terminal) => terminal.WriteJsonLine(writer =>

@@ -43,13 +43,17 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
         var scope = new RepairScope(options.Overwrite ? RepairMode.Replaced : RepairMode.Added)
         {
             Loaded = _keys,
-            Backup = new RestoredBackup(manifest.StartedAt, manifest.HoldId == 0 ? null : manifest.HoldId),
+            Backup = new RestoredBackup(CompleteUntil(manifest), manifest.HoldId == 0 ? null : manifest.HoldId),
             Prefix = System.Text.Encoding.UTF8.GetString(options.Prefix),
         };
         var journals = _keys.FindJournals();
         HasBegunRepair = journals.Count > 0;
         return connection.RepairAsync(journals, scope, cancellation);
     }
+
+    /// <summary>A local backup can have gaps in later events. The margin covers the imprecision of the lag.</summary>
+    private static DateTimeOffset CompleteUntil(BackupManifest manifest) =>
+        manifest.Local is { } local ? local.CaughtUpTo?.AddMinutes(-1) ?? DateTimeOffset.UnixEpoch : manifest.StartedAt;
 
     /// <summary>Adds what the cluster's counts do not show.</summary>
     public RestoreReport Describe(RestoreReport report)

@@ -18,6 +18,37 @@ internal sealed record BackupMetadataResponse
 
     [Description("The time since the responding node started. Absent if the node lacks /cluster/backup:changes.")]
     public long? UptimeMs { get; set; }
+
+    [Description("Present if the cluster has several data centers.")]
+    public LocalBackupInfo? Local { get; set; }
+}
+
+[Description("The backup that the responding node's data center can take by itself.")]
+internal sealed record LocalBackupInfo
+{
+    public string DataCenter { get; set; } = "";
+
+    [Description("How strong keys can be read: majority, isolated or unconfirmed.")]
+    public string Mode { get; set; } = "";
+
+    [Description("True if an outage in another data center prevents a complete backup.")]
+    public bool IsRequired { get; set; }
+
+    [Description("How far this data center is behind the others. Absent if a remote member has not reported since the node started.")]
+    public long? LagMs { get; set; }
+}
+
+/// <summary>How a local backup reads strong keys.</summary>
+internal static class LocalBackupModes
+{
+    /// <summary>A majority is reachable, so they are read as in a complete backup.</summary>
+    public const string Majority = "majority";
+
+    /// <summary>Every majority includes a local owner, and no other data center can be reached. The keys therefore cannot change.</summary>
+    public const string Isolated = "isolated";
+
+    /// <summary>The local owners may lack committed values, or receive new ones during the backup.</summary>
+    public const string Unconfirmed = "unconfirmed";
 }
 
 [Description("A successful backup.")]
@@ -61,6 +92,7 @@ internal sealed record BackupHoldResponse
 internal static class BackupErrors
 {
     public const string Incomplete = "BackupIncomplete";
+    public const string IsolationLost = "IsolationLost";
     public const string SnapshotBusy = "SnapshotBusy";
     public const string SnapshotLost = "SnapshotLost";
 }

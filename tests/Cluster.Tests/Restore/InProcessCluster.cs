@@ -17,6 +17,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
     private readonly AkkaKvNode?[] _nodes;
     private readonly int _founders;
     private readonly int _firstPort;
+    private string[] _dataCenters = [];
     private IAkkaKvClient? _client;
 
     private InProcessCluster(int nodes, int spares)
@@ -59,6 +60,15 @@ internal sealed class InProcessCluster : IAsyncDisposable
         return cluster;
     }
 
+    /// <summary>Starts one node for each name in the list, in that data center.</summary>
+    public static async Task<InProcessCluster> StartAsync(string[] dataCenters, string hocon)
+    {
+        var cluster = new InProcessCluster(dataCenters.Length, spares: 0) { _dataCenters = dataCenters };
+        await Task.WhenAll(dataCenters.Select((_, node) => cluster.StartNodeAsync(node, hocon)));
+        await cluster.UntilUpAsync(dataCenters.Length);
+        return cluster;
+    }
+
     public async Task StartNodeAsync(int node, string hocon = "")
     {
         await BeginNodeAsync(node, hocon);
@@ -76,6 +86,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
               http.port = {{_firstPort + (2 * node) + 1}}
               cluster { seed-nodes = [{{string.Join(", ", seeds)}}], expect = {{_founders}}, partitions = 16 }
               {{(_founders == 1 ? "cluster { replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
+              {{(_dataCenters.Length > 0 ? $"node.data-center = {_dataCenters[node]}" : "")}}
               log-level = error
               {{hocon}}
             }

@@ -75,7 +75,7 @@ internal sealed record BackupManifest
 
     public required Guid ClusterId { get; init; }
 
-    /// <summary>The backup contains every write that was acknowledged before this time.</summary>
+    /// <summary>The backup contains every write that was acknowledged before this time, unless it is partial.</summary>
     public required DateTimeOffset StartedAt { get; init; }
 
     public DateTimeOffset? CompletedAt { get; init; }
@@ -96,7 +96,10 @@ internal sealed record BackupManifest
     /// <summary>The cluster's latest restore when the backup began; null if there was none, or if it is unknown.</summary>
     public long? LastRestoreId { get; init; }
 
-    /// <summary>Why the backup may lack keys (<see cref="RestoreOverlap"/>), as a clause; null for a complete backup.</summary>
+    /// <summary>Null unless the backup was read in one data center. It then also has a <see cref="PartialReason"/>.</summary>
+    public LocalScope? Local { get; init; }
+
+    /// <summary>Why the backup may lack keys, as a clause; null for a complete backup.</summary>
     public string? PartialReason { get; init; }
 
     /// <summary>The highest revision or fencing token of any strong key, including deleted and purged keys.</summary>

@@ -26,7 +26,8 @@ internal static class BackupEndpoints
         return
         [
             Step("metadata", DescribeAsync, () => ApiOperation.Returning<BackupMetadataResponse>(
-                "backupMetadata", "Get the ring and the time for a backup", ClusterId, Snapshot)),
+                "backupMetadata", "Get the ring and the time for a backup", ClusterId, Snapshot,
+                LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since)),
             Step("begin", BeginAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
                 "beginSnapshot", "Begin the snapshot of a backup, unless another backup is running", ClusterId)),
             Step("renew", RenewAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
@@ -47,7 +48,10 @@ internal static class BackupEndpoints
 
     private static ApiOperation DescribeExport(string id, string summary, string listed) => new(
         id, summary,
-        [Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId, Snapshot],
+        [
+            Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId, Snapshot,
+            LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
+        ],
         new(200, "A header and the changed entries. The response may end before the last token.", ApiContent.Binary),
         ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."))
     {
@@ -80,6 +84,11 @@ internal static class BackupEndpoints
         {
             await HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error(e.Error, e.Message)).ConfigureAwait(false);
         }
+        catch (ExportException e) when (e.IsIsolationLost)
+        {
+            await HttpDoor.JsonAsync(http, StatusCodes.Status409Conflict, ApiJson.Error(BackupErrors.IsolationLost, e.Message))
+                .ConfigureAwait(false);
+        }
         catch (Exception e) when (e is ExportException or SnapshotException)
         {
             http.Response.Headers.RetryAfter = "1";
@@ -92,7 +101,11 @@ internal static class BackupEndpoints
     private static async Task DescribeAsync(HttpContext http, NodeParts node)
     {
         var (snapshot, time, ring) = (SnapshotOf(http), node.Context.Time.GetUtcNow(), node.Context.Ring!.Document);
-        if (snapshot > 0 || http.Request.Query["cluster"].ToString().Length > 0)
+        if (LocalBackups.ExportOf(http, node) is { ReadsLocalOwnersOnly: true } local)
+        {
+            LocalBackups.CheckIsolation(http, node, local);
+        }
+        else if (snapshot > 0 || http.Request.Query["cluster"].ToString().Length > 0)
         {
             var id = await StepAsync(http, node, snapshots => snapshots.ConfirmAsync(snapshot)).ConfigureAwait(false);
             if (snapshot is null) await StepAsync(http, node, snapshots => snapshots.TryEndAsync(id)).ConfigureAwait(false);
@@ -109,6 +122,7 @@ internal static class BackupEndpoints
             Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(ring))),
             MinimumFencingToken = node.Context.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
             UptimeMs = (long)node.Context.Uptime.TotalMilliseconds,
+            Local = LocalBackups.Describe(node),
         }).ConfigureAwait(false);
     }
 
@@ -157,15 +171,19 @@ internal static class BackupEndpoints
     {
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
+        var local = LocalBackups.ExportOf(http, node);
+        if (local is not null && SnapshotOf(http) is null) throw new BadHttpInput("A local backup needs 'snapshot', which may be 0.");
         if (!await slots.WaitAsync(TimeSpan.Zero).ConfigureAwait(false))
             throw new BadHttpInput(node.Context.Meters.Refuse(Overloaded.Of(OverloadReason.Backups, 1_000)));
         try
         {
             var known = await ReadKnownAsync(http, range, hasStates).ConfigureAwait(false);
             var snapshot = SnapshotOf(http) ?? await CheckAsync(http, node, snapshot: null).ConfigureAwait(false);
-            await node.Backups.Export!.RunAsync(new ExportRequest(range, snapshot, known) { WantsStates = hasStates }, async body =>
+            var request = new ExportRequest(range, snapshot, known) { WantsStates = hasStates, Local = local };
+            await node.Backups.Export!.RunAsync(request, async body =>
             {
-                await CheckAsync(http, node, snapshot).ConfigureAwait(false);
+                if (local is { ReadsLocalOwnersOnly: true }) LocalBackups.CheckIsolation(http, node, local);
+                else await CheckAsync(http, node, snapshot).ConfigureAwait(false);
                 if (snapshot != 0 && SnapshotOf(http) is null && ExportedRange.Read(body.Span).Last is var last)
                     await StepAsync(http, node, all => all.RecordExportAsync(snapshot, range.First.Value, last)).ConfigureAwait(false);
                 CacheHeaders.Add(http);

@@ -13,10 +13,12 @@ internal static class BackupHoldEndpoints
 
     public static ApiOperation DescribeHold() => ApiOperation.Returning<BackupHoldResponse>(
         "holdDeletions", "Make journals keep the events that actors delete during a backup", Id,
-        new ApiParameter("renew", "If true, the hold is only extended, and not created."), BackupEndpoints.ClusterId);
+        new ApiParameter("renew", "If true, the hold is only extended, and not created."), BackupEndpoints.ClusterId,
+        LocalBackups.DataCenter, LocalBackups.Mode);
 
     public static ApiOperation DescribeRelease() => ApiOperation.Returning<BackupHoldResponse>(
-        "releaseDeletions", "Let journals remove the events that they have kept for a backup", Id, BackupEndpoints.ClusterId);
+        "releaseDeletions", "Let journals remove the events that they have kept for a backup", Id, BackupEndpoints.ClusterId,
+        LocalBackups.DataCenter, LocalBackups.Mode);
 
     public static Task HoldAsync(HttpContext http, NodeParts node)
     {
@@ -31,42 +33,46 @@ internal static class BackupHoldEndpoints
             _ => throw new BadHttpInput("'renew' must be true or false."),
         };
         var now = node.Context.Time.GetUtcNow();
-        return ChangeAsync(http, id, now, current =>
+        return ChangeAsync(http, node, id, now, current =>
             isRenewal && !current.Exists(backup => backup.Id == id) ? current : BackupHolds.With(current, id, now));
     }
 
     public static Task ReleaseAsync(HttpContext http, NodeParts node)
     {
         var id = IdOf(http);
-        return ChangeAsync(http, id, node.Context.Time.GetUtcNow(), current => BackupHolds.Without(current, id));
+        return ChangeAsync(http, node, id, node.Context.Time.GetUtcNow(), current => BackupHolds.Without(current, id));
     }
 
     /// <summary>A failure is not an error, because a backup can succeed while the owners of this key have no quorum.</summary>
     private static async Task ChangeAsync(
-        HttpContext http, long id, DateTimeOffset now, Func<List<ListedBackup>, List<ListedBackup>> change)
+        HttpContext http, NodeParts node, long id, DateTimeOffset now, Func<List<ListedBackup>, List<ListedBackup>> change)
     {
-        var read = new Get(RunningBackups.Key.ToArray()) { IsFromNode = true, R = Consistency.Quorum, IsStrict = true };
+        // A quorum in each data center overlaps every read quorum that a journal may use. A local backup covers only local journals.
+        var (readLevel, writeLevel) = LocalBackups.ExportOf(http, node) is null
+            ? (Consistency.Quorum, Consistency.EachQuorum)
+            : (Consistency.LocalQuorum, Consistency.LocalQuorum);
+        var read = new Get(RunningBackups.Key.ToArray()) { IsFromNode = true, R = readLevel, IsStrict = true };
         var reply = await HttpDoor.AskAsync(http, read, null).ConfigureAwait(false);
         bool? isHeld = null;
         if (reply is not RequestFailure)
         {
             var list = change(BackupHolds.Current(reply, now));
-            if (reply is Found || list.Count > 0) reply = await HttpDoor.AskAsync(http, WriteOf(list, reply), null).ConfigureAwait(false);
+            if (reply is Found || list.Count > 0)
+                reply = await HttpDoor.AskAsync(http, WriteOf(list, reply, writeLevel), null).ConfigureAwait(false);
             if (reply is not RequestFailure) isHeld = list.Exists(backup => backup.Id == id);
         }
 
         await HttpDoor.OkAsync(http, new BackupHoldResponse { Held = isHeld }).ConfigureAwait(false);
     }
 
-    /// <summary>A quorum in each data center overlaps every read quorum that a journal may use.</summary>
-    private static WriteRequest WriteOf(List<ListedBackup> list, ClientReply read)
+    private static WriteRequest WriteOf(List<ListedBackup> list, ClientReply read, Consistency level)
     {
         var key = RunningBackups.Key.ToArray();
         WriteRequest write = list.Count == 0
             ? new Delete(key)
             : new Put(key, new BackupList { Backups = { list } }.ToByteArray()) { TimeToLive = BackupHolds.Lifetime };
         var context = read is Found found ? found.Context : ((NotFound)read).Context;
-        return write with { IsFromNode = true, W = Consistency.EachQuorum, IsStrict = true, Context = context };
+        return write with { IsFromNode = true, W = level, IsStrict = true, Context = context };
     }
 
     private static long IdOf(HttpContext http) =>

@@ -5,7 +5,8 @@ namespace AkkaKv.Node;
 /// <summary>Merges the members' copies of a range into one row per key. Pure.</summary>
 /// <remarks>
 /// Ordinary keys are merged as in read repair. Strong keys are not, because the record with the highest ballot may never have been chosen.
-/// As in a linearizable read, a record counts only if a majority of the owners holds it.
+/// As in a linearizable read, a record counts only if a majority of the owners holds it. A <see cref="LocalExport"/> that
+/// has no majority takes the newest record instead, as the next consensus round among the same owners would.
 /// </remarks>
 internal static class CopyMerge
 {
@@ -14,7 +15,7 @@ internal static class CopyMerge
     /// The rows in row key order, including tombstones. A strong key has an empty record if no majority agrees on it. A
     /// <see cref="IsHidden">hidden</see> key has the first copy's record.
     /// </returns>
-    public static List<ReplicaRow> Merge(Ring ring, int partition, IReadOnlyList<ReplicaCopy> copies, Token last)
+    public static List<ReplicaRow> Merge(Ring ring, int partition, IReadOnlyList<ReplicaCopy> copies, Token last, bool takesNewest = false)
     {
         var filled = copies.Where(copy => copy.Rows.Count > 0).ToArray();
         var (positions, heads) = (new int[filled.Length], new List<(ReplicaId Source, ReplicaRow Row)>());
@@ -28,9 +29,9 @@ internal static class CopyMerge
                     heads.Add((filled[i].Source, filled[i].Rows[positions[i]++]));
             }
 
-            merged.Add(IsHidden(lowest) ? lowest
-                : ring.Conflicts.IsStrong(RowKey.KeyOf(lowest.RowKey).Span) ? Chosen(ring.MajorityOf(partition), heads)
-                : Merged(heads));
+            if (IsHidden(lowest)) merged.Add(lowest);
+            else if (!ring.Conflicts.IsStrong(RowKey.KeyOf(lowest.RowKey).Span)) merged.Add(Merged(heads));
+            else merged.Add(takesNewest ? Newest(heads) : Chosen(ring.MajorityOf(partition), heads));
         }
 
         return merged;
@@ -74,6 +75,17 @@ internal static class CopyMerge
         }
 
         return heads[0].Row with { Record = default };
+    }
+
+    private static ReplicaRow Newest(List<(ReplicaId Source, ReplicaRow Row)> heads)
+    {
+        var records = heads.Select(head => RegisterCodec.Decode(head.Row.Record)).ToArray();
+        var accepted = RegisterInheritance.NewestOf(records).Accepted;
+        if (accepted != default) return heads[Array.FindIndex(records, record => record.Accepted == accepted)].Row;
+
+        // The key has not been written since it became strong, so only promises and ordinary records count.
+        var ordinary = heads.Where((_, index) => records[index] is { HasAccepted: false, Register.Before: not null }).ToList();
+        return ordinary.Count > 0 ? Merged(ordinary) : heads[0].Row;
     }
 
     private static int Compare(ReplicaRow left, ReplicaRow right) =>

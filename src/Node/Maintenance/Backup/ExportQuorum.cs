@@ -10,15 +10,19 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class ExportQuorum
 {
+    public static bool HasStrongKeys(Ring ring) => ring.Conflicts.HasStrong || ring.Document.Features.Contains(NodeFeature.StrongKeys);
+
     /// <summary>Explains why acknowledged writes could be missing; null if none can be.</summary>
     /// <param name="ring">The ring.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="unreadable">The members that were not read, each with the reason.</param>
-    public static string? WhyIncomplete(Ring ring, int partition, IReadOnlyDictionary<ReplicaId, string> unreadable)
+    /// <param name="local">Limits the check to the writes that one data center has acknowledged; null for all.</param>
+    public static string? WhyIncomplete(
+        Ring ring, int partition, IReadOnlyDictionary<ReplicaId, string> unreadable, LocalExport? local = null)
     {
         var entry = ring.PartitionAt(partition);
         var missing = ring.Document.Members.Where(member => unreadable.ContainsKey(member.ReplicaId)).ToList();
-        foreach (var dataCenter in missing.GroupBy(ring.DataCenterOf))
+        foreach (var dataCenter in missing.GroupBy(ring.DataCenterOf).Where(group => local is null || group.Key == local.DataCenter))
         {
             var owners = Math.Min(OwnersIn(entry.Owners, dataCenter.Key), OwnersIn(entry.Target, dataCenter.Key));
             // A data center that is being added or removed has no quorum of its own.
@@ -33,7 +37,7 @@ internal static class ExportQuorum
 
         if (ring.MembersAt(entry.Readers).All(owner => unreadable.ContainsKey(owner.ReplicaId)))
             return $"No owner of partition {partition} can be read: {Describe(ring.MembersAt(entry.Readers))}.";
-        return (ring.Conflicts.HasStrong || ring.Document.Features.Contains(NodeFeature.StrongKeys))
+        return HasStrongKeys(ring) && local is not { ReadsLocalOwnersOnly: true }
             && ring.MajorityOf(partition).Unreachable(owner => !unreadable.ContainsKey(owner)) is not null
             ? $"The strong keys of partition {partition} need a majority of its owners, but these nodes cannot be read: "
                 + $"{Describe(missing)}."

@@ -8,4 +8,7 @@ internal sealed record ExportRequest(TokenRange Range, ulong Snapshot, TokenStat
 {
     /// <summary>True if the response must end with the states that have changed.</summary>
     public bool WantsStates { get; init; }
+
+    /// <summary>Null for a complete backup.</summary>
+    public LocalExport? Local { get; init; }
 }

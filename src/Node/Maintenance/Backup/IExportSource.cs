@@ -32,4 +32,9 @@ internal interface IExportSource : IRowSource
 internal sealed class ExportException(string message, bool isRace = false) : Exception(message)
 {
     public bool IsRace => isRace;
+
+    /// <summary>True if the backup cannot continue in the mode <see cref="LocalBackupModes.Isolated"/>.</summary>
+    public bool IsIsolationLost { get; private init; }
+
+    public static ExportException IsolationLost(string message) => new(message) { IsIsolationLost = true };
 }

@@ -45,18 +45,29 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
     private async Task<ReadOnlyMemory<byte>> ExportAsync(ExportRequest request, ExportBuffers buffers, CancellationToken cancellation)
     {
         await Scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
-        var read = new RangeRead(source, request.Range, request.Known, buffers, limitBytes);
+        var read = new RangeRead(source, request.Range, request.Known, buffers, limitBytes) { Local = request.Local };
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = Scheduler.Begin(WorkClass.Backup);
         var converted = new SnapshotRows(read.Ring, request.Snapshot);
-        var merged = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last);
+        var intents = request.Local is { ReadsLocalOwnersOnly: true } local
+            ? new LocalIntents(source, read.Ring, local, cancellation)
+            : null;
+        var merged = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last, takesNewest: intents is not null);
         var hashes = request.WantsStates ? merged.ConvertAll(SnapshotRows.LastingHashOf) : null;
         var rows = merged.ConvertAll(row => CopyMerge.IsHidden(row) ? row : converted.FromMerged(row));
         foreach (var batch in Enumerable.Range(0, rows.Count).Where(index => rows[index].Record.IsEmpty).Chunk(ParallelRegisterReads))
         {
-            var reads = batch.Select(index => ReadChosenAsync(rows[index], read.Ring, cancellation));
+            var reads = batch.Select(index =>
+                intents?.ResolveAsync(merged[index]) ?? ReadChosenAsync(rows[index], read.Ring, cancellation));
             var chosen = await Task.WhenAll(reads).ConfigureAwait(false);
             for (var i = 0; i < batch.Length; i++) rows[batch[i]] = converted.FromRead(rows[batch[i]], chosen[i]);
+        }
+
+        if (request.Local is { OmitsPagedCollections: true })
+        {
+            var kept = Enumerable.Range(0, rows.Count).Where(index => !IsOfPagedCollection(rows[index], read.Ring)).ToList();
+            hashes = hashes is { } all ? kept.ConvertAll(index => all[index]) : null;
+            rows = kept.ConvertAll(index => rows[index]);
         }
 
         var header = new ExportedRange
@@ -66,6 +77,13 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
             BytesRead = copies.Max(copy => copy.Bytes),
         };
         return new ExportEncoder(header, rows, hashes).Encode(request.Known, read.Unchanged, buffers);
+    }
+
+    private static bool IsOfPagedCollection(ReplicaRow row, Ring ring)
+    {
+        var key = RowKey.KeyOf(row.RowKey).Span;
+        return CollectionKeys.Contains(key)
+            || (ring.Conflicts.IsStrong(key) && RecordCodec.Decode(row.Record).Versions.Any(RestoredCollections.HasPages));
     }
 
     /// <summary>Copies the key, because the coordinator may keep it after the pooled buffer has been returned.</summary>

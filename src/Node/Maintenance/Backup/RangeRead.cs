@@ -58,6 +58,9 @@ internal sealed class RangeRead
 
     public int Partition { get; }
 
+    /// <inheritdoc cref="ExportRequest.Local"/>
+    public LocalExport? Local { get; init; }
+
     /// <summary>The tokens for which all copies are complete. A copy may also contain later rows.</summary>
     public TokenRange Range { get; private set; }
 
@@ -77,6 +80,8 @@ internal sealed class RangeRead
             _unreadable[lost.ReplicaId] = "declared lost";
         foreach (var down in Ring.Members.Where(member => !_source.IsReachable(member.ReplicaId)))
             _unreadable[down.ReplicaId] = "unreachable";
+        foreach (var remote in Ring.Members.Where(member => Local?.Skips(Ring, member) == true))
+            _unreadable[remote.ReplicaId] = "in another data center";
         RequireQuorum();
 
         var owners = Ring.MembersAt(entry.Readers).Select(owner => owner.ReplicaId).ToList();
@@ -305,7 +310,9 @@ internal sealed class RangeRead
 
     private void RequireQuorum()
     {
-        if (!_unreadable.IsEmpty && ExportQuorum.WhyIncomplete(Ring, Partition, _unreadable) is { } why) throw new ExportException(why);
+        if (_unreadable.IsEmpty) return;
+        if (ExportQuorum.WhyIncomplete(Ring, Partition, _unreadable, Local) is { } why) throw new ExportException(why);
+        Local?.RequireCommittedValues(Ring, Partition, owner => !_unreadable.ContainsKey(owner));
     }
 
     private ExportException RingChanged() => new($"The ring changed while partition {Partition} was being read.", isRace: true);

@@ -58,7 +58,7 @@ internal static class RegisterIntents
         return (staged.Remembering(id, new RegisterResponse(IsMade: true, held.Revision), now), read);
     }
 
-    private static Register Resolve(ResolveIntent resolve, Register held)
+    public static Register Resolve(ResolveIntent resolve, Register held)
     {
         if (held.Image?.Snapshot == resolve.EndedSnapshot) held = held with { Image = null };
         if (held.Intent is not { } intent || intent.Attempt != resolve.Attempt) return held;

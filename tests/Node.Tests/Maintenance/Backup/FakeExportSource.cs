@@ -125,6 +125,7 @@ internal sealed class FakeExportSource : IExportSource
             ReplicaScan when ringEpoch < PeerEpoch => new ReplicaRefusal(RefusalReason.StaleRing, "the partition has moved"),
             ReplicaScan scan when Scan(replica, scan.From, scan.Until) is var rows =>
                 new ReplicaRows([.. rows.Take(2)], IsEnd: rows.Count <= 2),
+            ReplicaRead read => new ReplicaRecord(0, _rows[replica].GetValueOrDefault(RowKey.Of(read.Key.Span))),
             TreeQuery query when HasTrees => Hashes(replica, query),
             _ => (ReplicaReply)new ReplicaRefusal(RefusalReason.TreeNotReady, "no tree"),
         });

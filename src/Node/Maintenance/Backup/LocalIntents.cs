@@ -1,0 +1,45 @@
+using System.Collections.Concurrent;
+using AkkaKv.Protocol;
+using Wire = AkkaKv.Protocol.Wire;
+
+namespace AkkaKv.Node;
+
+/// <summary>Resolves intents for a <see cref="LocalExport"/> from the local copies of their decision keys. It writes nothing.</summary>
+/// <remarks>
+/// A transaction decides after all of its intents are committed, and keeps its decision until all of their resolutions are. Owners that
+/// hold every committed value therefore show all of its writes or none. Thread-safe.
+/// </remarks>
+internal sealed class LocalIntents(IExportSource source, Ring ring, LocalExport local, CancellationToken cancellation)
+{
+    private readonly ConcurrentDictionary<AttemptId, Task<bool>> _outcomes = new();
+
+    /// <summary>Returns the register of a row that has an intent, as it will be once the intent is resolved.</summary>
+    public async Task<Register> ResolveAsync(ReplicaRow row)
+    {
+        var register = RegisterCodec.Decode(row.Record).Register;
+        var attempt = register.Intent!.Attempt;
+        var isCommitted = await _outcomes.GetOrAdd(attempt, IsCommittedAsync).ConfigureAwait(false);
+        return RegisterIntents.Resolve(new ResolveIntent(RowKey.KeyOf(row.RowKey), attempt, isCommitted), register);
+    }
+
+    private async Task<bool> IsCommittedAsync(AttemptId attempt)
+    {
+        var key = TransactionKeys.Decision(attempt.Decision);
+        var partition = ring.PartitionOf(Token.Of(key));
+        var owners = ring.MembersAt([.. ring.PartitionAt(partition).Holders])
+            .Where(owner => owner.IsPresent && !local.Skips(ring, owner) && source.IsReachable(owner.ReplicaId));
+        Dictionary<ReplicaId, ReadOnlyMemory<byte>> copies = [];
+        foreach (var owner in owners)
+        {
+            var reply = await source.AskAsync(owner.ReplicaId, new ReplicaRead(key), ring.Epoch, cancellation).ConfigureAwait(false);
+            if (reply is ReplicaRecord copy) copies[owner.ReplicaId] = copy.Record;
+        }
+
+        local.RequireCommittedValues(ring, partition, copies.ContainsKey);
+        if (copies.Count == 0) throw new ExportException($"No local owner of partition {partition} can be read.");
+        var newest = copies.Values.Where(copy => !copy.IsEmpty).Select(RegisterCodec.Decode).MaxBy(record => record.Accepted);
+        if (newest is not { Register.IsDeleted: false }) return false;
+        var outcome = Wire.Decision.Parser.ParseFrom(newest.Register.Value.Span);
+        return outcome.Attempt == attempt.Number && outcome.Keys.Count > 0;
+    }
+}

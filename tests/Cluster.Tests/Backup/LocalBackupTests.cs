@@ -1,0 +1,122 @@
+using System.Text.Json;
+using AkkaKv.Cluster.Tests;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Cli.Tests;
+
+/// <summary>Each data center has one node. The commands run in west.</summary>
+[Soak("backup")]
+public sealed class LocalBackupTests : IDisposable
+{
+    private const string Accounts = "redis/5/";
+
+    private readonly TemporaryFolder _folder = new();
+
+    private static string Hocon => $"{CollectionSamples.Hocon}\ncluster {{ replicas = 1, write-quorum = 1, read-quorum = 1 }}";
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Outage_should_yield_a_partial_backup_that_restores_and_leaves_the_complete_chain_alone()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(["west", "east"], Hocon);
+        var collections = await FillAsync(cluster);
+        var complete = await BackUpAsync(cluster, expectedMode: null);
+
+        var transfers = Enumerable.Range(0, 4).Select(account => TransferUntilFailureAsync(cluster, account)).ToList();
+        await Eventually.HoldsAsync(async () => await cluster.Client.GetAsync<int>($"{Accounts}to3") > 10, "transfers are running");
+        await cluster.StopNodeAsync(1);
+        var acknowledged = await Task.WhenAll(transfers);
+        await cluster.PutAsync(("during", "outage"));
+        var created = await cluster.RunAsync("backup", "create", _folder.Path, "--timeout", "10s", "--strict");
+
+        Assert.Equal(ExitCode.Failed, created.ExitCode);
+        Assert.Contains("Created full backup", created.Text, StringComparison.Ordinal);
+        AssertStatesLimits(created);
+        await cluster.SendAsync<Deleted>(new Delete("before"));
+        var local = await BackUpAsync(cluster, "isolated");
+        Assert.StartsWith("000002", local.GetProperty("parentId").GetString(), StringComparison.Ordinal);
+        Assert.Equal(IdOf(complete), IdOf((await cluster.JsonAsync("status")).GetProperty("lastBackup")));
+        AssertStatesLimits(await CliRun.Of("backup", "list", _folder.Path));
+        AssertStatesLimits(await CliRun.Of("backup", "verify", _folder.Path));
+
+        await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
+        Assert.Contains($"The last complete one is {IdOf(complete)}", Unwrapped(await target.RunAsync("backup", "restore", _folder.Path)));
+        var restored = await target.RunAsync("backup", "restore", _folder.Path, "--id", IdOf(local));
+        Assert.Equal(ExitCode.Success, restored.ExitCode);
+        AssertStatesLimits(restored);
+        await target.SendAsync<Found>(new Get("during"));
+        await target.SendAsync<NotFound>(new Get("before"));
+        Assert.Equal(collections, await DescribeAsync(target));
+        foreach (var (account, count) in acknowledged.Index())
+        {
+            var received = await target.Client.GetAsync<int>($"{Accounts}to{account}");
+            Assert.InRange(received, count, count + 1);
+            Assert.Equal(-received, await target.Client.GetAsync<int>($"{Accounts}from{account}"));
+        }
+
+        await cluster.StartNodeAsync(1, Hocon);
+        await cluster.UntilUpAsync(2);
+        Assert.Equal(IdOf(complete), (await BackUpAsync(cluster, expectedMode: null)).GetProperty("parentId").GetString());
+    }
+
+    [Fact]
+    public async Task Large_collections_should_be_included_only_while_strong_keys_can_be_confirmed()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(["west", "east", "north"], Hocon);
+        var collections = await FillAsync(cluster);
+        var requested = await BackUpAsync(cluster, "unconfirmed", "--local");
+        await cluster.StopNodeAsync(1);
+        var withMajority = await BackUpAsync(cluster, "majority");
+        await cluster.StopNodeAsync(2);
+        var alone = await BackUpAsync(cluster, "unconfirmed");
+
+        Assert.Contains("large Redis collections are left out", alone.GetProperty("partialReason").GetString(), StringComparison.Ordinal);
+        Assert.All([requested, withMajority, alone], backup => Assert.False(backup.TryGetProperty("parentId", out _)));
+        await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
+        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(alone));
+        await target.SendAsync<Found>(new Get("before"));
+        Assert.Empty(await DescribeAsync(target, "paged:*"));
+        Assert.NotEmpty(await DescribeAsync(target, "small:*"));
+        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(withMajority), "--overwrite");
+        Assert.Equal(collections, await DescribeAsync(target));
+        Assert.Equal(ExitCode.Failed, (await target.RunAsync("backup", "create", _folder["other"], "--local")).ExitCode);
+    }
+
+    private static string IdOf(JsonElement backup) => backup.GetProperty("id").GetString()!;
+
+    private static string Unwrapped(CliRun run) => string.Join(' ', run.Error.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
+
+    private static void AssertStatesLimits(CliRun run) =>
+        Assert.Matches(@"only the writes that had reached data center west\..*a lag of \d+ s.*transactions are complete", Unwrapped(run));
+
+    private static async Task<List<string>> FillAsync(InProcessCluster cluster)
+    {
+        await cluster.PutAsync(("before", "outage"));
+        await using var redis = await RedisNodes.ConnectAsync(cluster.RedisPortOf(0), "allowAdmin=true");
+        await CollectionSamples.WriteSmallAndPagedAsync(redis.GetDatabase());
+        return await DescribeAsync(cluster);
+    }
+
+    private static async Task<List<string>> DescribeAsync(InProcessCluster cluster, string pattern = "*")
+    {
+        await using var redis = await RedisNodes.ConnectAsync(cluster.RedisPortOf(0), "allowAdmin=true");
+        return await CollectionSamples.DescribeAsync(redis.GetDatabase(), pattern);
+    }
+
+    /// <summary>Returns the number of acknowledged transfers.</summary>
+    private static async Task<int> TransferUntilFailureAsync(InProcessCluster cluster, int account)
+    {
+        var transfer = new Transact([], [new Add($"{Accounts}from{account}", -1), new Add($"{Accounts}to{account}", 1)]);
+        var count = 0;
+        while (await cluster.Client.SendAsync(transfer) is Transacted) count++;
+        return count;
+    }
+
+    private async Task<JsonElement> BackUpAsync(InProcessCluster cluster, string? expectedMode, params string[] options)
+    {
+        var backup = await cluster.JsonAsync(["backup", "create", _folder.Path, "--timeout", "10s", .. options]);
+        Assert.Equal(expectedMode, backup.TryGetProperty("local", out var local) ? local.GetProperty("mode").GetString() : null);
+        return backup;
+    }
+}
