@@ -36,7 +36,8 @@ internal static class ClaimPlanner
     ];
 
     /// <summary>
-    /// The owners of each partition: those of the first data center in order of preference, then those of the next, and so on.
+    /// The owners of each partition in order of preference, grouped by data center. Data centers with more replicas come first, because
+    /// the first reachable owner coordinates the partition's strong keys.
     /// </summary>
     /// <param name="members">The ring's members, in ring order. Leaving and removed members get no partitions.</param>
     /// <param name="partitions">The number of partitions (Q).</param>
@@ -57,7 +58,7 @@ internal static class ClaimPlanner
             throw new ArgumentException($"Expected previous owners for {partitions} partitions, got {previous.Count}.", nameof(previous));
         var owners = new ImmutableArray<int>.Builder[partitions];
         for (var partition = 0; partition < partitions; partition++) owners[partition] = ImmutableArray.CreateBuilder<int>();
-        foreach (var dataCenter in replicas)
+        foreach (var dataCenter in replicas.OrderByDescending(desired => desired.Replicas))
         {
             var nodes = NodesOf(members, dataCenter.Name);
             var kept = Localized(nodes, previous ?? Enumerable.Repeat(ImmutableArray<int>.Empty, partitions));

@@ -105,9 +105,7 @@ internal sealed class Ring
     /// <summary>Seals and opens the context tokens that clients carry.</summary>
     public ContextSeal ContextCodec { get; }
 
-    /// <summary>
-    /// The names of the data centers, in the order of the owner lists; a single empty name if the ring has only one data center.
-    /// </summary>
+    /// <summary>The names of the data centers; a single empty name if the ring has only one.</summary>
     public ImmutableArray<string> DataCenters { get; }
 
     /// <summary>The UTF-8 length of the longest <see cref="NameOf"/>.</summary>

@@ -60,7 +60,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>True if an operator has paused the node's moves.</summary>
     public bool IsPaused { get; init; }
 
-    /// <inheritdoc cref="RingHealth.FailuresSurvivable"/>
+    /// <inheritdoc cref="RingHealth.FailuresSurvivable(NodeParts)"/>
     public int FailuresSurvivable { get; init; }
 
     /// <inheritdoc cref="RingHealth.PartitionsWithoutWriteQuorum"/>

@@ -8,19 +8,30 @@ internal static class RingHealth
 {
     /// <summary>
     /// The worst-case number of additional node failures that leaves every key readable and writable at the default quorums in this node's
-    /// data center; 0 without a ring.
+    /// data center, and every available strong key with a majority; 0 without a ring. A tiebreaker reports on the other data centers.
     /// </summary>
-    public static int FailuresSurvivable(NodeParts node)
+    public static int FailuresSurvivable(NodeParts node) => node.Context.Ring is { } ring
+        ? FailuresSurvivable(ring, ring.DataCenterOf(node.Context.Self), Members(ring, node.Peers.IsReadable), Writable(node, ring))
+        : 0;
+
+    /// <inheritdoc cref="FailuresSurvivable(NodeParts)"/>
+    public static int FailuresSurvivable(Ring ring, string dataCenter, HashSet<ReplicaId> readable, HashSet<ReplicaId> writable)
     {
-        if (node.Context.Ring is not { } ring) return 0;
-        var (readable, writable) = (Members(ring, node.Peers.IsReadable), Writable(node, ring));
-        return Math.Max(0, ring.OwnerLists.Min(list =>
+        var served = RingCopies.IsTiebreaker(ring.Document, dataCenter)
+            ? ring.DataCenters.RemoveAll(name => RingCopies.IsTiebreaker(ring.Document, name))
+            : [dataCenter];
+        return Math.Max(0, ring.OwnerLists.Min(
+            list => Math.Min(served.Min(name => BeyondQuorums(Near(ring, list, name))), BeyondMajority(list.Owners))));
+
+        int BeyondQuorums(ImmutableArray<RingMember> owners) => Math.Min(
+            Count(readable, owners) - ring.Quorums.Of(ring.Document.ReadQuorum, owners.Length),
+            Count(writable, owners) - ring.Quorums.Of(ring.Document.WriteQuorum, owners.Length));
+
+        int BeyondMajority(ImmutableArray<RingMember> owners)
         {
-            var owners = Near(node.Context, ring, list);
-            return Math.Min(
-                Count(readable, owners) - ring.Quorums.Of(ring.Document.ReadQuorum, owners.Length),
-                Count(writable, owners) - ring.Quorums.Of(ring.Document.WriteQuorum, owners.Length));
-        }));
+            var spare = Count(writable, owners) - (owners.Length / 2 + 1);
+            return ring.Conflicts.HasStrong && spare >= 0 ? spare : int.MaxValue;
+        }
     }
 
     /// <summary>How many partitions have too few writable owners for the default quorum; 0 without a ring.</summary>
@@ -60,7 +71,10 @@ internal static class RingHealth
 
     /// <summary>The owners in this node's data center, or all owners if it has none.</summary>
     private static ImmutableArray<RingMember> Near(NodeContext node, Ring ring, OwnerList list) =>
-        ring.In(list.Owners, ring.DataCenterOf(node.Self)) is { IsEmpty: false } here ? here : list.Owners;
+        Near(ring, list, ring.DataCenterOf(node.Self));
+
+    private static ImmutableArray<RingMember> Near(Ring ring, OwnerList list, string dataCenter) =>
+        ring.In(list.Owners, dataCenter) is { IsEmpty: false } here ? here : list.Owners;
 
     private static HashSet<ReplicaId> Writable(NodeParts node, Ring ring) => Members(ring, node.Reports.IsWritable);
 

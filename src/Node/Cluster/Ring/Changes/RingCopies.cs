@@ -27,6 +27,14 @@ internal static class RingCopies
                 .Where(desired => desired.Replicas > 0),
         ];
 
+    /// <summary>
+    /// True if a data center has one replica beside at least two larger ones. It exists to complete majorities, and no client depends on
+    /// it, so its lack of local redundancy does not count against the cluster's fault tolerance.
+    /// </summary>
+    public static bool IsTiebreaker(RingDocument ring, string dataCenter) =>
+        ring.DataCenters.Any(desired => desired.Name == dataCenter && desired.Replicas == 1)
+        && ring.DataCenters.Count(desired => desired.Replicas > 1) >= 2;
+
     /// <summary>Returns an error if a data center has too few nodes for the replicas that it could hold without the change.</summary>
     public static PlacementError? Validate(RingDocument ring, ImmutableArray<DataCenterReplicas> before)
     {

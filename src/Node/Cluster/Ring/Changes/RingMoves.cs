@@ -137,7 +137,8 @@ internal static class RingMoves
     public static int FailuresSurvived(RingDocument ring)
     {
         var quorums = RingCopies.QuorumsOf(ring);
-        int Spare(ImmutableArray<int> owners) => RingCopies.Wanted(ring).Min(desired =>
+        var serving = RingCopies.Wanted(ring).RemoveAll(desired => RingCopies.IsTiebreaker(ring, desired.Name));
+        int Spare(ImmutableArray<int> owners) => serving.Min(desired =>
         {
             var here = RingCopies.In(ring, owners, desired.Name).ToList();
             return here.Count == 0 ? int.MaxValue : here.Count(index => ring.Members[index].IsPresent) - quorums.MostOf(here.Count);
