@@ -7,11 +7,11 @@ namespace AkkaKv.Cluster.Tests;
 /// <summary>A cluster in which each node is a process in its own network namespace (<see cref="NetworkNamespaces"/>).</summary>
 internal sealed class NamespaceCluster : IAsyncDisposable
 {
+    /// <summary>Required because admin requests without a token are accepted only from the node's own machine.</summary>
+    public const string AdminToken = "only-for-these-tests";
+
     private const int AkkaPort = 4053;
     private const int HttpPort = 8080;
-
-    /// <summary>Required because admin requests without a token are accepted only from the node's own machine.</summary>
-    private const string AdminToken = "only-for-these-tests";
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(3);
 
@@ -19,12 +19,12 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     private readonly ChildProcess?[] _nodes;
     private readonly LoopCounts? _loops;
 
-    private NamespaceCluster(int nodes, int spares, int racks, string hocon, LoopCounts? loops = null)
+    private NamespaceCluster(int nodes, int spares, int racks, Func<int, string> hoconOf, LoopCounts? loops = null)
     {
         (Count, _loops) = (nodes, loops);
         _nodes = new ChildProcess?[nodes + spares];
         Network = new NetworkNamespaces(_nodes.Length);
-        for (var node = 0; node < _nodes.Length; node++) Configure(node, node % racks + 1, hocon);
+        for (var node = 0; node < _nodes.Length; node++) Configure(node, node % racks + 1, hoconOf(node));
     }
 
     /// <summary>The network between the nodes.</summary>
@@ -48,7 +48,7 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     public static async Task<NamespaceCluster> StartAsync(
         int nodes, string hocon = "", int spares = 0, int racks = 1, LoopCounts? loops = null)
     {
-        var cluster = new NamespaceCluster(nodes, spares, racks, hocon, loops);
+        var cluster = new NamespaceCluster(nodes, spares, racks, _ => hocon, loops);
         try
         {
             for (var node = 0; node < nodes; node++) cluster.Begin(node);
@@ -63,13 +63,14 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     }
 
     /// <summary>Configures a cluster without starting its nodes.</summary>
-    public static NamespaceCluster Prepare(int nodes) => new(nodes, spares: 0, racks: 1, hocon: "");
+    public static NamespaceCluster Prepare(int nodes, int spares = 0, Func<int, string>? hoconOf = null) =>
+        new(nodes, spares, racks: 1, hoconOf ?? (_ => ""));
 
-    /// <summary>Starts or restarts a node.</summary>
-    public void Begin(int node)
+    /// <summary>Starts or restarts a node, with the program of a <see cref="ReleasedBuild"/> or else with this build.</summary>
+    public void Begin(int node, string? program = null)
     {
         _loops?.PrepareStart(node, FileOf(node));
-        _nodes[node] = AkkaKvProcess.StartIn(Network.NameOf(node), "node", "--config", FileOf(node));
+        _nodes[node] = AkkaKvProcess.StartIn(Network.NameOf(node), program, "node", "--config", FileOf(node));
     }
 
     /// <summary>Waits until a node that was started serves.</summary>

@@ -13,6 +13,9 @@ namespace AkkaKv.Cluster.Tests;
 /// </remarks>
 internal sealed class NetworkNamespaces : IDisposable
 {
+    /// <summary>The host number of this process, which is outside the namespaces.</summary>
+    public const int Tests = 253;
+
     private const string UnusedMac = "02:00:00:00:00:fe";
 
     /// <summary>Subnets are unique within this process, and the random start makes collisions with other processes unlikely.</summary>
@@ -27,13 +30,13 @@ internal sealed class NetworkNamespaces : IDisposable
     public NetworkNamespaces(int hosts)
     {
         _hosts = hosts;
-        Run("link", "add", Bridge, "type", "bridge");
-        Run("addr", "add", $"{Address(254)}/24", "dev", Bridge);
+        Run("link", "add", Bridge, "address", MacOf(Tests), "type", "bridge");
+        Run("addr", "add", $"{AddressOf(Tests)}/24", "dev", Bridge);
         Run("link", "set", Bridge, "up");
         for (var host = 0; host < hosts; host++)
         {
             Run("netns", "add", NameOf(host));
-            Run("link", "add", Wire(host), "type", "veth", "peer", "name", "eth0", "netns", NameOf(host));
+            Run("link", "add", Wire(host), "type", "veth", "peer", "name", "eth0", "address", MacOf(host), "netns", NameOf(host));
             Run("link", "set", Wire(host), "master", Bridge, "up");
             Run("-n", NameOf(host), "addr", "add", $"{AddressOf(host)}/24", "dev", "eth0");
             Run("-n", NameOf(host), "link", "set", "eth0", "up");
@@ -50,15 +53,31 @@ internal sealed class NetworkNamespaces : IDisposable
     public string NameOf(int host) => $"akv{_id}n{Text(host)}";
 
     /// <summary>The address of a host.</summary>
-    public string AddressOf(int host) => Address(host + 1);
+    public string AddressOf(int host) => $"10.213.{Text(_subnet)}.{Text(host + 1)}";
+
+    /// <summary>The MAC address of a host.</summary>
+    public static string MacOf(int host) => FormattableString.Invariant($"02:00:00:00:01:{host + 1:x2}");
 
     /// <summary>Drops all packets from one host to another.</summary>
-    public void Cut(int from, int to) =>
-        Run("-n", NameOf(from), "neigh", "replace", AddressOf(to), "lladdr", UnusedMac, "dev", "eth0", "nud", "permanent");
+    public void Cut(int from, int to) => Redirect(from, to, UnusedMac);
 
     /// <summary>Drops all packets from a host to this process.</summary>
-    public void CutFromTests(int host) =>
-        Run("-n", NameOf(host), "neigh", "replace", Address(254), "lladdr", UnusedMac, "dev", "eth0", "nud", "permanent");
+    public void CutFromTests(int host) => Cut(host, Tests);
+
+    /// <summary>Sends all packets from one host to another to a MAC address on the bridge, until <see cref="Heal"/>.</summary>
+    public void Redirect(int from, int to, string mac)
+    {
+        string[] entry = ["neigh", "replace", AddressOf(to), "lladdr", mac, "nud", "permanent", "dev"];
+        Run(from == Tests ? [.. entry, Bridge] : ["-n", NameOf(from), .. entry, "eth0"]);
+    }
+
+    /// <summary>Connects a new TAP device to the bridge.</summary>
+    public TapDevice AddTap()
+    {
+        var tap = new TapDevice($"akv{_id}tap");
+        Run("link", "set", tap.Name, "master", Bridge, "up");
+        return tap;
+    }
 
     /// <summary>Partitions the network into two sides.</summary>
     public void Separate(int[] left, int[] right)
@@ -99,8 +118,6 @@ internal sealed class NetworkNamespaces : IDisposable
     }
 
     private string Wire(int host) => $"akv{_id}v{Text(host)}";
-
-    private string Address(int number) => $"10.213.{Text(_subnet)}.{Text(number)}";
 
     private static void Run(params string[] arguments)
     {

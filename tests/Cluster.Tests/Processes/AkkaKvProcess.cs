@@ -13,12 +13,12 @@ internal static class AkkaKvProcess
 
     /// <summary>Starts another build (<see cref="ReleasedBuild"/>), or this build if the program is null.</summary>
     public static ChildProcess StartBuild(string? program, params IEnumerable<string> arguments) =>
-        new(program is null ? [.. Program, .. arguments] : ["dotnet", program, .. arguments]);
+        new([.. Build(program), .. arguments]);
 
-    /// <summary>Starts the CLI in a network namespace (<see cref="NetworkNamespaces"/>).</summary>
-    public static ChildProcess StartIn(string networkNamespace, params IEnumerable<string> arguments) =>
+    /// <summary>Like <see cref="StartBuild"/>, in a network namespace (<see cref="NetworkNamespaces"/>).</summary>
+    public static ChildProcess StartIn(string networkNamespace, string? program, params IEnumerable<string> arguments) =>
         // ip execs the command, so the process ID stays the same.
-        new(["ip", "netns", "exec", networkNamespace, .. Program, .. arguments]);
+        new(["ip", "netns", "exec", networkNamespace, .. Build(program), .. arguments]);
 
     /// <summary>Starts the CLI on a pseudoterminal. Data written to <see cref="ChildProcess.Input"/> is typed there.</summary>
     public static ChildProcess StartOnTerminal(params IEnumerable<string> arguments) =>
@@ -33,6 +33,8 @@ internal static class AkkaKvProcess
     /// <summary>Starts a script as cron or systemd would: in a new session without a terminal. <c>"$@"</c> runs the CLI.</summary>
     public static ChildProcess StartInService(string script, params IEnumerable<string> arguments) =>
         new(["setsid", "--wait", "sh", "-c", script, "sh", .. Program, .. arguments]);
+
+    private static string[] Build(string? program) => program is null ? Program : ["dotnet", program];
 
     private static string Quoted(string word) => $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }
