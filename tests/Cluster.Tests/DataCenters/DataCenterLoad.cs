@@ -11,7 +11,7 @@ namespace AkkaKv.Cluster.Tests;
 /// <remarks>The only exception is the documented one: while the client has failed over, it can miss what it wrote at home.</remarks>
 internal sealed class DataCenterLoad : IAsyncDisposable
 {
-    public const int WritesPerSecond = 10;
+    private const int WritesPerSecond = 10;
 
     private readonly WanCluster _cluster;
     private readonly string _home;
@@ -43,6 +43,9 @@ internal sealed class DataCenterLoad : IAsyncDisposable
         var target = _rounds + writes;
         await UntilAsync(() => _rounds >= target, $"the client of {_home} makes {writes} writes");
     }
+
+    /// <summary>Lets an outage last for the writes of <see cref="NetworkNamespaces.PartitionTime"/>.</summary>
+    public Task WriteDuringOutageAsync() => WaitForWritesAsync(WritesPerSecond * (int)NetworkNamespaces.PartitionTime.TotalSeconds);
 
     /// <summary>Causes an outage, and waits for the failover. At any other time, a failover fails the test.</summary>
     public Task FailOverAsync(string dataCenter, Action outage)

@@ -6,8 +6,6 @@ namespace AkkaKv.Cluster.Tests;
 [Soak("data-centers")]
 public sealed class DataCenterManualTests(ITestOutputHelper output)
 {
-    private static readonly int WritesDuringOutage = DataCenterLoad.WritesPerSecond * (int)NetworkNamespaces.PartitionTime.TotalSeconds;
-
     [WanFact]
     public async Task Adding_losing_and_removing_a_data_center_should_keep_every_write()
     {
@@ -52,7 +50,7 @@ public sealed class DataCenterManualTests(ITestOutputHelper output)
         cluster.Wan.Isolate("west");
         await cluster.UntilReportedDownAsync("west", by: "east");
         await cluster.UntilReportedDownAsync("east", by: "west");
-        await Task.WhenAll(east.WaitForWritesAsync(WritesDuringOutage), west.WaitForWritesAsync(WritesDuringOutage));
+        await Task.WhenAll(east.WriteDuringOutageAsync(), west.WriteDuringOutageAsync());
         cluster.Log("both data centers have served their clients without the link");
     }
 
@@ -61,7 +59,7 @@ public sealed class DataCenterManualTests(ITestOutputHelper output)
     {
         await west.FailOverAsync("east", outage: () => cluster.Wan.MoveTestsTo("east"));
         cluster.Log("the client of west has failed over");
-        await west.WaitForWritesAsync(WritesDuringOutage);
+        await west.WriteDuringOutageAsync();
 
         // Without a delay to either data center, the client's reads can overtake the replication of its writes.
         cluster.Wan.MoveTestsTo(null);

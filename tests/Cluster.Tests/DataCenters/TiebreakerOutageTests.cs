@@ -18,6 +18,7 @@ public sealed class TiebreakerOutageTests(ITestOutputHelper output)
         cluster.Log(status.Text);
         Assert.All(DataCenters, name => Assert.Contains($"Losing only {name} leaves all keys", status.Text, StringComparison.Ordinal));
 
+        await using var west = new DataCenterLoad(cluster, "west");
         var counter = 0;
         var partitions = 16;
         foreach (var lost in DataCenters)
@@ -25,6 +26,7 @@ public sealed class TiebreakerOutageTests(ITestOutputHelper output)
             var survivors = DataCenters.Where(name => name != lost).ToList();
             cluster.Wan.Isolate(lost);
             foreach (var survivor in survivors) await cluster.IncrementAsync(survivor, counter++);
+            await west.WriteDuringOutageAsync();
             await cluster.RunAsync(survivors[1], "user", "add", $"without-{lost}", "--no-password");
             partitions *= 2;
             await cluster.RunAsync(survivors[1], "cluster", "partitions", $"{partitions}");
@@ -39,7 +41,6 @@ public sealed class TiebreakerOutageTests(ITestOutputHelper output)
             foreach (var name in DataCenters) await cluster.UntilCaughtUpAsync(name);
         }
 
-        await using var west = new DataCenterLoad(cluster, "west");
         await RemoveLostEastAsync(cluster);
         await cluster.IncrementAsync("west", counter);
         await west.WaitForWritesAsync();

@@ -39,7 +39,8 @@ public sealed class WanTrafficTests(ITestOutputHelper output)
         await MeasureAsync("hint", () =>
         {
             cluster.Wan.Heal();
-            return Task.CompletedTask;
+            // The lag omits the hints for a node that still counts as down.
+            return cluster.UntilAllAreUpAsync();
         });
 
         // Random values cannot be compressed, so a lower ratio means that the measurement ended too early.
