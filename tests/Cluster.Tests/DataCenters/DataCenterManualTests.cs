@@ -1,3 +1,4 @@
+using AkkaKv.Cli.Tests;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Cluster.Tests;
@@ -21,6 +22,7 @@ public sealed class DataCenterManualTests(ITestOutputHelper output)
         await cluster.IncrementAsync("west", expected: 1);
 
         await CutLinkAsync(cluster, east, west);
+        await BackUpWestAsync(cluster);
         await FailOverAndBackAsync(cluster, west);
         await cluster.IncrementAsync("east", expected: 2);
 
@@ -52,6 +54,14 @@ public sealed class DataCenterManualTests(ITestOutputHelper output)
         await cluster.UntilReportedDownAsync("east", by: "west");
         await Task.WhenAll(east.WriteDuringOutageAsync(), west.WriteDuringOutageAsync());
         cluster.Log("both data centers have served their clients without the link");
+    }
+
+    private static async Task BackUpWestAsync(WanCluster cluster)
+    {
+        using var folder = new TemporaryFolder();
+        var backup = await cluster.RunAsync("west", "backup", "create", folder["backups"], "--json");
+        Assert.Equal("west", backup.Json.GetProperty("local").GetProperty("dataCenter").GetString());
+        cluster.Log("west has taken a local backup");
     }
 
     /// <summary>West's client loses its home too, while west holds writes that east lacks.</summary>
