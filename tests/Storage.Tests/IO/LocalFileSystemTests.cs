@@ -39,7 +39,7 @@ public sealed class LocalFileSystemTests : IDisposable
         using var reader = _files.OpenRead(path);
         var buffer = new byte[5];
 
-        Assert.Equal(expected, Rows.Text(buffer[..reader.ReadOnce(offset, buffer)]));
+        Assert.Equal(expected, Rows.Text(buffer.AsMemory(0, reader.ReadOnce(offset, buffer))));
     }
 
     [Theory]
