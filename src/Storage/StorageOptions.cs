@@ -12,7 +12,8 @@ public sealed record StorageOptions
     /// <summary>
     /// The disk space preallocated for each commit log so that syncs need not extend the file, from 0 to 1280 MiB. One obsolete log of at
     /// most this size is kept and recycled as the next log; without one, that log is preallocated once the memtable is half full. A clean
-    /// shutdown releases both. 0 disables preallocation and recycling. The default, null, means 1.25 times <see cref="MemtableLimitBytes"/>.
+    /// shutdown releases both. 0 disables preallocation and recycling. The default, null, means 1.25 times
+    /// <see cref="MemtableLimitBytes"/>.
     /// </summary>
     public long? CommitLogSpaceBytes { get; init; }
 

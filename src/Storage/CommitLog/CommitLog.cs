@@ -9,8 +9,8 @@ namespace AkkaKv.Storage;
 /// <para><b>Invariants:</b></para>
 /// <list type="number">
 /// <item>Sequence numbers have no gaps, within a file or across files, so missing data is detectable.</item>
-/// <item>A file is durably sealed before the next one gets its name. Only the newest file may end without a final record; a torn tail in any
-/// other file is corruption.</item>
+/// <item>A file is durably sealed before the next one gets its name. Only the newest file may end without a final record; a torn tail in
+/// any other file is corruption.</item>
 /// <item>After a failed append or sync, the file is never written or synced again. The OS may have discarded the dirty pages, so a later
 /// successful sync would prove nothing.</item>
 /// </list>

@@ -13,7 +13,7 @@ internal sealed class TableWriter : IDisposable
     /// <summary>Blocks are buffered up to this size before they are written to the OS.</summary>
     private const int BufferBytes = 256 << 10;
 
-    /// <summary>A false positive costs a block read and keeps a digest from being confirmed, so large rows get a more exact filter.</summary>
+    /// <summary>A false positive costs a block read and prevents a confirmation, so large rows get a more exact filter.</summary>
     private const int LargeRowBloomBits = 16;
 
     private const int LargeRowBytes = 2 << 10;
