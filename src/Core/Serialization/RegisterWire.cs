@@ -7,6 +7,8 @@ internal static class RegisterWire
     {
         writer.Bytes(Wire.RegisterRequest.KeyFieldNumber, request.Key.Span);
         if (request is RegisterPrepare prepare) Write(ref writer, Wire.RegisterRequest.BallotFieldNumber, prepare.Ballot);
+        if (request is RegisterQuery query && query.KnownBallot != default)
+            Write(ref writer, Wire.RegisterRequest.BallotFieldNumber, query.KnownBallot);
         if (request is RegisterAccept accept) writer.Bytes(Wire.RegisterRequest.RecordFieldNumber, accept.Record.Span);
     }
 
@@ -16,7 +18,11 @@ internal static class RegisterWire
         return new RegisterPrepare(key, ballot);
     }
 
-    public static RegisterQuery ReadQuery(WireReader reader) => new(ReadRequest(reader).Key);
+    public static RegisterQuery ReadQuery(WireReader reader)
+    {
+        var (key, ballot, _) = ReadRequest(reader);
+        return new RegisterQuery(key) { KnownBallot = ballot };
+    }
 
     public static RegisterAccept ReadAccept(WireReader reader)
     {
@@ -30,11 +36,13 @@ internal static class RegisterWire
         Write(ref writer, Wire.RegisterVote.PromisedFieldNumber, vote.Promised);
         writer.Bytes(Wire.RegisterVote.RecordFieldNumber, vote.Record.Span);
         writer.Flag(Wire.RegisterVote.IsNewKeyFieldNumber, vote.IsNewKey);
+        writer.Flag(Wire.RegisterVote.HasKnownBallotFieldNumber, vote.HasKnownBallot);
     }
 
     public static RegisterVote ReadVote(WireReader reader)
     {
         var (isGranted, promised, isNewKey) = (false, default(Ballot), false);
+        var hasKnownBallot = false;
         ReadOnlyMemory<byte> record = default;
         while (reader.Next())
         {
@@ -52,13 +60,16 @@ internal static class RegisterWire
                 case (Wire.RegisterVote.IsNewKeyFieldNumber, WireType.Varint):
                     isNewKey = reader.Flag();
                     break;
+                case (Wire.RegisterVote.HasKnownBallotFieldNumber, WireType.Varint):
+                    hasKnownBallot = reader.Flag();
+                    break;
                 default:
                     reader.Skip();
                     break;
             }
         }
 
-        return new RegisterVote(isGranted, promised) { Record = record, IsNewKey = isNewKey };
+        return new RegisterVote(isGranted, promised) { Record = record, IsNewKey = isNewKey, HasKnownBallot = hasKnownBallot };
     }
 
     /// <summary>Writes a ballot as a field of a message, even the default one.</summary>

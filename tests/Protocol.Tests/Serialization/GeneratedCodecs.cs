@@ -206,24 +206,28 @@ internal static class GeneratedRegisters
     {
         var wire = new Wire.RegisterRequest { Key = UnsafeByteOperations.UnsafeWrap(request.Key) };
         if (request is RegisterPrepare prepare) wire.Ballot = ToWire(prepare.Ballot);
+        if (request is RegisterQuery query && query.KnownBallot != default) wire.Ballot = ToWire(query.KnownBallot);
         if (request is RegisterAccept accept) wire.Record = UnsafeByteOperations.UnsafeWrap(accept.Record);
         return wire;
     }
 
     public static RegisterPrepare PrepareOf(Wire.RegisterRequest wire) => new(wire.Key.Memory, FromWire(wire.Ballot));
 
+    public static RegisterQuery QueryOf(Wire.RegisterRequest wire) => new(wire.Key.Memory) { KnownBallot = FromWire(wire.Ballot) };
+
     public static RegisterAccept AcceptOf(Wire.RegisterRequest wire) => new(wire.Key.Memory, wire.Record.Memory);
 
     public static Wire.RegisterVote ToWire(RegisterVote vote) => new()
     {
         IsNewKey = vote.IsNewKey,
+        HasKnownBallot = vote.HasKnownBallot,
         IsGranted = vote.IsGranted,
         Promised = ToWire(vote.Promised),
         Record = UnsafeByteOperations.UnsafeWrap(vote.Record),
     };
 
     public static RegisterVote FromWire(Wire.RegisterVote wire) =>
-        new(wire.IsGranted, FromWire(wire.Promised)) { Record = wire.Record.Memory, IsNewKey = wire.IsNewKey };
+        new(wire.IsGranted, FromWire(wire.Promised)) { Record = wire.Record.Memory, IsNewKey = wire.IsNewKey, HasKnownBallot = wire.HasKnownBallot };
 
     public static Wire.RegisterVectorQuery ToWire(RegisterVectorQuery query) => new()
     {

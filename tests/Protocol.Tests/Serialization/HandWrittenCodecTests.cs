@@ -21,7 +21,7 @@ public class HandWrittenCodecTests
         (typeof(ReplicaStored), m => GeneratedLanes.ToWire((ReplicaStored)m), b => GeneratedLanes.FromWire(Wire.ReplicaStored.Parser.ParseFrom(b))),
         (typeof(ReplicaRecord), m => GeneratedLanes.ToWire((ReplicaRecord)m), b => GeneratedLanes.FromWire(Wire.ReplicaRecord.Parser.ParseFrom(b))),
         (typeof(RegisterPrepare), m => GeneratedRegisters.ToWire((RegisterPrepare)m), b => GeneratedRegisters.PrepareOf(Wire.RegisterRequest.Parser.ParseFrom(b))),
-        (typeof(RegisterQuery), m => GeneratedRegisters.ToWire((RegisterQuery)m), b => new RegisterQuery(Wire.RegisterRequest.Parser.ParseFrom(b).Key.Memory)),
+        (typeof(RegisterQuery), m => GeneratedRegisters.ToWire((RegisterQuery)m), b => GeneratedRegisters.QueryOf(Wire.RegisterRequest.Parser.ParseFrom(b))),
         (typeof(RegisterAccept), m => GeneratedRegisters.ToWire((RegisterAccept)m), b => GeneratedRegisters.AcceptOf(Wire.RegisterRequest.Parser.ParseFrom(b))),
         (typeof(RegisterVote), m => GeneratedRegisters.ToWire((RegisterVote)m), b => GeneratedRegisters.FromWire(Wire.RegisterVote.Parser.ParseFrom(b))),
         (typeof(RegisterVectorQuery), m => GeneratedRegisters.ToWire((RegisterVectorQuery)m), b => GeneratedRegisters.FromWire(Wire.RegisterVectorQuery.Parser.ParseFrom(b))),

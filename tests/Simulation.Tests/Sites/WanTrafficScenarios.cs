@@ -1,3 +1,4 @@
+using System.Text;
 using AkkaKv.Protocol;
 using Xunit.Abstractions;
 
@@ -25,6 +26,20 @@ public sealed class WanTrafficScenarios(ITestOutputHelper output)
 
         AssertCrossings(sites - 1);
         AssertOnAllOwners(prefix);
+    }
+
+    [Fact]
+    public void Overwrite_of_a_strong_key_without_a_cached_promise_should_not_fetch_the_old_value()
+    {
+        Start(new SiteLayout(3, 3));
+        Fill("strong");
+        foreach (var key in Enumerable.Range(0, Values).Select(number => $"strong{number}"))
+            Assert.NotNull(_simulation.OwnersOf(key)[0].Coordinator.Registers.Promises.Take(RowKey.Of(Encoding.UTF8.GetBytes(key))));
+        _simulation.Network.WanBytes = 0;
+
+        Fill("strong");
+
+        AssertCrossings(1);
     }
 
     [Theory]

@@ -20,7 +20,11 @@ internal sealed record RegisterPrepare(ReadOnlyMemory<byte> Key, Ballot Ballot) 
 
 /// <summary>Requests the record, including promises that are not yet durable, which a <see cref="ReplicaRead"/> omits.</summary>
 /// <param name="Key">The key.</param>
-internal sealed record RegisterQuery(ReadOnlyMemory<byte> Key) : RegisterRequest(Key);
+internal sealed record RegisterQuery(ReadOnlyMemory<byte> Key) : RegisterRequest(Key)
+{
+    /// <summary>The sender has the register of this ballot, so an owner that has accepted it omits its record. Optional.</summary>
+    public Ballot KnownBallot { get; init; }
+}
 
 /// <summary>Paxos phase 2: asks the owner to accept a register.</summary>
 /// <param name="Key">The key.</param>
@@ -52,4 +56,7 @@ internal sealed record RegisterVote(bool IsGranted, Ballot Promised) : ReplicaRe
 
     /// <summary>True if a queried key has no row, not even a promise. Earlier releases never set this.</summary>
     public bool IsNewKey { get; init; }
+
+    /// <summary>True if the record is omitted, because its accepted ballot is the <see cref="RegisterQuery.KnownBallot"/>.</summary>
+    public bool HasKnownBallot { get; init; }
 }

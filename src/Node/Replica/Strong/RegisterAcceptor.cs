@@ -28,8 +28,7 @@ internal static class RegisterAcceptor
             return (new RegisterVote(true, next), ballot == accepted ? default(ReadOnlyMemory<byte>?) : accept.Record);
         }
 
-        if (request is RegisterQuery && row is { } stored && RegisterCodec.BallotsOf(stored) is var ballots && ballots.Accepted != default)
-            return (new RegisterVote(true, ballots.Promised) { Record = stored.ToArray() }, null);
+        if (request is RegisterQuery query && row is { } stored && TryDescribeAccepted(query, stored) is { } vote) return (vote, null);
 
         var held = HeldOf(row, floor);
         switch (request)
@@ -105,6 +104,16 @@ internal static class RegisterAcceptor
         var all = held.Register.Before is { } earlier ? Record.Merge(earlier, before) : before;
         if (all.Equals(held.Register.Before)) return null;
         return RegisterCodec.Encode(held with { Register = held.Register.Inheriting(all) });
+    }
+
+    /// <summary>Responds to a query without decoding the row. Returns null if the replica has not accepted a register.</summary>
+    private static RegisterVote? TryDescribeAccepted(RegisterQuery query, ReadOnlyMemory<byte> row)
+    {
+        var (promised, accepted) = RegisterCodec.BallotsOf(row);
+        if (accepted == default) return null;
+        return accepted == query.KnownBallot
+            ? new RegisterVote(true, promised) { HasKnownBallot = true }
+            : new RegisterVote(true, promised) { Record = row.ToArray() };
     }
 
     private static RegisterRecord HeldOf(ReadOnlyMemory<byte>? row, RegisterFloor floor) =>

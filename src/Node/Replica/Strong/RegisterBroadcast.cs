@@ -51,6 +51,9 @@ internal sealed class RegisterBroadcast
     /// <summary>True while some replicas have not been sent the request.</summary>
     public bool CanHedge => Attempts.Count == FirstAttempts;
 
+    /// <summary>True while a query has been sent only to the local replica.</summary>
+    public bool AwaitsLocalRecord { get; set; }
+
     /// <summary>How long to wait after the next send. Doubles with each send.</summary>
     public long IntervalMilliseconds { get; set; }
 
@@ -72,8 +75,18 @@ internal sealed class RegisterBroadcast
         Tally.Begin(quorum);
     }
 
+    /// <summary>Ends the wait for the local replica. If it has returned a register, the others need not return the same one.</summary>
+    public void UseLocalRecord()
+    {
+        AwaitsLocalRecord = false;
+        if (Tally.Records is not [{ HasAccepted: true } local]) return;
+        Tally.Known = local;
+        _request = (RegisterQuery)Request with { KnownBallot = local.Accepted };
+    }
+
     public void Clear()
     {
+        AwaitsLocalRecord = false;
         (_request, _listener, FirstAttempts) = (null, null, 0);
         Attempts.Clear();
         Tally.Clear();

@@ -69,7 +69,7 @@ internal sealed class RegisterBroadcaster
     public void SendToAll(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
     {
         var broadcast = Begin(ring, partition, request, deadline, listener);
-        Send(broadcast, broadcast.Owners.AsSpan());
+        SendToOwners(broadcast, ring, partition);
     }
 
     /// <summary>Sends a request that succeeds only if each of the given replicas grants it.</summary>
@@ -101,7 +101,7 @@ internal sealed class RegisterBroadcaster
             }
         }
 
-        Send(broadcast, broadcast.Owners.AsSpan());
+        SendToOwners(broadcast, _ring, partition);
     }
 
     /// <summary>Handles a replica's response, or a locally generated rejection, for a correlation ID.</summary>
@@ -131,6 +131,10 @@ internal sealed class RegisterBroadcaster
         else if (broadcast.Listener.ShouldAbort(tally))
         {
             End(broadcast, hasMajority: false);
+        }
+        else if (broadcast.AwaitsLocalRecord && !tally.IsImpossible)
+        {
+            SendToOthers(broadcast);
         }
         else if (tally.HasRefusal)
         {
@@ -163,6 +167,7 @@ internal sealed class RegisterBroadcaster
             if (broadcast.Tally.IsEnough) End(broadcast, hasMajority: true);
             // After a rejection, a higher ballot may succeed without the silent replicas.
             else if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, hasMajority: false);
+            else if (broadcast.AwaitsLocalRecord) SendToOthers(broadcast);
             else if (!broadcast.CanHedge) Resend(broadcast, now);
             else if (now >= broadcast.HedgeAt || _hedging.TryHedge(now - broadcast.SentAt)) Hedge(broadcast);
             else Schedule(broadcast, broadcast.HedgeAt);
@@ -182,6 +187,30 @@ internal sealed class RegisterBroadcaster
         var broadcast = Rent();
         broadcast.Begin(ring.Epoch, ring.WriteOwnerIdsOf(partition), ring.MajorityOf(partition), request, deadline, listener);
         return broadcast;
+    }
+
+    /// <summary>
+    /// Across data centers and during a move, a query goes to the local replica first, so that the others can omit an equal record.
+    /// </summary>
+    private void SendToOwners(RegisterBroadcast broadcast, Ring ring, int partition)
+    {
+        var savesTraffic = ring.DataCenters.Length > 1 || ring.PartitionAt(partition).Phase != MovePhase.None;
+        if (savesTraffic && broadcast.Request is RegisterQuery && broadcast.Owners.Contains(_environment.Self)
+            && _environment.HedgeAfterMilliseconds is { } delay)
+        {
+            var now = Now;
+            broadcast.AwaitsLocalRecord = true;
+            Send(broadcast, [_environment.Self], now + Math.Min(delay, (broadcast.Deadline - now) / 2));
+            return;
+        }
+
+        Send(broadcast, broadcast.Owners.AsSpan());
+    }
+
+    private void SendToOthers(RegisterBroadcast broadcast)
+    {
+        broadcast.UseLocalRecord();
+        Hedge(broadcast);
     }
 
     private RegisterBroadcast Rent()

@@ -40,6 +40,9 @@ internal sealed class RegisterTally
 
     private readonly record struct ReplicaVote(ReplicaId Owner, Vote Vote, RegisterRecord? Record);
 
+    /// <summary>The record whose accepted ballot is the request's <see cref="RegisterQuery.KnownBallot"/>, if any.</summary>
+    public RegisterRecord? Known { get; set; }
+
     /// <summary>The highest round that any replica has reported.</summary>
     public ulong HighestRound { get; private set; }
 
@@ -144,6 +147,7 @@ internal sealed class RegisterTally
     {
         _votes.Clear();
         _records.Clear();
+        Known = null;
         (_majority, _decoded, _isClosed, _hasReadOnlyOwner, _newKeyVotes, HighestRound) = (null, default, false, false, 0, 0);
     }
 
@@ -164,6 +168,9 @@ internal sealed class RegisterTally
         {
             ReplicaRecord { Hash: 0 } => (Vote.Yes, _missing),
             ReplicaRecord read => GrantedWith(read.Record),
+            // A ballot identifies its register.
+            RegisterVote { IsGranted: true, HasKnownBallot: true } same =>
+                Known is null ? (Vote.Absent, null) : (Vote.Yes, Known with { Promised = same.Promised }),
             RegisterVote { IsGranted: true, Record.IsEmpty: true } => (Vote.Yes, null),
             RegisterVote { IsGranted: true } vote => GrantedWith(vote.Record),
             RegisterVote or ReplicaRefusal { Reason: RefusalReason.StaleRing } => (Vote.Preempted, null),
