@@ -159,6 +159,45 @@ public sealed class StrongRetryTests
         Assert.Equal("c", _cluster.Read());
     }
 
+    [Fact]
+    public void Retry_long_after_the_key_became_ordinary_should_not_be_applied_again()
+    {
+        var applied = _cluster.StampedPut("a");
+        _cluster.Send<Written>(applied);
+        _cluster.Send<Written>(new Put(Key, "b"));
+        _cluster.SetRule(ConflictPolicy.Siblings);
+        _cluster.Simulation.Wait(180_000);
+
+        _cluster.Retry<Written>(applied);
+
+        Assert.Equal("b", _cluster.Read());
+    }
+
+    [Theory]
+    [InlineData(0, false, true)]
+    [InlineData(0, true, false)]
+    [InlineData(180_000, false, false)]
+    public void Retry_of_an_ordinary_write_should_wait_only_for_a_reachable_majority_after_a_ring_change(
+        int ringAgeMilliseconds, bool isCutDetected, bool waits)
+    {
+        var (simulation, coordinator) = (_cluster.Simulation, _cluster.Owners[0]);
+        _cluster.SetRule(ConflictPolicy.Siblings);
+        simulation.Wait(ringAgeMilliseconds);
+        foreach (var other in _cluster.Owners.Skip(1))
+        {
+            simulation.Network.Cut(coordinator, other);
+            if (isCutDetected) coordinator.Believe(other, isReachable: false, isLaneOpen: true);
+        }
+
+        var retry = new Put(Key, "a") { WriteId = _cluster.Stamps.NextStamp().AsRetry(), W = Consistency.One };
+        var beganAt = simulation.Events.Now;
+
+        _cluster.Send<Written>(retry);
+
+        var simulatedMilliseconds = (simulation.Events.Now - beganAt) / 1000;
+        Assert.Equal(waits, simulatedMilliseconds > 50);
+    }
+
     private Put PutFromFastClock(string value, long lead)
     {
         var clock = new NodeClock(_cluster.Simulation.Events) { Lead = TimeSpan.FromMilliseconds(lead) };

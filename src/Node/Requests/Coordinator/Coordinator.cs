@@ -65,6 +65,7 @@ internal sealed class Coordinator : IRegisterPort
         get => _ring;
         set
         {
+            if (value?.Epoch != _ring?.Epoch) RingAdoptedAt = Now;
             _ring = value;
             if (value is null) return;
             if (_registers is null) _registers = new RegisterCoordinator(Environment.Registers, this, value);
@@ -72,6 +73,9 @@ internal sealed class Coordinator : IRegisterPort
             foreach (var operation in Operations.InFlight.ToList()) operation.UseRing(value);
         }
     }
+
+    /// <summary>When <see cref="Ring"/> last changed, in monotonic milliseconds.</summary>
+    public long RingAdoptedAt { get; private set; }
 
     /// <summary>
     /// Runs CASPaxos for strong keys, each of which is a replicated <see cref="Register"/>. It exists once there is a ring.
@@ -151,7 +155,7 @@ internal sealed class Coordinator : IRegisterPort
         {
             ClientRequest strong when Ring.Conflicts.IsStrong(strong.Key.Span) => new StrongOperation(this, ticket, Ring, deadline, strong),
             Get get => Operations.Reads.Take().Reset(ticket, Ring, deadline, get),
-            WriteRequest retry when RetryLookupOperation.IsNeeded(retry, Ring) =>
+            WriteRequest retry when RetryLookupOperation.IsNeeded(this, retry, Ring) =>
                 new RetryLookupOperation(this, ticket, Ring, deadline, retry),
             WriteRequest write => Operations.Writes.Take().Reset(ticket, Ring, deadline, write),
             ListKeys list => new ListOperation(this, ticket, Ring, deadline, list),

@@ -9,14 +9,32 @@ namespace AkkaKv.Node;
 internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, WriteRequest write)
     : Operation(coordinator, ticket, ring, deadline)
 {
+    /// <summary>
+    /// How long after this node has adopted a ring a write may still begin under an earlier one. It covers nodes that learn of the ring
+    /// late, and the retries of a client whose clock is ahead.
+    /// </summary>
+    private static readonly long _marginMilliseconds = 2 * (long)RequestLimits.MaximumTimeout.TotalMilliseconds;
+
     private readonly Token _token = Token.Of(write.Key.Span);
 
     protected override TokenRange Tokens => new(_token, _token);
 
-    /// <summary>True for a retry whose write ID has a timestamp, in a cluster that has ever had strong keys.</summary>
-    public static bool IsNeeded(WriteRequest request, Ring current) =>
-        request.WriteId is { IsRetry: true } id && RegisterWriters.HasTimestamp(id)
-        && current.Document.Features.Contains(NodeFeature.StrongKeys);
+    /// <summary>
+    /// True for a retry that may have begun under an earlier ring, in which its key may have been strong, unless the lookup cannot reach a
+    /// majority. Every hedged write is a retry, and a majority may span data centers, so a needless lookup is expensive.
+    /// </summary>
+    public static bool IsNeeded(Coordinator coordinator, WriteRequest request, Ring current)
+    {
+        if (request.WriteId is not { IsRetry: true } id || !RegisterWriters.HasTimestamp(id)) return false;
+        if (!current.Document.Features.Contains(NodeFeature.StrongKeys)) return false;
+
+        var environment = coordinator.Environment;
+        var age = Math.Max(0, environment.Clocks.PhysicalMilliseconds - new HybridTimestamp(id.Number).UnixMilliseconds);
+        if (coordinator.Now - age > coordinator.RingAdoptedAt + _marginMilliseconds) return false;
+
+        var majority = current.MajorityOf(current.PartitionOf(Token.Of(request.Key.Span)));
+        return majority.Unreachable(environment.IsReachable) is null;
+    }
 
     public override void Begin()
     {
