@@ -220,7 +220,9 @@ internal static class StatusCommand
         _ when status.PartitionsWithoutWriteQuorum is > 0 and var count =>
             $"[red]{count} partitions have too few writable owners[/] for the default write quorum.",
         0 => "[yellow]Another node failure would leave some keys without a quorum of owners.[/]",
-        1 => "[green]1 more node can fail[/] without making any key unavailable.",
-        var count => $"[green]{count} more nodes can fail[/] without making any key unavailable.",
+        1 => $"[green]1 more node can fail[/] without making {AvailableKeys(status)} unavailable.",
+        var count => $"[green]{count} more nodes can fail[/] without making {AvailableKeys(status)} unavailable.",
     };
+
+    private static string AvailableKeys(ClusterStatus status) => status.PartitionsWithoutMajority > 0 ? "further keys" : "any key";
 }

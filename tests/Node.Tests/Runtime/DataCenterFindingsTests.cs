@@ -19,6 +19,22 @@ public sealed class DataCenterFindingsTests
         Assert.Contains(advice, finding.NextStep, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Advice_to_recover_should_name_the_members_of_every_lost_data_center()
+    {
+        var lag = new DataCenterLag(TimeSpan.FromHours(1), TimeSpan.FromHours(1));
+        var view = ViewOf("west east north") with
+        {
+            Absent = [new AbsentMember("n2", IsDown: true, null, []), new AbsentMember("n3", IsDown: true, null, [])],
+            DataCenters = [new RemoteDataCenter("east", IsReachable: false, lag), new RemoteDataCenter("north", IsReachable: false, lag)],
+        };
+
+        var outages = Findings.Of(view).Where(finding => finding.Kind == "data-center-down").ToList();
+
+        Assert.Equal(2, outages.Count);
+        Assert.All(outages, outage => Assert.Contains("recover --lost n2 --lost n3'", outage.NextStep, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData(29, 29, false)]
     [InlineData(30, 1, true)]

@@ -22,9 +22,11 @@ internal static class DataCenterFindings
         var hasMajority = 2 * view.Absent.Length < view.Ring.Members.Count();
         var what = $"Data center {name} is down or cut off: {view.Name} cannot reach {Phrases.List(members)}."
             + (hasMajority ? "" : " Without a majority of members, the ring and the users cannot be changed.");
+        // Recovery must name the members of every lost data center.
+        var lost = view.DataCenters.Where(remote => !remote.IsReachable).SelectMany(remote => MembersIn(view, remote.Name));
         var removal = hasMajority
             ? $"stage 'akkakv cluster remove NODE' for each and 'akkakv cluster replicas {Findings.Quoted(name)}=0', then plan and commit."
-            : $"run 'akkakv cluster recover {string.Join(' ', members.Select(member => $"--lost {Findings.Quoted(member)}"))}', "
+            : $"run 'akkakv cluster recover {string.Join(' ', lost.Select(member => $"--lost {Findings.Quoted(member)}"))}', "
                 + "which cannot be undone.";
         return new Finding(
             "data-center-down", name, what,
