@@ -24,7 +24,10 @@ internal sealed class RuleRun
     private readonly RuleHistory _history = new();
     private readonly RuleBug _bug;
     private readonly WriterPool _writers;
-    private readonly Dictionary<ulong, Ballot> _proposed = [];
+    private readonly Dictionary<(int Period, ulong Counter), Ballot> _proposed = [];
+
+    /// <summary>The epochs of the rings that made the key ordinary, each of which ends a period as a strong key.</summary>
+    private readonly List<long> _ordinaryEpochs = [];
     private FaultSchedule _faults = null!;
     private int _requestsLeft = RequestsPerPhase;
     private int _lastValue;
@@ -47,9 +50,9 @@ internal sealed class RuleRun
         var lead = shape.OneOf([-faults.ClockLagMilliseconds, -faults.ClockLagMilliseconds, 500, 4_000, 3_600_000]);
         var clock = new NodeClock(Simulation.Events) { Lead = TimeSpan.FromMilliseconds(lead) };
         _writers = new WriterPool(new WriteIdSource(Chance.Guid()) { Time = clock });
-        Simulation.Network.Drops = (_, _, message) =>
+        Simulation.Network.Drops = (from, _, message) =>
         {
-            if (message is RegisterAccept accept) CheckUnique(accept);
+            if (message is RegisterAccept accept) CheckUnique(from, accept);
             return false;
         };
         Simulation.Moves.IsCompared = IsCompared;
@@ -149,12 +152,17 @@ internal sealed class RuleRun
     }
 
     /// <summary>Once the key is ordinary, replicas treat equal dots as the same value.</summary>
-    private void CheckUnique(RegisterAccept accept)
+    /// <remarks>
+    /// A later period may reuse the counter of a proposal that no replica has accepted. A node with an outdated ring still proposes in the
+    /// earlier period.
+    /// </remarks>
+    private void CheckUnique(SimNode proposer, RegisterAccept accept)
     {
+        var period = _ordinaryEpochs.Count(epoch => epoch <= proposer.Ring.Epoch);
         var ballot = RegisterCodec.BallotsOf(accept.Record).Accepted;
         var counter = RecordCodec.Decode(accept.Record).Vector.CounterOf(VersionActor.Agreement);
-        if (!_proposed.TryAdd(counter, ballot) && _proposed[counter] != ballot)
-            throw new SimulationFault($"Same dot: {ballot} and {_proposed[counter]}.");
+        if (!_proposed.TryAdd((period, counter), ballot) && _proposed[(period, counter)] != ballot)
+            throw new SimulationFault($"Same dot: {ballot} and {_proposed[(period, counter)]}.");
     }
 
     private static RingDocument AtOnce(RingDocument ring) => ring with
@@ -168,8 +176,9 @@ internal sealed class RuleRun
     {
         if (Simulation.Ring.IsMoving) return false;
         _history.BecameOrdinary(Simulation.Events.Now);
-        _proposed.Clear();
-        Simulation.Moves.Decide(RingChange.Apply(Simulation.Ring.Document, [new RuleEdit([], ConflictPolicy.Siblings)]));
+        var ordinary = RingChange.Apply(Simulation.Ring.Document, [new RuleEdit([], ConflictPolicy.Siblings)]);
+        _ordinaryEpochs.Add(ordinary.Epoch);
+        Simulation.Moves.Decide(ordinary);
         return true;
     }
 
