@@ -227,13 +227,18 @@ internal sealed class TableParts(IFileSystem files, string path, TableInfo info,
 
     private void LoadDigests(IReadableFile file)
     {
-        if (LoadProperties(file).Digests == 0)
+        if (_properties is { Value.Digests: 0 })
             return;
 
         var buffer = default(BlockBuffer);
         try
         {
-            using var digests = new TableDigests(DigestSet.In(buffer.Read(file, path, LoadFooter(file).Properties)), cache);
+            // The digests are part of the properties block, so one read provides both.
+            var block = buffer.Read(file, path, LoadFooter(file).Properties);
+            if ((_properties ??= new(TableProperties.Parse(block))).Value.Digests == 0)
+                return;
+
+            using var digests = new TableDigests(DigestSet.In(block), cache);
             if (!cache.Shared.Metadata.TryAddOptional(digests))
                 return;
 
