@@ -31,7 +31,7 @@ internal sealed class LocalFallback(IBackupSource source, Action<string> warn)
         }
     }
 
-    private static bool IsCausedByReplicas(CliException failure) => failure.Error is BackupErrors.Incomplete or BackupErrors.IsolationLost;
+    public static bool IsCausedByReplicas(CliException failure) => failure.Error is BackupErrors.Incomplete or BackupErrors.IsolationLost;
 
     private static CliException Explained(CliException failure, ClusterMetadata cluster)
     {

@@ -43,7 +43,7 @@ internal sealed class SnapshotBackup(IBackupSource source, TimeProvider time, Ac
                 warn(e.Message);
                 plan = plan.Restarted(await source.DescribeAsync(backup: null, cancellation));
             }
-            catch (CliException e) when (backup.Local is not null && e.Error is BackupErrors.Incomplete or BackupErrors.IsolationLost)
+            catch (CliException e) when (backup.Local is not null && LocalFallback.IsCausedByReplicas(e))
             {
                 // A local backup cannot resume.
                 await EndAsync(backup, cancellation);
