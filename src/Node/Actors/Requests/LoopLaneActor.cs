@@ -24,7 +24,7 @@ namespace AkkaKv.Node;
 /// LanePump             sends the messages queued in this event loop iteration
 /// LaneAck              opens the lane, and frees capacity for more frames
 /// LaneFrame            from the peer              -> stores, coordinators, request senders; LaneAck
-/// FrameProgress        counts as a sign of life   -> LaneAck
+/// FrameProgress        counts as a heartbeat      -> LaneAck
 /// RingChanged          releases the requests that were waiting for this ring
 /// LaneTick             sends a heartbeat, and checks for silence; rare while the lane is idle
 /// ConnectionEnded      closes the lane if it used that connection   -> LoopLaneLost to the parent

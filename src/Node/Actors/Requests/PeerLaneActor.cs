@@ -33,7 +33,7 @@ namespace AkkaKv.Node;
 /// LanePump            sends the messages queued in this event loop iteration
 /// LaneAck             frees capacity for more frames
 /// LaneFrame           from the peer              -> stores, coordinators, request senders; LaneAck
-/// FrameProgress       counts as a sign of life   -> LaneAck
+/// FrameProgress       counts as a heartbeat      -> LaneAck
 /// RingChanged         releases the requests that were waiting for this ring
 /// LaneTick            sends a heartbeat while the lane is open and not idle, and a hello while it is closed
 /// ConnectionEnded, DisassociatedEvent            close the outbound direction if it used that connection
