@@ -79,6 +79,31 @@ public sealed class CongestionTests
         Assert.All(world.Changes, change => Assert.Equal(0, change.On));
     });
 
+    [Theory]
+    [InlineData(6)]
+    [InlineData(12)]
+    public void Member_whose_remote_connections_stall_should_be_suspected_but_not_down(int nodes) => ForSeeds(nodes, world =>
+    {
+        foreach (var (from, to) in WanLinks(world)) world.KeepBusy(from, to);
+        var stalled = WanLinks(world).Where(link => link.To == 1).ToList();
+        foreach (var (from, to) in stalled) world.CutBothWays(from, to);
+        world.RunFor(20_000);
+
+        Assert.All(stalled, link => Assert.Equal(HealthState.Suspected, world.Verdict(link.From, link.To)));
+        Assert.DoesNotContain(world.Changes, change => change.On == 1 && change.Kind == HealthState.Down);
+    });
+
+    [Theory]
+    [InlineData(6)]
+    [InlineData(12)]
+    public void Failed_member_should_be_down_in_both_data_centers(int nodes) => ForSeeds(nodes, world =>
+    {
+        world.Pause(1);
+        world.RunFor(15_000);
+
+        Assert.All(Enumerable.Range(0, nodes).Except([1]), observer => Assert.Equal(HealthState.Down, world.Verdict(observer, 1)));
+    });
+
     private static IEnumerable<(int From, int To)> WanLinks(LivenessWorld world) =>
         Enumerable.Range(0, world.Nodes).SelectMany(from => Enumerable.Range(0, world.Nodes).Select(to => (From: from, To: to)))
             .Where(link => link.From % 2 != link.To % 2);

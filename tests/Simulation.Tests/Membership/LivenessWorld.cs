@@ -134,7 +134,7 @@ internal sealed class LivenessWorld
         foreach (var other in _hosts) _links[host.Place, other.Place].Lane = null;
         var settings = host.IsReleased ? Settings with { FullMeshLimit = int.MaxValue } : Settings;
         host.Liveness = new Liveness(IdOf(host.Place), host.Starts, settings);
-        host.Liveness.Use(Cluster, _hosts.Select(member => IdOf(member.Place)), Now, peer => IsWan(host.Place, PlaceOf(peer)));
+        host.Liveness.Use(Cluster, _hosts.Select(member => IdOf(member.Place)), Now, peer => $"dc{_dataCenterOf(PlaceOf(peer))}");
         var process = host.Starts;
         _events.After(Chance.Between(0, (int)Settings.Interval * 1000), () => Tick(host, process));
     }

@@ -174,7 +174,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
                 _node.Events.Add("member-up", $"{name} is up");
                 break;
             case HealthState.Suspected:
-                _log.Warning("{0} is suspected by this node only: {1}", name, health.Reason);
+                _log.Warning("{0} is suspected, but not confirmed to be down: {1}", name, health.Reason);
                 _node.Events.Add("member-suspected", $"{_node.Settings.Name} cannot reach {name}");
                 break;
             case HealthState.Down:

@@ -13,6 +13,8 @@ namespace AkkaKv.Node;
 /// member that it hears from is a witness through its latest heartbeat, which carries only that member's own evidence. If this node hears
 /// from no other member, or the cluster has two members, it decides alone. Akka's unreachable list combines all observers' views, possibly
 /// including this node's, so it is displayed but does not count as a witness.</para>
+/// <para>The links to another data center are not independent: packet loss stalls several connections at once. So while members there
+/// respond, one of them must confirm that their neighbor is down.</para>
 /// <para>A suspicion refers to an incarnation. A member refutes a suspicion by raising its incarnation. Nodes that hear from it then ignore
 /// suspicions of the older incarnation, even if a node behind a cut link keeps repeating them.</para>
 /// <para>While messages between this node and a member arrive on time in both directions, this node sends it requests, whatever others
@@ -115,8 +117,8 @@ internal sealed class Liveness
     /// <param name="cluster">The cluster's ID.</param>
     /// <param name="members">The members.</param>
     /// <param name="now">In monotonic milliseconds.</param>
-    /// <param name="isRemote">Whether a member is in another data center; null if none is.</param>
-    public void Use(Guid cluster, IEnumerable<ReplicaId> members, long now, Func<ReplicaId, bool>? isRemote = null)
+    /// <param name="dataCenterOf">Returns a member's data center; null if there is only one.</param>
+    public void Use(Guid cluster, IEnumerable<ReplicaId> members, long now, Func<ReplicaId, string>? dataCenterOf = null)
     {
         lock (_gate)
         {
@@ -130,7 +132,12 @@ internal sealed class Liveness
             }
 
             foreach (var member in all) _peers.TryAdd(member, new PeerEvidence(_settings, now));
-            foreach (var (member, evidence) in _peers) evidence.Delay.IsRemote = isRemote?.Invoke(member) == true;
+            foreach (var (member, evidence) in _peers)
+            {
+                evidence.DataCenter = dataCenterOf?.Invoke(member);
+                evidence.Delay.IsRemote = evidence.DataCenter != dataCenterOf?.Invoke(_self);
+            }
+
             _schedule.Use(_peers);
         }
     }
@@ -347,11 +354,32 @@ internal sealed class Liveness
         // If two other members cannot reach it and it is late here as well, this node suspects it without waiting longer.
         if (witnesses.Count >= 2 && evidence.IsLate(now)) evidence.Suspect(now);
         if (evidence.IsSuspected) witnesses.Add(_self);
-        var kind = !evidence.IsSuspected ? HealthState.Up
-            : isAlone || witnesses.Count >= 2 ? HealthState.Down
-            : HealthState.Suspected;
+        var kind = VerdictOn(peer, evidence, isConfirmed: isAlone || witnesses.Count >= 2, now);
         witnesses.Sort();
         return new PeerHealth(peer, kind, [.. witnesses], _akkaUnreachable.Contains(peer), utcNow, evidence.Describe(now));
+    }
+
+    private HealthState VerdictOn(ReplicaId peer, PeerEvidence evidence, bool isConfirmed, long now)
+    {
+        if (!evidence.IsSuspected) return HealthState.Up;
+        if (!isConfirmed) return HealthState.Suspected;
+        var wasDown = _health.GetValueOrDefault(peer)?.Kind == HealthState.Down;
+        return !wasDown && evidence.Delay.IsRemote && IsUpInItsDataCenter(peer, evidence, now) ? HealthState.Suspected : HealthState.Down;
+    }
+
+    /// <summary>True if a member of a peer's data center responds, and none of those that do suspects the peer.</summary>
+    /// <remarks>A report of any age counts, because these members may not send this node regular heartbeats.</remarks>
+    private bool IsUpInItsDataCenter(ReplicaId peer, PeerEvidence evidence, long now)
+    {
+        var isAnyResponding = false;
+        foreach (var (member, other) in _peers)
+        {
+            if (other.DataCenter != evidence.DataCenter || !other.IsResponding(now)) continue;
+            if (_reports.TryGetValue(member, out var reports) && reports.ContainsKey(peer)) return false;
+            isAnyResponding = true;
+        }
+
+        return isAnyResponding;
     }
 
     /// <summary>

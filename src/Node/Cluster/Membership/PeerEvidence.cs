@@ -53,6 +53,8 @@ internal sealed class PeerEvidence
 
     public LinkDelay Delay { get; }
 
+    public string? DataCenter { get; set; }
+
     /// <summary>When the member's latest message arrived.</summary>
     public long HeardAt { get; private set; }
 
@@ -91,6 +93,9 @@ internal sealed class PeerEvidence
 
     /// <summary>True if this node has expected a message from the member for too long.</summary>
     public bool IsSilent(long now) => WaitedSince(HeardAt, now) > _settings.SuspectAfter + SilenceAllowance(now);
+
+    /// <summary>True if messages pass in both directions. The member may still be suspected, or its lane may be closed.</summary>
+    public bool IsResponding(long now) => IsHeard(now) && WhyUnresponsive(now, _settings.SuspectAfter) is null;
 
     /// <summary>True if a recent heartbeat echoed a new heartbeat of this node. Lane traffic does not count.</summary>
     public bool ExchangesHeartbeats(long now) => now - _echoChangedAt <= _settings.SuspectAfter + Delay.AllowanceAt(now).Response;

@@ -143,8 +143,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         Restarted.Retain(members);
         CatchUp.Use(members.Where(member => member != context.Self));
         Lag.Use(ring);
-        var local = ring.DataCenterOf(context.Self);
-        Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time), peer => ring.DataCenterOf(peer) != local);
+        Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time), ring.DataCenterOf);
         Progress.Use(ring.Document.Generation);
         Features.Use(ring.Document);
     }
