@@ -36,7 +36,11 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     {
         _node = node;
         _replica = node.Replica;
-        _remote = new RemoteReplay(_replica.Hints, node.Id, node.IsReachable, AskEachAsync, node.Time) { GatherMilliseconds = 300 };
+        _remote = new RemoteReplay(_replica.Hints, node.Id, node.IsReachable, AskEachAsync, node.Time)
+        {
+            GatherMilliseconds = 300,
+            Streams = 2,
+        };
         _handoff = new Handoff(_replica.Hints, this, AskAsync, this)
         {
             Time = node.Time,

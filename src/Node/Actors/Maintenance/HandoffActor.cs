@@ -31,6 +31,9 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     /// <summary>The window is divided into streams of this size. A larger push would delay the client requests behind it.</summary>
     private const int PushBytes = 256 * 1024;
 
+    /// <summary>Another data center gets more and smaller streams, because most partitions of a short outage need only one push.</summary>
+    private const int RemotePushBytes = 48 * 1024;
+
     /// <summary>
     /// The delay before retrying a hinted range that contains an undeliverable record. Each attempt reads all local records in the range.
     /// </summary>
@@ -68,7 +71,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _reports = new HintReports(disk.Hints);
         _remote = new RemoteReplay(disk.Hints, node.Self, peers.IsReachable, _replicaClient.AskEachAsync, node.Time)
         {
-            Streams = Math.Max(1, node.Settings.Hints.WindowBytes / PushBytes),
+            Streams = Math.Max(1, node.Settings.Hints.WindowBytes / RemotePushBytes),
         };
         _handoff = new Handoff(
             disk.Hints,
@@ -79,7 +82,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             Time = node.Time,
             Scheduler = scheduler,
             Remote = _remote,
-            Streams = _remote.Streams,
+            Streams = Math.Max(1, node.Settings.Hints.WindowBytes / PushBytes),
             NewestRing = () => node.Ring,
             PurgeNumberOf = range => disk.Directory.Purges.Of(TokenRange.Of(range)).Number,
             AdoptPurge = (range, number) => disk.Directory.Purges.Adopt(TokenRange.Of(range), number),
@@ -168,7 +171,11 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         var isMember = ring.MemberOf(target) is not null;
         if (_remote.ShouldWait(ring, target) || (isMember && !_peers.IsReachable(target))) return;
         if (!_windows.TryGetValue(target, out var window))
-            _windows.Add(target, window = new HandoffWindow(_node.Settings.Hints.WindowBytes / _handoff.Streams, BackOffMilliseconds));
+        {
+            window = new HandoffWindow(_node.Settings.Hints.WindowBytes / _handoff.StreamsTo(target, ring), BackOffMilliseconds);
+            _windows.Add(target, window);
+        }
+
         if (now < window.NextAt || !_running.Add(target)) return;
         var (self, stopping) = (_self, _stopping.Token);
         var shape = new LeafShape(_node.Settings.Repair.LeafBits);

@@ -95,6 +95,9 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
     /// </summary>
     public Action<RepairRange, ulong> AdoptPurge { get; init; } = (_, _) => { };
 
+    /// <summary>The number of partitions that are replayed to a target at once. They share its window.</summary>
+    public int StreamsTo(ReplicaId target, Ring ring) => Remote?.StreamsTo(ring, target) ?? Streams;
+
     /// <summary>Runs until all of the target's existing hints are replayed or withheld, or until a failure.</summary>
     /// <param name="target">The target.</param>
     /// <param name="self">This node.</param>
@@ -107,8 +110,8 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
     {
         var partitions = new ConcurrentQueue<int>(index.PartitionsOf(target, ring.Document.Partitions.Length));
         var run = new Run(target, self, ring, shape, window);
-        var reports = await Task.WhenAll(Enumerable.Range(0, Streams).Select(_ => StreamAsync(run, partitions, cancellation)))
-            .ConfigureAwait(false);
+        var streams = Enumerable.Range(0, StreamsTo(target, ring)).Select(_ => StreamAsync(run, partitions, cancellation));
+        var reports = await Task.WhenAll(streams).ConfigureAwait(false);
         return reports.Aggregate((total, report) => total.Add(report));
     }
 

@@ -28,8 +28,11 @@ internal sealed class RemoteReplay(
     /// <summary>How long a member that has returned waits for the others, whose lanes open one by one after an outage.</summary>
     public long GatherMilliseconds { get; init; } = 10_000;
 
-    /// <summary>The number of partitions that are replayed to one set of owners at once.</summary>
+    /// <summary>The number of partitions that are replayed to one set of owners at once. Each takes at least one round trip.</summary>
     public int Streams { get; init; } = 1;
+
+    /// <summary><see cref="Streams"/> for a target in another data center; null for any other.</summary>
+    public int? StreamsTo(Ring ring, ReplicaId target) => IsRemote(ring, self, target) ? Streams : null;
 
     /// <summary>True if a target's replay should not start yet. Call it regularly for every target, even an unreachable one.</summary>
     public bool ShouldWait(Ring ring, ReplicaId target)
