@@ -211,9 +211,9 @@ function maintenance({ members, moving, estimatedKeys, lastBackup, dataCenters }
   ];
 }
 
-const lag = ({ name, inboundLagSeconds, outboundLagSeconds }) => [
-  [`Lag from ${name}`, `up to ${duration(inboundLagSeconds)}`],
-  [`Lag to ${name}`, `up to ${duration(outboundLagSeconds)}`],
+const lag = ({ name, inboundLagSeconds, outboundLagSeconds, isLagMeasured }) => [
+  [`Lag from ${name}`, isLagMeasured === false ? 'unknown' : `up to ${duration(inboundLagSeconds)}`],
+  [`Lag to ${name}`, isLagMeasured === false ? 'unknown' : `up to ${duration(outboundLagSeconds)}`],
 ];
 
 const autoscaler = ({ node, isDryRun, reason, desiredNodes, moveSeconds, lastAction, lastActionAt }) => [

@@ -12,6 +12,12 @@ internal static class DataCenterText
         foreach (var remote in status.DataCenters ?? [])
         {
             if (remote is not { InboundLagSeconds: { } inbound, OutboundLagSeconds: { } outbound }) continue;
+            if (remote.IsLagMeasured == false)
+            {
+                yield return $"Replication lag: unknown, because {remote.Name} has not reported since this node started";
+                continue;
+            }
+
             yield return $"Replication lag: up to {Units.Seconds(Math.Ceiling(inbound))} from {remote.Name} to {local}, "
                 + $"and {Units.Seconds(Math.Ceiling(outbound))} from {local} to {remote.Name}";
         }

@@ -115,7 +115,7 @@ internal sealed record MemberInfo
 
     public int? Weight { get; set; }
 
-    [Description("up, suspected (unreachable from this node only) or down.")]
+    [Description("up, suspected (unreachable from this node, but not confirmed to be down) or down.")]
     public string? State { get; set; }
 
     [Description("When the member entered this state.")]
@@ -158,6 +158,9 @@ internal sealed record DataCenterInfo
 
     [Description("How far this data center is behind that of the responding node.")]
     public double? OutboundLagSeconds { get; set; }
+
+    [Description("False if the lag is unknown. Both figures then count from the start of the responding node.")]
+    public bool? IsLagMeasured { get; set; }
 }
 
 [Description("What the loss of one data center would stop, once all moves are done and with all other members up.")]

@@ -29,7 +29,8 @@ public sealed class StatusCommandTests
     public async Task Status_should_show_the_lag_and_what_the_loss_of_a_data_center_stops()
     {
         const string DataCenters = """
-            "dataCenters":[{"name":"dc1"},{"name":"[dc2]","inboundLagSeconds":0.4,"outboundLagSeconds":95}],
+            "dataCenters":[{"name":"dc1"},{"name":"[dc2]","inboundLagSeconds":0.4,"outboundLagSeconds":95},
+            {"name":"dc3","inboundLagSeconds":7,"outboundLagSeconds":7,"isLagMeasured":false}],
             "dataCenterLosses":[{"name":"dc1","stopsStrongKeys":true,"stopsRingChanges":true},{"name":"[dc2]"}],"space":{
             """;
         await using var server = await ServerAsync(200, Serving.Replace("\"space\":{", DataCenters, StringComparison.Ordinal));
@@ -39,6 +40,7 @@ public sealed class StatusCommandTests
         Assert.Contains(
             """
             Replication lag: up to 1 s from [dc2] to dc1, and 95 s from dc1 to [dc2]
+            Replication lag: unknown, because dc3 has not reported since this node started
             Losing dc1 stops strong keys, ring changes and user changes
             Losing only [dc2] leaves all keys, ring changes and user changes available
             """,

@@ -170,6 +170,20 @@ public sealed class FailoverScenarios
         Assert.InRange(LagOf(cluster, Remote, Home).Inbound.TotalSeconds, 10, 12);
     }
 
+    [Fact]
+    public void Lag_should_be_unknown_to_a_node_that_starts_during_an_outage()
+    {
+        var cluster = new TwoSiteCluster();
+        cluster.Simulation.Wait(2_000);
+        cluster.CutWan();
+        cluster.Crash(cluster.NodesIn(Home)[0]);
+        cluster.Start(cluster.NodesIn(Home)[0]);
+        cluster.Simulation.Wait(2_000);
+
+        Assert.False(LagOf(cluster, Home, Remote).IsMeasured);
+        Assert.True(LagOf(cluster, Remote, Home).IsMeasured);
+    }
+
     private static TwoSiteCluster FailOver(int seed = 1)
     {
         var cluster = new TwoSiteCluster(seed);

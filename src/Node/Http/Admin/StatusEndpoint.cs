@@ -102,6 +102,7 @@ internal static class StatusEndpoint
             IsReachable = remote?.IsReachable,
             InboundLagSeconds = remote?.Lag.Inbound.TotalSeconds,
             OutboundLagSeconds = remote?.Lag.Outbound.TotalSeconds,
+            IsLagMeasured = remote?.Lag.IsMeasured,
         };
     }
 

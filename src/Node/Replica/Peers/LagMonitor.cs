@@ -24,7 +24,8 @@ internal sealed record LagEnvironment(
 /// <summary>Upper bounds of the replication lag between this node's data center and another.</summary>
 /// <param name="Inbound">How far this data center is behind the other.</param>
 /// <param name="Outbound">How far the other is behind this one.</param>
-internal readonly record struct DataCenterLag(TimeSpan Inbound, TimeSpan Outbound);
+/// <param name="IsMeasured">False if a member has not reported since this node started. The lag from before that is unknown.</param>
+internal readonly record struct DataCenterLag(TimeSpan Inbound, TimeSpan Outbound, bool IsMeasured = true);
 
 /// <summary>Measures the replication lag between data centers, for operators and for clients that want to fail back.</summary>
 /// <remarks>
@@ -129,7 +130,8 @@ internal sealed class LagMonitor(LagEnvironment environment)
             if (reachable.Count == 0) reachable.Add(sources.MaxBy(source => source.QueriedAt)!);
             return new DataCenterLag(
                 Inbound: AgeOf(reachable.Min(source => source.DeliveredThrough)),
-                Outbound: AgeOf(reachable.Min(source => source.ReceivedThrough)));
+                Outbound: AgeOf(reachable.Min(source => source.ReceivedThrough)),
+                IsMeasured: reachable.TrueForAll(source => source.HasReported));
         }
     }
 
