@@ -140,8 +140,11 @@ internal enum PlantedBug
     /// <summary>A missing key has an empty context, so a write with it replaces everything.</summary>
     MissingKeyHasNoContext,
 
-    /// <summary>A relay acknowledges a write for its targets when it passes it on. This and the next bug are used by <see cref="RelayTests"/>.</summary>
+    /// <summary>A relay acknowledges a write for its targets when it passes it on. This and the next bugs are used by <see cref="RelayTests"/>.</summary>
     RelayAcknowledgesForTargets,
+
+    /// <summary>A write that a relay has passed on is accepted whatever its purge number.</summary>
+    RelayedWriteIgnoresPurges,
 
     /// <summary>A new owner lets its neighbors copy a partition that it has not fully received.</summary>
     ImporterServesUnfinishedPull,

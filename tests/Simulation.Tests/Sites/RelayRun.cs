@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One seeded run on two or three data centers, each with a shipped client, while nodes fail, links are cut and purges begin. In some seeds,
+/// One seeded run on two or three data centers, each with a shipped client, while nodes fail, links are cut and keys are purged. In some seeds,
 /// a node lacks relays, or a data center is added.
 /// </summary>
 /// <remarks>
@@ -12,6 +12,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <item>The owners in a new data center serve reads only when they have the writes from before it was added.</item>
 /// <item>After the faults, hints alone bring each acknowledged write to all owners, unless a process has ended.</item>
 /// <item>Contended keys lose no value (<see cref="ClientOracle"/>).</item>
+/// <item>A delayed write does not bring a purged key back (<see cref="PurgedKey"/>).</item>
 /// <item>While any one remote node hangs, writes succeed if their level can do without it, even before it is suspected.</item>
 /// </list>
 /// </remarks>
@@ -25,6 +26,7 @@ internal sealed class RelayRun
 
     /// <summary>The acknowledged keys. Each is written once.</summary>
     private readonly List<string> _written = [];
+    private PurgedKey? _purged;
     private int _keys;
     private int _activeWriters;
 
@@ -80,6 +82,7 @@ internal sealed class RelayRun
         _simulation.Settle();
         _simulation.RunUntilQuiet();
         CheckHandoff(areWritersAlive: drawn is { CrashEveryMilliseconds: 0, CleanStopEveryMilliseconds: 0 });
+        _purged?.Check();
         CheckFinalReads();
         CheckAvailability();
     }
@@ -141,7 +144,9 @@ internal sealed class RelayRun
         foreach (var client in clients) Write(client, WritesPerClient);
         foreach (var contender in contenders) contender.Next();
         if (Chance.Of(0.3)) _simulation.Events.After(Chance.Between(0, 100_000), CutOffSite);
-        while (_activeWriters > 0 || !contenders.TrueForAll(contender => contender.IsDone))
+        if (!_addsSite && Chance.Of(0.5)) _purged = new PurgedKey(_simulation, "purged");
+        _purged?.Start(Chance.OneOf(clients));
+        while (_activeWriters > 0 || _purged is { IsDone: false } || !contenders.TrueForAll(contender => contender.IsDone))
         {
             if (_addsSite) StepMoves();
             else _simulation.Wait(20);

@@ -141,6 +141,8 @@ internal sealed class SimLane : ILanePort
     {
         ILanePort laneToOrigin = _node.LaneTo(Simulation.NodeOf(origin));
         if (origin != _peer.Id) Simulation.Checker.Cover($"relayed {work.Request.GetType().Name}");
+        if (Simulation.Bug == PlantedBug.RelayedWriteIgnoresPurges && origin != _peer.Id && work.Request is ReplicaStore store)
+            work = work with { Request = store with { PurgeNumber = long.MaxValue } };
         if (work.Request is RepairRequest) laneToOrigin.ToRepair(work);
         else laneToOrigin.ToStore(work);
     }

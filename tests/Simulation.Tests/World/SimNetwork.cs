@@ -46,6 +46,10 @@ internal sealed class SimNetwork
         }));
     }
 
+    /// <summary>Delays the next frames of a lane until some time from now, as a retransmission does.</summary>
+    public void Stall(SimNode from, SimNode to, long microseconds) =>
+        _arrivals[(from, to)] = Math.Max(_arrivals.GetValueOrDefault((from, to)), _simulation.Events.Now + microseconds);
+
     /// <summary>True if a message is lost before it is added to a frame.</summary>
     public bool Loses(SimNode from, SimNode to, object message)
     {
