@@ -20,6 +20,7 @@ internal sealed class CheckedClient(AkkaKvDriver driver, LargeRows rows, Cancell
 
     private readonly ConcurrentQueue<string> _wrongReads = new();
     private readonly ConcurrentDictionary<string, long> _retries = new();
+    private long _disagreements;
 
     /// <summary>The number of rows that are loaded.</summary>
     public int Count { get; set; }
@@ -29,6 +30,9 @@ internal sealed class CheckedClient(AkkaKvDriver driver, LargeRows rows, Cancell
 
     /// <summary>The number of write attempts that failed and were repeated, by kind of failure.</summary>
     public IReadOnlyDictionary<string, long> Retries => _retries;
+
+    /// <summary>The number of reads that have met a replica which was outdated or lacked the row.</summary>
+    public long Disagreements => Volatile.Read(ref _disagreements);
 
     /// <summary>Descriptions of the first few wrong results.</summary>
     public IEnumerable<string> WrongReads => _wrongReads;
@@ -87,6 +91,8 @@ internal sealed class CheckedClient(AkkaKvDriver driver, LargeRows rows, Cancell
         if (reply is not (Found or NotFound))
             return reply.GetType().Name;
 
+        if (reply is Found { IsAgreed: false })
+            Interlocked.Increment(ref _disagreements);
         var wrong = rows.Check(row, acknowledged, reply is Found found ? found.Versions.AsSpan() : []);
         if (wrong is null && mustAgree && reply is Found { IsAgreed: false })
             wrong = "the right value, but a replica is outdated or lacks it";

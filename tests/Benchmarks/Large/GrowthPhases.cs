@@ -10,8 +10,18 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
     private const int WarmUpRows = 5_000;
     private const int Listings = 21;
 
-    private static readonly ClusterWorkload Reads = new("quorum reads", 0, 2, 2, InFlight);
-    private static readonly ClusterWorkload Overwrites = ClusterWorkloads.SyncedWrites(InFlight);
+    public static ClusterWorkload Reads { get; } = new("quorum reads", 0, 2, 2, InFlight);
+
+    public static ClusterWorkload Overwrites { get; } = ClusterWorkloads.SyncedWrites(InFlight);
+
+    public static void Record(FigureLog log, string name, LoadWindow window, long diskReadBytes)
+    {
+        log.Rate(name, window.DonePerSecond, "ops/s");
+        log.Cost($"{name}: server CPU", window.Used.ServerCpuSeconds * 1e6 / window.Done, "us/op");
+        log.Cost($"{name}: p99", window.Latencies.MillisecondsAt(0.99), "ms");
+        log.Cost($"{name}: p99.9", window.Latencies.MillisecondsAt(0.999), "ms");
+        log.Cost($"{name}: disk reads", diskReadBytes / 1e6, "MB");
+    }
 
     /// <summary>Loads a few rows, and then reads and overwrites them until the JIT has optimized the request path.</summary>
     public async Task WarmUpAsync()
@@ -181,11 +191,7 @@ internal sealed class GrowthPhases(LargeCluster cluster, LargeOptions options, F
         var running = cluster.Load.RunClosedAsync(workload, InFlight, length, cluster.Stop);
         var window = await cluster.MeasureAsync(name, running);
         var requests = (await running).Start.Done + window.Done;
-        log.Rate(name, window.DonePerSecond, "ops/s");
-        log.Cost($"{name}: server CPU", window.Used.ServerCpuSeconds * 1e6 / window.Done, "us/op");
-        log.Cost($"{name}: p99", window.Latencies.MillisecondsAt(0.99), "ms");
-        log.Cost($"{name}: p99.9", window.Latencies.MillisecondsAt(0.999), "ms");
-        log.Cost($"{name}: disk reads", (cluster.Processes.Sum(process => process.ReadBytes) - readBefore) / 1e6, "MB");
+        Record(log, name, window, cluster.Processes.Sum(process => process.ReadBytes) - readBefore);
         log.Cost($"{name}: block reads by all nodes", (await CountBlockReadsAsync() - blocksBefore) / requests, "per op");
     }
 

@@ -25,7 +25,7 @@ internal sealed class LargeCluster : IAsyncDisposable
         _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
         _drive = new DriveInfo(servers.Nodes[0].Folder);
         _driver = new AkkaKvDriver(servers, clients: 1);
-        Rows = new LargeRows(rows, options.ValueBytes);
+        Rows = new LargeRows(rows, options.ValueBytes, options.SpreadBytes);
         Client = new CheckedClient(_driver, Rows, Stop);
         Load = new Load(Client, servers);
         Api = new NodeApi(Stop);

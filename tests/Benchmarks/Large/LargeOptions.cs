@@ -11,8 +11,11 @@ internal enum LargePhase
     List,
     Steady,
     Restart,
+    Outage,
+    Crash,
     Join,
     Rebuild,
+    Compare,
     Delete,
     Expiry,
     Ttl,
@@ -20,6 +23,7 @@ internal enum LargePhase
     // The remaining steps are parts of other phases, and cannot be selected.
     Settle,
     Verify,
+    Recover,
     Reclaim,
 }
 
@@ -40,17 +44,22 @@ internal sealed record LargeOptions
         large [--rows N] [--value-bytes N] [--sizes P,Q] [--phases A,B] [--limit [STEP=]SECONDS,...] [--release PATH] [--systems A,B]
               [--set KEY=VALUE] [--release-set KEY=VALUE] [--seconds N] [--warm-up N] [--idle N] [--concurrency N] [--ttl N]
               [--ttl-rate N] [--expiry-rows N] [--expiry-delay N] [--single-node] [--quick] [--json FILE] [--directory DIR] [--port N]
+              [--spread N] [--fault-rate N] [--mongodb GB]
           --rows         Number of rows at full size; each of the three nodes stores all of them (default 4,000,000)
           --value-bytes  Size of each random value (default 1,000)
+          --spread       Vary the size of the values uniformly, by up to this many bytes in each direction
           --sizes        Percentages of the rows at which the growing cluster is measured; 100 is always included (default 1,10,100)
           --phases       Comma-separated phases to run (default: all). Time limits in seconds are in parentheses.
                            At each size: load (1,800; implied by the phases up to delete), read, overwrite, list (60)
-                           At full size: steady (overwrites for 120), restart (120), join (600), rebuild (600), delete (90% of the keys; 900)
+                           At full size: steady (overwrites for 120), restart (120), outage (a node is down for 600), crash (120),
+                             join (600), rebuild (600), compare (every row on all replicas; 1,800), delete (90% of the keys; 900)
                            In a new cluster: expiry (90% of the keys; 900), ttl (steady writes with a TTL for 300)
           --limit        Time limit for one step, as in join=120, or for all of them. A step that reaches its limit reports partial
                          figures. The steps are the phases that have a limit, and also settle (wait for compaction; 120), verify (read
-                         all replicas after a change; 20) and reclaim (wait for tables to shrink after delete or expiry; 900)
+                         all replicas after a change; 20), recover (wait for hinted handoff; 900) and reclaim (wait for tables to
+                         shrink after delete or expiry; 900)
           --release      Also measure the nodes of another build (akkakv.dll or akkakv), with the current client
+          --mongodb      Also measure load, read and overwrite at full size on a MongoDB replica set, with this cache size per member
           --systems      current, release or both, in the order in which they run (default: both if --release is given)
           --set          A setting for this build's nodes, such as storage.memtable-bytes=4MiB; can be repeated
           --release-set  The same, for the release's nodes
@@ -58,12 +67,13 @@ internal sealed record LargeOptions
           --warm-up      Seconds of unmeasured load before the first figure (default 15)
           --idle         Seconds without disk writes after which compaction counts as settled, after steady and join (default 45)
           --concurrency  Requests in flight while loading, deleting and verifying (default 1,024)
+          --fault-rate   Requests per second, half of them writes, during outage and crash (default 1,000)
           --ttl          Time to live in seconds, for the expiry and ttl phases (default 30)
           --ttl-rate     Writes per second in the ttl phase (default 4,000)
           --expiry-rows  Number of rows in the expiry phase (default: a tenth of the rows)
           --expiry-delay Seconds for which this build keeps expired values, in the expiry and ttl phases (default 10). The reported time
                          includes it. A release keeps them for an hour.
-          --single-node  Use one node instead of three, to measure a node's memory and disk use sooner. Skips join and rebuild.
+          --single-node  Use one node instead of three, to measure a node's memory and disk use sooner. Skips the phases that need more.
           --quick        Smoke test: 20,000 rows, one second per measurement, and limits of at most 20 seconds
           --json         Also write the results to a JSON file, which is updated after each figure
           --directory    Data directory, on the disk to be measured (default: the temporary directory)
@@ -84,6 +94,8 @@ internal sealed record LargeOptions
 
     public int ValueBytes { get; init; } = 1_000;
 
+    public int SpreadBytes { get; init; }
+
     public IReadOnlyList<double> Percentages { get; init; } = [1, 10];
 
     public IReadOnlyList<LargePhase> Phases { get; init; } = Selectable;
@@ -94,17 +106,24 @@ internal sealed record LargeOptions
         [LargePhase.List] = 60,
         [LargePhase.Steady] = 120,
         [LargePhase.Restart] = 120,
+        [LargePhase.Outage] = 600,
+        [LargePhase.Crash] = 120,
         [LargePhase.Join] = 600,
         [LargePhase.Rebuild] = 600,
+        [LargePhase.Compare] = 1_800,
         [LargePhase.Delete] = 900,
         [LargePhase.Expiry] = 900,
         [LargePhase.Ttl] = 300,
         [LargePhase.Settle] = 120,
         [LargePhase.Verify] = 20,
+        [LargePhase.Recover] = 900,
         [LargePhase.Reclaim] = 900,
     };
 
     public string? ReleaseProgram { get; init; }
+
+    /// <summary>Null to skip MongoDB.</summary>
+    public double? MongoCacheGigabytes { get; init; }
 
     /// <summary>The selected systems, or empty for all that are available.</summary>
     public IReadOnlyList<string> Names { get; init; } = [];
@@ -121,6 +140,8 @@ internal sealed record LargeOptions
     public double IdleSeconds { get; init; } = 45;
 
     public int Concurrency { get; init; } = 1_024;
+
+    public int FaultRequestsPerSecond { get; init; } = 1_000;
 
     public TimeSpan TimeToLive { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -168,8 +189,8 @@ internal sealed record LargeOptions
         }
     }
 
-    public bool Runs(LargePhase phase) =>
-        Phases.Contains(phase) && (Nodes > 1 || phase is not (LargePhase.Join or LargePhase.Rebuild));
+    public bool Runs(LargePhase phase) => Phases.Contains(phase)
+        && (Nodes > 1 || phase is not (LargePhase.Outage or LargePhase.Crash or LargePhase.Join or LargePhase.Rebuild));
 
     public TimeSpan LimitOf(LargePhase phase) => TimeSpan.FromSeconds(LimitSeconds[phase]);
 
@@ -188,6 +209,9 @@ internal sealed record LargeOptions
                 "--single-node" => options with { Nodes = 1 },
                 "--rows" => options with { Rows = Integer(MinimumRows, 1_000_000_000) },
                 "--value-bytes" => options with { ValueBytes = Integer(LargeRows.MinimumValueBytes, MaximumValueBytes) },
+                "--spread" => options with { SpreadBytes = Integer(0, MaximumValueBytes) },
+                "--mongodb" => options with { MongoCacheGigabytes = Positive(option, Next()) },
+                "--fault-rate" => options with { FaultRequestsPerSecond = Integer(1, 1_000_000) },
                 "--sizes" => options with { Percentages = [.. Items().Select(percent => Positive(option, percent, 100))] },
                 "--phases" => options with { Phases = [.. Items().Select(name => PhaseOf(name, Selectable))] },
                 "--limit" => Items().Aggregate(options, WithLimit),
@@ -222,6 +246,8 @@ internal sealed record LargeOptions
 
         if (options.ReleaseProgram is null && (options.Names.Contains("release") || options.ReleaseSettings.Count > 0))
             throw new ArgumentException("Pass the release's program with --release PATH.");
+        if (options.ValueBytes - options.SpreadBytes < LargeRows.MinimumValueBytes)
+            throw new ArgumentException($"--spread must leave each value at least {LargeRows.MinimumValueBytes} bytes.");
         return options;
     }
 
@@ -233,6 +259,7 @@ internal sealed record LargeOptions
         var options = new LargeOptions { Rows = 20_000, Seconds = 1, WarmUpSeconds = 1, TimeToLive = TimeSpan.FromSeconds(3) };
         var limits = options.LimitSeconds.ToDictionary(limit => limit.Key, limit => Math.Min(20, limit.Value));
         limits[LargePhase.Steady] = 3;
+        limits[LargePhase.Outage] = 3;
         return options with { LimitSeconds = limits, TtlWritesPerSecond = 1_000, ExpiryDelaySeconds = 1, IdleSeconds = 1 };
     }
 

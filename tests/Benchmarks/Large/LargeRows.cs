@@ -9,7 +9,10 @@ namespace AkkaKv.Benchmarks;
 /// number and a version. Each row has one writer at a time, so a read must return a version between the last one that was acknowledged
 /// before the read began and the last one that was submitted before it ended. Thread-safe.
 /// </summary>
-internal sealed class LargeRows(int capacity, int valueBytes)
+/// <param name="capacity">The number of rows.</param>
+/// <param name="valueBytes">The mean size of a value.</param>
+/// <param name="spreadBytes">The sizes are uniformly distributed, up to this far from the mean.</param>
+internal sealed class LargeRows(int capacity, int valueBytes, int spreadBytes)
 {
     public const int KeyBytes = 16;
     public const int MinimumValueBytes = sizeof(ulong);
@@ -27,9 +30,7 @@ internal sealed class LargeRows(int capacity, int valueBytes)
     /// <summary>Each row's acknowledged version, above its flags. Version 0 means that the row was never written.</summary>
     private readonly int[] _states = new int[capacity];
 
-    public int ValueBytes => valueBytes;
-
-    /// <summary>The size of a key and its value.</summary>
+    /// <summary>The mean size of a key and its value.</summary>
     public int RowBytes => KeyBytes + valueBytes;
 
     public static byte[] Key(int row)
@@ -45,7 +46,7 @@ internal sealed class LargeRows(int capacity, int valueBytes)
 
     public byte[] Value(int row, int version)
     {
-        var value = GC.AllocateUninitializedArray<byte>(valueBytes);
+        var value = GC.AllocateUninitializedArray<byte>(BytesOf(row));
         Fill(row, version, value);
         return value;
     }
@@ -105,12 +106,18 @@ internal sealed class LargeRows(int capacity, int valueBytes)
         return isCurrent ? null : found.IsEmpty ? $"no value instead of version {acknowledged}" : "only outdated values";
     }
 
+    /// <summary>The same check for a store without siblings.</summary>
+    public bool IsCurrent(int row, int acknowledged, ReadOnlySpan<byte> value) =>
+        VersionOf(row, newest: Acknowledged(row) + 1, value) >= Math.Max(1, acknowledged);
+
+    private int BytesOf(int row) => valueBytes - spreadBytes + (int)(Mix(~(ulong)row) % (ulong)((2 * spreadBytes) + 1));
+
     /// <summary>The version that has this value, or 0 if there is none.</summary>
     private int VersionOf(int row, int newest, ReadOnlySpan<byte> value)
     {
-        if (value.Length != valueBytes)
+        if (value.Length != BytesOf(row))
             return 0;
-        var expected = valueBytes <= 4096 ? stackalloc byte[valueBytes] : new byte[valueBytes];
+        var expected = value.Length <= 16_384 ? stackalloc byte[value.Length] : new byte[value.Length];
         for (var version = newest; version > 0; version--)
         {
             Fill(row, version, expected);

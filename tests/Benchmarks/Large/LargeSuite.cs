@@ -42,6 +42,8 @@ internal sealed class LargeSuite(LargeOptions options, LargeSystem system, Figur
         {
             foreach (var system in options.Systems)
                 await new LargeSuite(options, system, new FigureLog(report, system.Name, options.JsonFile), root, stop).RunSystemAsync();
+            if (options.MongoCacheGigabytes is not null)
+                await MongoPhases.RunAsync(options, new FigureLog(report, MongoPhases.Name, options.JsonFile), root, stop);
         });
     }
 
@@ -59,13 +61,17 @@ internal sealed class LargeSuite(LargeOptions options, LargeSystem system, Figur
 
     private static ReportHead HeadFor(LargeOptions options, IReadOnlyList<string> args) => new(
         [.. options.Sizes.Select(size => size.Name), ExpiryTable, TtlTable],
-        [.. options.Systems.OrderBy(system => system.IsRelease).Select(system => system.Name)],
+        [
+            .. options.Systems.OrderBy(system => system.IsRelease).Select(system => system.Name),
+            .. options.MongoCacheGigabytes is null ? [] : new[] { MongoPhases.Name },
+        ],
         Rounds: 1,
         new
         {
             arguments = args,
             options.Rows,
             options.ValueBytes,
+            options.SpreadBytes,
             options.Seconds,
             options.Concurrency,
             options.ExpiryDelaySeconds,
@@ -98,10 +104,14 @@ internal sealed class LargeSuite(LargeOptions options, LargeSystem system, Figur
         }
 
         var moves = new MovePhases(cluster, options, log);
+        var faults = new FaultPhases(cluster, options, log);
         await RunAsync(LargePhase.Steady, growth.SteadyAsync);
         await RunAsync(LargePhase.Restart, growth.RestartAsync);
+        await RunAsync(LargePhase.Outage, faults.OutageAsync);
+        await RunAsync(LargePhase.Crash, faults.CrashAsync);
         await RunAsync(LargePhase.Join, moves.JoinAsync);
         await RunAsync(LargePhase.Rebuild, moves.RebuildAsync);
+        await RunAsync(LargePhase.Compare, faults.CompareAsync);
         await RunAsync(LargePhase.Delete, Reclaim(cluster).DeleteAsync);
     }
 
