@@ -49,7 +49,7 @@ public sealed class BulkLoadTests : IDisposable
         var chunk = Load(AnySize, Keys[..3], key => records[key]);
 
         Assert.Equal(0, Tables);
-        Assert.Equal(RowKey.KeyOf(Keys[0]).ToArray(), Assert.Single(chunk.StrongKeys).ToArray());
+        Assert.Equal(Keys[0], Assert.Single(chunk.StrongRows).RowKey);
         Assert.NotNull(_process.Store.Get(Keys[1]));
         Assert.Equal(RefusalReason.Unreadable, chunk.Rejection?.Reason);
     }

@@ -85,11 +85,13 @@ public sealed class WanTrafficScenarios(ITestOutputHelper output)
         Assert.Equal(Values, _simulation.Nodes.Sum(node => node.Disk.Hints.Count));
     }
 
-    [Fact]
-    public void Partitions_should_cross_the_wan_once_when_a_data_center_is_added()
+    [Theory]
+    [InlineData("key")]
+    [InlineData("strong")]
+    public void Partitions_should_cross_the_wan_once_when_a_data_center_is_added(string prefix)
     {
         Start(new SiteLayout(3) { HasSpareSite = true });
-        Fill("key");
+        Fill(prefix);
 
         SiteLayout.AddSpareSite(_simulation);
         _simulation.Settle();

@@ -93,14 +93,18 @@ internal sealed class PartitionPull(
     {
         var after = _progress.Source == Source ? _progress.After : default;
         var request = new RowStreamRequest(range) { FenceEpoch = _progress.Epoch, After = after, Work = Work };
-        if (after.IsEmpty && (IsOwner || _progress.Done.Count > 0))
+        if (IsOwner || _progress.Done.Count > 0)
         {
             // An exchange is not fenced, so first make sure that the source's stores use the ring with the move.
             await StreamAsync(request with { Filter = RowFilter.None }, cancellation).ConfigureAwait(false);
             // Equal records may be unsettled, so the source must still list its strong keys. Even without any, the second request verifies
             // that the source has not lost rows during the exchange.
             if (await copy.TryExchangeAsync(Source, range, cancellation).ConfigureAwait(false))
-                request = request with { Filter = HasStrongKeys && !DefersSettling ? RowFilter.Registers : RowFilter.None };
+            {
+                request = HasStrongKeys && !DefersSettling
+                    ? request with { Filter = RowFilter.Registers, WantsOnlyBallots = true }
+                    : request with { Filter = RowFilter.None };
+            }
         }
 
         await StreamAsync(request, cancellation).ConfigureAwait(false);
@@ -112,9 +116,8 @@ internal sealed class PartitionPull(
     /// <summary>Settles the strong keys of a durable chunk, and moves the cursor past it.</summary>
     private async Task AdvanceAsync(LoadedChunk chunk, bool isLast, CancellationToken cancellation)
     {
-        var rowKeys = DefersSettling ? [] : chunk.StrongKeys.Select(key => RowKey.Of(key.Span)).ToList();
-        rowKeys.Sort((left, right) => KeyBounds.Compare(left, right));
-        foreach (var batch in rowKeys.Chunk(SettleBatch))
+        var unsettled = DefersSettling ? [] : chunk.StrongRows;
+        foreach (var batch in unsettled.Select(row => row.RowKey).Chunk(SettleBatch))
         {
             using var slice = await copy.Scheduler.BeginAsync(Work, cancellation).ConfigureAwait(false);
             await settler.SettleAsync([.. batch.Select(rowKey => RowKey.KeyOf(rowKey))], cancellation).ConfigureAwait(false);

@@ -25,6 +25,7 @@ internal sealed class RangeCopy(
     public int FrameBytes { get; init; } = RowStreamRequest.MaximumFrameBytes;
 
     /// <summary>Streams rows from a source and stores them in chunks. If the source fails, the rows received so far are kept.</summary>
+    /// <remarks>The rows of a listing are only reported.</remarks>
     /// <param name="source">The source.</param>
     /// <param name="request">The rows to read.</param>
     /// <param name="store">The only store to load; null for all.</param>
@@ -35,7 +36,8 @@ internal sealed class RangeCopy(
         ReplicaId source, RowStreamRequest request, int? store, Func<LoadedChunk, bool, Task> onCommitted, CancellationToken cancellation)
     {
         request = request with { PurgeNumber = local.PurgeOf(request.Partition).Number, FrameBytes = FrameBytes };
-        using var load = loader.Begin(TokenRange.Of(request.Partition), store);
+        var range = TokenRange.Of(request.Partition);
+        using var load = request.WantsOnlyBallots ? new StrongKeyListing(range) : loader.Begin(range, store);
         var frames = rows.ReadAsync(source, request, cancellation).GetAsyncEnumerator(cancellation);
         await using var closing = frames.ConfigureAwait(false);
         var (committedAt, uncommitted) = (time.GetTimestamp(), 0);

@@ -103,6 +103,32 @@ internal static class RegisterCodec
     }
 
     /// <summary>
+    /// Reduces a record to the part that <see cref="BallotsOf"/> reads. The result must not be stored. A corrupt record stays as it is.
+    /// </summary>
+    public static ReadOnlyMemory<byte> OnlyBallotsOf(ReadOnlyMemory<byte> record)
+    {
+        Ballot promised, accepted;
+        try
+        {
+            (promised, accepted) = BallotsOf(record);
+        }
+        catch (InvalidDataException)
+        {
+            return record;
+        }
+
+        var size = default(WireWriter);
+        WriteBallots(ref size, promised, accepted);
+        var ballotBytes = size.Length;
+        size.Begin(Wire.Record.RegisterFieldNumber, ballotBytes);
+        var bytes = new byte[size.Length];
+        var writer = new WireWriter(bytes);
+        writer.Begin(Wire.Record.RegisterFieldNumber, ballotBytes);
+        WriteBallots(ref writer, promised, accepted);
+        return bytes;
+    }
+
+    /// <summary>
     /// The hash that a purge uses to check that all replicas hold the same record. For a strong key it covers the whole ballot, because
     /// earlier releases could accept two ballots with the same counter.
     /// </summary>
@@ -205,8 +231,7 @@ internal static class RegisterCodec
     private static void Write(ref WireWriter writer, RegisterRecord record)
     {
         var register = record.Register;
-        RegisterWire.Write(ref writer, Wire.Register.PromisedFieldNumber, record.Promised);
-        if (record.HasAccepted) RegisterWire.Write(ref writer, Wire.Register.AcceptedFieldNumber, record.Accepted);
+        WriteBallots(ref writer, record.Promised, record.Accepted);
         writer.Number(Wire.Register.RevisionFieldNumber, register.Revision);
         writer.Fixed64(Wire.Register.ForgottenUpToFieldNumber, register.ForgottenUpTo);
         writer.Raw(register.Remembered.Encoded);
@@ -217,6 +242,12 @@ internal static class RegisterCodec
             writer.Begin(Wire.Register.LeaseFieldNumber, size.Length);
             Write(ref writer, lease);
         }
+    }
+
+    private static void WriteBallots(ref WireWriter writer, Ballot promised, Ballot accepted)
+    {
+        RegisterWire.Write(ref writer, Wire.Register.PromisedFieldNumber, promised);
+        if (accepted != default) RegisterWire.Write(ref writer, Wire.Register.AcceptedFieldNumber, accepted);
     }
 
     private static void Write(ref WireWriter writer, RegisterLease lease)

@@ -112,8 +112,9 @@ public sealed class PartitionPullTests
 
         public Task<LoadedChunk> CommitAsync(CancellationToken cancellation)
         {
+            var strongRows = _rows.Select(row => StrongRow.Of(row.RowKey.Span, row.Record)).OfType<StrongRow>().ToList();
             var chunk = new LoadedChunk(
-                _rows[^1].RowKey, _rows.Count, _rows.Sum(row => row.RowKey.Length + row.Record.Length), [.. RegisterCodec.KeysIn(_rows)], null);
+                _rows[^1].RowKey, _rows.Count, _rows.Sum(row => row.RowKey.Length + row.Record.Length), strongRows, null);
             foreach (var row in _rows) here.Rows[Convert.ToHexString(row.RowKey.Span)] = row.Record.ToArray();
             (here.Stores, here.Bytes) = (here.Stores + chunk.Rows, here.Bytes + chunk.Bytes);
             _rows.Clear();

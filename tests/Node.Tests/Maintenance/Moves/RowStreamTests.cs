@@ -105,6 +105,20 @@ public sealed class RowStreamTests : IDisposable
         Assert.True(await _client.ReadAsync(Source, request, default).CountAsync() > 5);
     }
 
+    [Fact]
+    public async Task Listing_should_contain_the_ballots_but_no_values()
+    {
+        var record = new RegisterRecord(new Ballot(9, 2), new Ballot(3, 1), new Register { Value = new byte[5_000], IsDeleted = false });
+        _rows.Add("strong", RegisterCodec.Encode(record));
+        var request = Everything with { Filter = RowFilter.Registers, WantsOnlyBallots = true };
+        var listed = new List<byte[]>();
+        await foreach (var frame in _client.ReadAsync(Source, request, default))
+            listed.AddRange(frame.Rows.Select(row => row.Record.ToArray()));
+
+        Assert.InRange(Assert.Single(listed).Length, 1, 50);
+        Assert.Equal((record.Promised, record.Accepted), RegisterCodec.BallotsOf(listed[0]));
+    }
+
     /// <summary>The offsets cover the first frame, the header of the second one, and its rows.</summary>
     [Fact]
     public async Task Corrupt_byte_should_fail_the_stream_and_deliver_no_wrong_row()

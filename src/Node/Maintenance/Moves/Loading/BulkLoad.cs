@@ -17,7 +17,7 @@ internal sealed class BulkLoad(
 {
     private readonly TableLoad?[] _tables = new TableLoad?[targets.Length];
     private readonly ArrayBufferWriter<byte> _lastKey = new();
-    private List<ReadOnlyMemory<byte>> _strongKeys = [];
+    private List<StrongRow> _strongRows = [];
     private int _rows;
     private long _bytes;
 
@@ -28,7 +28,7 @@ internal sealed class BulkLoad(
     /// <inheritdoc/>
     public void Add(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber)
     {
-        if (Validate(rowKey) is { } error) throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, error));
+        Validate(rowKey, _lastKey.WrittenSpan, range);
         _lastKey.ResetWrittenCount();
         _lastKey.Write(rowKey);
         _bytes += rowKey.Length + record.Length;
@@ -42,7 +42,7 @@ internal sealed class BulkLoad(
             // A node that receives a partition adopts its purge number with the first rows.
             purges.Adopt(token, purgeNumber);
             if (TableOf(store)?.TryAdd(rowKey, record.Span, purgeNumber) == true) return;
-            if (RegisterCodec.IsRegister(record)) _strongKeys.Add(rowKey[RowKey.TokenBytes..].ToArray());
+            if (StrongRow.Of(rowKey, record) is { } strong) _strongRows.Add(strong);
             merges.Add(rowKey.ToArray(), record.ToArray(), purgeNumber);
         }
         catch (Exception e) when (IsDiskFailure(e))
@@ -68,19 +68,23 @@ internal sealed class BulkLoad(
         }
 
         var rejection = await merges.FlushAsync(cancellation).ConfigureAwait(false);
-        var chunk = new LoadedChunk(_lastKey.WrittenSpan.ToArray(), _rows, _bytes, _strongKeys, rejection);
-        (_rows, _bytes, _strongKeys) = (0, 0, []);
+        var chunk = new LoadedChunk(_lastKey.WrittenSpan.ToArray(), _rows, _bytes, _strongRows, rejection);
+        (_rows, _bytes, _strongRows) = (0, 0, []);
         return chunk;
     }
 
     /// <inheritdoc/>
     public void Dispose() => DisposeTables();
 
-    private string? Validate(ReadOnlySpan<byte> rowKey) =>
-        rowKey.Length > WriteBatch.KeyLimitBytes || !RowKey.IsRecord(rowKey) ? "the source sent a row that is not a record"
-        : !range.Contains(RowKey.TokenOf(rowKey)) ? "the source sent a row outside the requested range"
-        : rowKey.SequenceCompareTo(_lastKey.WrittenSpan) <= 0 ? "the source sent rows out of order"
-        : null;
+    /// <exception cref="RefusalException">The row is not a record, is outside the range, or does not follow the previous one.</exception>
+    public static void Validate(ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> previous, TokenRange range)
+    {
+        var error = rowKey.Length > WriteBatch.KeyLimitBytes || !RowKey.IsRecord(rowKey) ? "the source sent a row that is not a record"
+            : !range.Contains(RowKey.TokenOf(rowKey)) ? "the source sent a row outside the requested range"
+            : rowKey.SequenceCompareTo(previous) <= 0 ? "the source sent rows out of order"
+            : null;
+        if (error is not null) throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, error));
+    }
 
     private TableLoad? TableOf(int store) =>
         targets.IsEmpty ? null : _tables[store] ??= new TableLoad(targets[store], range, limits, merges);

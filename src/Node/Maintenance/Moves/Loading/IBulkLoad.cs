@@ -36,10 +36,10 @@ internal interface IBulkLoad : IDisposable
 /// <param name="LastRowKey">The last row key added to the load, after which a new load can resume; empty if there is none.</param>
 /// <param name="Rows">The number of rows in the chunk, excluding those of other stores.</param>
 /// <param name="Bytes">The size of the row keys and records that were added to the chunk.</param>
-/// <param name="StrongKeys">
-/// The keys whose records hold consensus state. A promise may have prevented storing them, so the caller must settle them
+/// <param name="StrongRows">
+/// The rows that hold consensus state, in order. A promise may have prevented storing them, so the caller must settle them
 /// (<see cref="IRegisterSettler"/>) before it saves its progress.
 /// </param>
 /// <param name="Rejection">The first rejection of a row because of its content, such as too many siblings. Such rows are skipped.</param>
 internal sealed record LoadedChunk(
-    ReadOnlyMemory<byte> LastRowKey, int Rows, long Bytes, IReadOnlyList<ReadOnlyMemory<byte>> StrongKeys, ReplicaRefusal? Rejection);
+    ReadOnlyMemory<byte> LastRowKey, int Rows, long Bytes, IReadOnlyList<StrongRow> StrongRows, ReplicaRefusal? Rejection);

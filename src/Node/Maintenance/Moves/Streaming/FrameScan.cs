@@ -50,7 +50,8 @@ internal static class FrameScan
             var bytes = 0L;
             foreach (var row in Scan(rows, request, from, until))
             {
-                if (IsSent(request, row.Key, row.Value)) found.Add(row.Key.Span, row.Value.Span);
+                if (IsSent(request, row.Key, row.Value))
+                    found.Add(row.Key.Span, (request.WantsOnlyBallots ? RegisterCodec.OnlyBallotsOf(row.Value) : row.Value).Span);
                 bytes += row.Key.Length + row.Value.Length;
                 if (bytes < request.FrameBytes) continue;
                 yield return Frame(isEnd: false);

@@ -36,6 +36,12 @@ internal sealed record RowStreamRequest(RepairRange Partition)
 
     public RowFilter Filter { get; init; }
 
+    /// <summary>
+    /// If true, together with <see cref="RowFilter.Registers"/>, the stream is a <em>listing</em>, whose records need only contain their
+    /// ballots. Earlier releases ignore it.
+    /// </summary>
+    public bool WantsOnlyBallots { get; init; }
+
     /// <summary>The tokens to read, as disjoint ranges in ascending order; empty for all. Earlier releases ignore them.</summary>
     public ImmutableArray<TokenRange> Tokens { get; init; } = [];
 
