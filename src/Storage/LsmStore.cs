@@ -113,7 +113,7 @@ public sealed class LsmStore : IStorageEngine
                     Commits = _throttle.AddTo(_log.Statistics with { QueuedBytes = _queue.Bytes, Refusals = _queue.Refusals }),
                     Compaction = _compactions.Statistics with { Flushes = _flusher.Flushes, FlushBytesWritten = _flusher.WrittenBytes },
                     Tables = Versions.Statistics,
-                    Cache = _directory.Cache.Statistics,
+                    Cache = _directory.Cache.Statistics with { UncheckedTables = _directory.UncheckedTables },
                 };
             }
         }

@@ -138,6 +138,12 @@ public sealed record StorageOptions
     public int BlockBytes { get; init; } = 4 << 10;
 
     /// <summary>
+    /// If the indexes and filters of all tables would exceed this size, compactions and ingestions write blocks of two or four times
+    /// <see cref="BlockBytes"/>. Existing tables keep their blocks, so leave room above it. At least 0. Default null, for no target.
+    /// </summary>
+    public long? MetadataTargetBytes { get; init; }
+
+    /// <summary>
     /// The number of rows between restart points (full keys) in a data block. Other keys are prefix-compressed. At least 1. Default 16.
     /// </summary>
     public int RestartInterval { get; init; } = 16;
@@ -202,6 +208,7 @@ public sealed record StorageOptions
         Require(SyncInterval >= TimeSpan.Zero && SyncInterval <= TimeSpan.FromMinutes(1), nameof(SyncInterval), "0 to 1 minute");
         Require(CompactionDelay >= TimeSpan.Zero && CompactionDelay <= TimeSpan.FromHours(1), nameof(CompactionDelay), "0 to 1 hour");
         Require(BlockBytes is >= 64 and <= 16 << 20, nameof(BlockBytes), "64 B to 16 MiB");
+        Require(MetadataTargetBytes is null or >= 0, nameof(MetadataTargetBytes), "null or at least 0");
         Require(RestartInterval >= 1, nameof(RestartInterval), "at least 1");
         Require(BloomBitsPerKey is >= 0 and <= 64, nameof(BloomBitsPerKey), "0 to 64");
         Require(Enum.IsDefined(Compression), nameof(Compression), "a known compression");

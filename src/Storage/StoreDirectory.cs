@@ -20,6 +20,11 @@ internal sealed class StoreDirectory(
 
     public TableCache Cache => cache;
 
+    public BlockSizer BlockSizer { get; } = new();
+
+    /// <inheritdoc cref="CacheStatistics.UncheckedTables"/>
+    public int UncheckedTables => checker.Remaining;
+
     /// <summary>Recorded in manifest edits, so that numbers are not reused after a restart.</summary>
     public ulong NextFileNumber => Volatile.Read(ref _nextFileNumber);
 

@@ -310,6 +310,8 @@ internal sealed class CompactionScheduler(
         var properties = tables.SelectMany(level => level).Select(table => table.Properties);
         var nextExpiry = properties.Min(table => table.Summary?.NextExpiryAfter(expiredBefore));
         var rows = properties.Sum(table => (long)table.Rows);
+        var bytes = tables.SelectMany(level => level).Sum(table => table.Properties.Summary?.Bytes ?? table.FileBytes);
+        directory.BlockSizer.Update(options, rows, bytes);
         lock (_gate)
         {
             (_backlog, _nextExpiry, TableRows) = ((plan.Backlog, flushes), nextExpiry, rows);
@@ -360,7 +362,7 @@ internal sealed class CompactionScheduler(
     }
 
     private Compactor NewCompactor(CompactionPick pick, StoreVersion levels, WorkPacer pacer, List<string> createdFiles) =>
-        new(directory.Files, directory.Location, options, pick, levels)
+        new(directory.Files, directory.Location, directory.BlockSizer.Apply(options), pick, levels)
         {
             NextOutput = versions.NextTable,
             CreatedFiles = createdFiles,

@@ -222,7 +222,8 @@ internal sealed class TableIngestion : IIngestion
     {
         ObjectDisposedException.ThrowIf(_versions.IsClosed, typeof(LsmStore));
         _number = _directory.NewFileNumber();
-        return new TableWriter(_directory.Files, _directory.Location, _number.Value, smallestSequence: 0, _options);
+        var options = _directory.BlockSizer.Apply(_options);
+        return new TableWriter(_directory.Files, _directory.Location, _number.Value, smallestSequence: 0, options);
     }
 
     private void Expect(Phase phase)

@@ -56,10 +56,17 @@ internal sealed class SortedRun
     }
 
     /// <summary>The table whose key range includes the key, if any.</summary>
-    public Table? Find(ReadOnlySpan<byte> key) =>
-        FirstAtOrAfter(key) is var index && index < Tables.Length && Tables[index].Info.SmallestKey.Span.SequenceCompareTo(key) <= 0
-            ? Tables[index]
-            : null;
+    public Table? Find(ReadOnlySpan<byte> key)
+    {
+        var index = FirstAtOrAfter(key);
+        if (index == Tables.Length)
+            return null;
+
+        var (table, prefix) = (Tables[index], KeyOrder.PrefixOf(key));
+        var isInRange = table.SmallestPrefix < prefix
+            || (table.SmallestPrefix == prefix && table.Info.SmallestKey.Span.SequenceCompareTo(key) <= 0);
+        return isInRange ? table : null;
+    }
 
     /// <summary>The tables that overlap [from, until). An empty bound means unbounded.</summary>
     public ImmutableArray<Table> Overlapping(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until)

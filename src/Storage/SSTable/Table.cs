@@ -24,12 +24,16 @@ internal sealed class Table : RefCounted
     private Table(IFileSystem files, string directory, TableInfo info, TableCache cache)
     {
         Info = info;
+        SmallestPrefix = KeyOrder.PrefixOf(info.SmallestKey.Span);
         Cache = cache;
         Parts = new TableParts(files, Path.Combine(directory, FileNames.Of(FileKind.Table, info.Number)), info, cache);
         _id = cache.Add(this);
     }
 
     public TableInfo Info { get; }
+
+    /// <summary>The prefix of the smallest key. With many tables, reading the key itself would miss the CPU cache twice.</summary>
+    public ulong SmallestPrefix { get; }
 
     public TableCache Cache { get; }
 

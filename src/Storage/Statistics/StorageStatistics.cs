@@ -143,6 +143,9 @@ public sealed record CacheStatistics
     /// <summary>Indexes and filters read from tables. If this grows steadily with reads, the cache is too small to hold them.</summary>
     public long MetadataLoads { get; init; }
 
+    /// <summary>The tables whose indexes and filters are still to be read in the background, after the store has opened.</summary>
+    public int UncheckedTables { get; init; }
+
     /// <summary>The number of table files that are currently open.</summary>
     public int OpenFiles { get; init; }
 

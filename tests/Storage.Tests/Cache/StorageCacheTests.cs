@@ -195,13 +195,27 @@ public sealed class StorageCacheTests
             return IoFault.None;
         };
         await using var store = Rows.Open(_files, Manual);
+        var pending = store.Statistics.Cache.UncheckedTables;
         opened.Set();
 
-        Assert.Equal(StoreOpener.EagerTableLimit + 1, openedEagerly);
+        Assert.Equal((StoreOpener.EagerTableLimit + 1, 5), (openedEagerly, pending));
         Assert.Equal(missing, Assert.Single(store.Recovery.DamagedTables).File);
         await reachedOldest.Task.WaitAsync(TimeSpan.FromMinutes(1));
         Assert.Equal([corrupt, missing], store.DamagedRanges().Select(range => range.File).Order());
         Assert.Equal(Value(0, ""), store.Get(Key(0)));
+    }
+
+    [Fact]
+    public async Task Check_on_several_threads_should_load_every_index_and_filter_once()
+    {
+        const int Tables = 3 * StoreOpener.EagerTableLimit;
+        await using (var writer = Rows.Open(_files, Manual))
+            await FillAsync(writer, Tables);
+
+        await using var store = Rows.Open(_files, Manual);
+
+        await Eventually.HoldsAsync(() => store.Statistics.Cache.UncheckedTables == 0, "all tables are checked");
+        Assert.Equal(2 * Tables, store.Statistics.Cache.MetadataLoads);
     }
 
     [Fact]
