@@ -22,6 +22,7 @@ internal static class HeartbeatCodec
             SharesAkka = sign.SharesAkka,
             IsReply = sign.IsReply,
             Space = (uint)sign.Space,
+            IsLoading = sign.IsLoading,
         };
         foreach (var suspicion in sign.Suspicions)
         {
@@ -52,5 +53,6 @@ internal static class HeartbeatCodec
         SharesAkka = wire.SharesAkka,
         IsReply = wire.IsReply,
         Space = (SpaceLevel)Math.Min(wire.Space, (uint)SpaceLevel.Critical),
+        IsLoading = wire.IsLoading,
     };
 }

@@ -77,4 +77,7 @@ public sealed record SignOfLife(Guid ClusterId, ReplicaId Replica, Incarnation I
 
     /// <summary>The state of the sender's disk.</summary>
     internal SpaceLevel Space { get; init; }
+
+    /// <summary>True if the sender is still loading the indexes of its tables, so other owners should coordinate its keys.</summary>
+    internal bool IsLoading { get; init; }
 }

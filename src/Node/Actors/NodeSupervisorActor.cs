@@ -140,9 +140,9 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         IActorRef handoff = ActorRefs.Nobody;
         var settler = new RegisterSettler(_path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
         var repair = new NodeRepair(
-            node, disk, _parts.Repairs, _parts.Background, replicas, peers.IsReachable, settler,
+            node, disk, _parts.Repairs, _parts.Background, replicas, peers, settler,
             range => handoff.Tell(new StrayCopiesFound(range.First)));
-        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair.Exchange, replicas, _parts.Background), "handoff");
+        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair, replicas, _parts.Background), "handoff");
         var antiEntropy = Context.ActorOf(
             AntiEntropyActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas, moves.Log), "repair");
         Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");

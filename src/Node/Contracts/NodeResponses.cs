@@ -25,6 +25,12 @@ internal sealed record HintsResponse
 
     public long LimitBytes { get; set; }
 
+    [Description("The memory that the hints take. Older releases report 0.")]
+    public long MemoryBytes { get; set; }
+
+    [Description("The memory above which hints are collapsed into ranges. Older releases report 0.")]
+    public long MemoryLimitBytes { get; set; }
+
     [Description("Members that have not yet reported which hints they store for this node.")]
     public int MembersUnheard { get; set; }
 

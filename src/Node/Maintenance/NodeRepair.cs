@@ -17,15 +17,17 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     /// <param name="log">Records the results of exchanges.</param>
     /// <param name="scheduler">Schedules the reads of exchanges.</param>
     /// <param name="replicaClient">Sends requests to this node's stores and to other nodes.</param>
-    /// <param name="isReachable">Whether requests can be sent to a member.</param>
+    /// <param name="peers">The other members.</param>
     /// <param name="settler">Settles strong keys.</param>
     /// <param name="copiesFound">Called when a purge is blocked by stray copies on this node.</param>
     public NodeRepair(
         NodeContext node, NodeDisk disk, RepairLog log, BackgroundScheduler scheduler, ReplicaClient replicaClient,
-        Func<ReplicaId, bool> isReachable, IRegisterSettler settler, Action<TokenRange> copiesFound)
+        PeerTable peers, IRegisterSettler settler, Action<TokenRange> copiesFound)
     {
         (_node, _replicaClient) = (node, replicaClient);
-        Reads = new ByteRateLimiter(node.Settings.Repair.ReadBytesPerSecond, node.Time);
+        var settings = node.Settings.Repair;
+        Reads = RateOf(settings.ReadBytesPerSecond, settings.ScalesReadRate);
+        HintRate = new ByteRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time);
         var rows = new StoreRows(disk.Stores);
         var merges = disk.Stores
             .Select((_, store) => new RecordMerge(node.Self, disk.Directory.Epochs.OfStore(store, node.PartitionAround), node.Clock))
@@ -41,26 +43,38 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
             },
             BeforeRemoving = (token, record) => merges[StoreIndex.Of(token, merges.Length)].BeforeRemoving(token, record),
         };
-        Server = new RepairServer(disk.Leaves.IsEmpty ? null : new MerkleTree(disk.Leaves), rows, this, Reads)
-        {
-            Purges = disk.Directory.Purges,
-            Scheduler = scheduler,
-            IsOwner = range => RoleOf(range) is not { IsOwner: false },
-            Purger = purger,
-            Settler = settler,
-            ExpiredBy = () => node.Clocks.DropsBefore,
-        };
+        var tree = disk.Leaves.IsEmpty ? null : new MerkleTree(disk.Leaves);
+        Server = ServerFor(isReplayingHints: false);
         Loader = new BulkLoader(this, disk.Directory.Purges, disk.Stores.Length)
         {
             Targets = [.. disk.Stores.Select((_, store) => IngestionTargetOf(disk, store))],
         };
-        var send = RemoteReplay.SenderForExchanges(disk.Hints, node.Self, () => node.Ring, isReachable, replicaClient.AskEachAsync);
-        Exchange = new NodeExchange(node, disk, log, Server, send);
+        var send = RemoteReplay.SenderForExchanges(disk.Hints, node.Self, () => node.Ring, peers.IsReachable, replicaClient.AskEachAsync);
+        Exchange = new NodeExchange(node, disk, log, Server, send, RateOf(settings.BytesPerSecond, settings.ScalesNetworkRate));
+        HintExchange = new NodeExchange(node, disk, log, ServerFor(isReplayingHints: true), send, HintRate);
         Purge = new NodePurge(node, disk, purger, Server, replicaClient.AskAsync);
+
+        IRateLimiter RateOf(long bytesPerSecond, bool isScaled) =>
+            new ScaledRateLimiter(new ByteRateLimiter(bytesPerSecond, node.Time), () => isScaled ? disk.Reserve.MeasuredTableBytes : 0);
+
+        RepairServer ServerFor(bool isReplayingHints) => new(tree, rows, this, Reads)
+        {
+            Purges = disk.Directory.Purges,
+            Scheduler = scheduler,
+            IsReplayingHints = isReplayingHints,
+            IsOwner = range => RoleOf(range) is not { IsOwner: false },
+            IsBehind = range => peers.CatchUp.IsBehind(TokenRange.Of(range).First),
+            Purger = purger,
+            Settler = settler,
+            ExpiredBy = () => node.Clocks.DropsBefore,
+        };
     }
 
     /// <summary>Limits the rate at which repair reads this node's disk.</summary>
-    public ByteRateLimiter Reads { get; }
+    public IRateLimiter Reads { get; }
+
+    /// <summary>Limits the rate at which this node replays hints, both per key and in ranges.</summary>
+    public IRateLimiter HintRate { get; }
 
     /// <summary>Serves exchange and purge requests.</summary>
     public RepairServer Server { get; }
@@ -70,6 +84,9 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
 
     /// <summary>Runs the exchanges that this node initiates.</summary>
     public IPartitionExchange Exchange { get; }
+
+    /// <summary>Runs the exchanges that replay range hints and hand off stray copies. They are a recovery, not a repair.</summary>
+    public IPartitionExchange HintExchange { get; }
 
     /// <summary>Runs the steps of the purges that this node leads.</summary>
     public NodePurge Purge { get; }

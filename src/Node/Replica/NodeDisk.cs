@@ -107,6 +107,12 @@ internal sealed class NodeDisk : IAsyncDisposable
     /// </summary>
     public string? MetadataFailure => Ring.Failure ?? Directory.Purges.Failure;
 
+    /// <summary>True while the stores read the indexes and filters of their tables after a start. Lookups are slow until then.</summary>
+    public bool IsLoadingTables => Stores.Any(store => store.Statistics.Cache.UncheckedTables > 0);
+
+    /// <summary>Returns the fraction of the time that clients leave for building the key indexes.</summary>
+    public Func<double> KeyIndexBuildShare { get; set; } = () => 0;
+
     /// <summary>False if the node is read-only.</summary>
     public bool AcceptsWrites => MetadataFailure is null && Stores.All(store => store.State.AcceptsCommits);
 
@@ -148,6 +154,7 @@ internal sealed class NodeDisk : IAsyncDisposable
             TableTargetBytes = fileBytes,
             ImmutableMemtableLimit = budget.MemtablesPerStore - 1,
             BlockBytes = settings.BlockBytes,
+            MetadataTargetBytes = settings.GrowsBlocks ? budget.MetadataTargetBytes / directory.Stores : null,
             Cache = cache,
             LastLevelCompression = settings.LastLevelCompression,
             ZstdLevel = settings.ZstdLevel,
@@ -275,7 +282,7 @@ internal sealed class NodeDisk : IAsyncDisposable
     {
         KeyIndexes = indexes;
         foreach (var (index, store) in indexes.Zip(Stores)) index.Start(store.TakeSnapshot);
-        _keyIndexWorker = new KeyIndexWorker(indexes, () => Gate.Ring() is { IsMoving: true });
+        _keyIndexWorker = new KeyIndexWorker(indexes, () => Gate.Ring() is { IsMoving: true }, () => KeyIndexBuildShare());
     }
 
     /// <summary>

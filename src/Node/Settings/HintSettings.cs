@@ -15,7 +15,7 @@ public sealed record HintSettings
 
     /// <summary>
     /// The maximum total size, in bytes, of hints and the records that they refer to. Over the limit, a partition's hints are collapsed
-    /// into one entry.
+    /// into one entry. <see cref="long.MaxValue"/> if only the memory budget limits hints.
     /// </summary>
     public required long LimitBytes { get; init; }
 
@@ -32,7 +32,7 @@ public sealed record HintSettings
     {
         After = read.Duration("akkakv.hints.after", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(1)),
         StandInAfter = read.Duration("akkakv.hints.stand-in-after", TimeSpan.FromMilliseconds(10), RequestLimits.MaximumTimeout),
-        LimitBytes = read.Bytes("akkakv.hints.limit-bytes", 64 * 1024, long.MaxValue),
+        LimitBytes = read.Rate("akkakv.hints.limit-bytes", 64 * 1024),
         BytesPerSecond = read.Bytes("akkakv.hints.bytes-per-second", 64 * 1024, long.MaxValue),
         WindowBytes = (int)read.Bytes("akkakv.hints.window-bytes", 4096, 1024 * 1024),
         Interval = read.Duration("akkakv.hints.interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromMinutes(1)),

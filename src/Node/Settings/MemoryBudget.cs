@@ -6,8 +6,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// The runtime, the managed heap and the Merkle tree leaves come first. Memtables get up to two thirds of the rest, because smaller
 /// memtables increase write amplification, while the OS page cache makes up for a smaller cache. If that is not enough for three memtables
-/// per store, the budget gives up the third before it makes them smaller. Redis connections get up to half of what remains, and the caches
-/// get the rest.
+/// per store, the budget gives up the third before it makes them smaller. Redis connections get up to half of what remains, hints up to a
+/// quarter, and the caches get the rest.
 /// </remarks>
 internal sealed record MemoryBudget
 {
@@ -20,6 +20,7 @@ internal sealed record MemoryBudget
     private const long FullMemtableBytes = 64 * MiB;
     private const long MinimumCacheBytes = 8 * MiB;
     private const long RowCacheLimitBytes = 256 * MiB;
+    private const long HintMemoryLimitBytes = 1024 * MiB;
     private const long RedisConnectionBytes = 8 * 1024;
     private const int OpenFileLimit = 65_536;
 
@@ -45,7 +46,8 @@ internal sealed record MemoryBudget
 
         var rest = Math.Max(storage - AllMemtableBytes, MinimumCacheBytes);
         RedisBytes = Math.Min((node.Redis?.Connections ?? 0) * RedisConnectionBytes, (rest - MinimumCacheBytes) / 2);
-        rest -= RedisBytes;
+        HintBytes = Math.Min(Math.Min(TotalBytes / 24, rest / 4), HintMemoryLimitBytes);
+        rest -= RedisBytes + HintBytes;
         RowCacheBytes = (int)((settings.RowCacheBytes ?? Math.Min(rest / 8, RowCacheLimitBytes)) / stores);
         AllRowCacheBytes = (long)stores * RowCacheBytes;
         rest = Math.Max(rest - AllRowCacheBytes, MinimumCacheBytes / 2);
@@ -91,6 +93,12 @@ internal sealed record MemoryBudget
     /// <summary>The heap that Redis connections take with one small command in flight each. Not enforced.</summary>
     public long RedisBytes { get; }
 
+    /// <summary>The memory for the <see cref="HintIndex"/>.</summary>
+    public long HintBytes { get; }
+
+    /// <summary>The size at which the hint index is collapsed. The rest is for the allocator and for arriving hints.</summary>
+    public long HintIndexLimitBytes => HintBytes * 5 / 6;
+
     /// <summary>The size of each store's row cache.</summary>
     public int RowCacheBytes { get; }
 
@@ -99,11 +107,17 @@ internal sealed record MemoryBudget
     /// <summary>The capacity for data blocks, indexes and filters.</summary>
     public long CacheBytes { get; }
 
+    /// <summary>
+    /// The size of all indexes and filters above which stores write larger blocks: half of what the cache can hold, because the tables that
+    /// exist by then keep their indexes.
+    /// </summary>
+    public long MetadataTargetBytes => (CacheBytes - (Settings.DataBlockBytes ?? (CacheBytes / 8))) / 2;
+
     /// <summary>The parts of the budget, named as in metrics.</summary>
     public IReadOnlyList<(string Name, long Bytes)> Parts =>
     [
         ("runtime", RuntimeBytes), ("heap", HeapBytes), ("leaves", LeafBytes), ("memtables", AllMemtableBytes), ("rows", AllRowCacheBytes),
-        ("cache", CacheBytes), ("redis", RedisBytes),
+        ("cache", CacheBytes), ("redis", RedisBytes), ("hints", HintBytes),
     ];
 
     /// <summary>The limit for the resident memory: the total, or more if overrides or the number of stores require it.</summary>

@@ -64,7 +64,9 @@ public sealed record NodeSettings
         Autoscale = AutoscaleSettings.Read(read, Cluster.Replicas);
         Memory = MemorySettings.Read(read, MemorySettings.AvailableBytes);
         Loops = LoopSettings.Read(read, Environment.ProcessorCount, Memory.StoreLimit);
-        BlockBytes = (int)read.Bytes("akkakv.storage.block-bytes", 1024, 1024 * 1024);
+        var blockBytes = read.BytesOrAutomatic("akkakv.storage.block-bytes", 1024, 1024 * 1024);
+        BlockBytes = (int)(blockBytes ?? 4096);
+        GrowsBlocks = blockBytes is null;
         LastLevelCompression = read.Choice(
             "akkakv.storage.last-level-compression",
             ("none", BlockCompression.None), ("lz4", BlockCompression.Lz4), ("zstd", BlockCompression.Zstd));
@@ -222,6 +224,9 @@ public sealed record NodeSettings
 
     /// <summary>The uncompressed size of an SSTable block, in bytes.</summary>
     public int BlockBytes { get; }
+
+    /// <summary>True if a store writes larger blocks once its indexes and filters threaten to outgrow the cache.</summary>
+    internal bool GrowsBlocks { get; }
 
     /// <summary>
     /// The size, in bytes, of the decompressed block cache that all of the node's stores share. Unless it is configured, this is an upper

@@ -5,6 +5,9 @@ namespace AkkaKv.Node;
 /// <summary>Anti-entropy settings: how a node compares its records with other replicas.</summary>
 public sealed record RepairSettings
 {
+    private const string NetworkRateKey = "akkakv.repair.bytes-per-second";
+    private const string ReadRateKey = "akkakv.repair.read-bytes-per-second";
+
     /// <summary>False if the node maintains no Merkle trees and runs no exchanges.</summary>
     public required bool IsEnabled { get; init; }
 
@@ -26,6 +29,12 @@ public sealed record RepairSettings
     /// <summary>The base-2 logarithm of the number of leaves.</summary>
     public required int LeafBits { get; init; }
 
+    /// <summary>True if <see cref="BytesPerSecond"/> is automatic, and grows with the data (<see cref="ScaledRateLimiter"/>).</summary>
+    internal bool ScalesNetworkRate { get; init; }
+
+    /// <summary>True if <see cref="ReadBytesPerSecond"/> is automatic, and grows with the data.</summary>
+    internal bool ScalesReadRate { get; init; }
+
     internal static RepairSettings Read(SettingsReader read)
     {
         var leaves = read.Number("akkakv.repair.leaves", 65536, 1 << LeafShape.SliceBits);
@@ -34,8 +43,10 @@ public sealed record RepairSettings
         {
             IsEnabled = read.Switch("akkakv.repair.enabled"),
             Interval = read.Duration("akkakv.repair.interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(30)),
-            BytesPerSecond = read.Bytes("akkakv.repair.bytes-per-second", 1024, long.MaxValue),
-            ReadBytesPerSecond = read.Bytes("akkakv.repair.read-bytes-per-second", 65536, long.MaxValue),
+            BytesPerSecond = read.BytesOrAutomatic(NetworkRateKey, 1024, long.MaxValue) ?? (4 << 20),
+            ScalesNetworkRate = read.IsAutomatic(NetworkRateKey),
+            ReadBytesPerSecond = read.BytesOrAutomatic(ReadRateKey, 65536, long.MaxValue) ?? (32 << 20),
+            ScalesReadRate = read.IsAutomatic(ReadRateKey),
             ScrubInterval = read.Duration("akkakv.repair.scrub-interval", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)),
             LeafBits = BitOperations.Log2((uint)leaves),
         };

@@ -149,7 +149,7 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
         return Quantity.TryBytes(DefaultOf(key), out bytes) ? bytes : minimum;
     }
 
-    /// <summary>Reads a limit in bytes per second. Returns <see cref="long.MaxValue"/> for <c>unlimited</c>.</summary>
+    /// <summary>Reads a limit in bytes, or bytes per second. Returns <see cref="long.MaxValue"/> for <c>unlimited</c>.</summary>
     public long Rate(string key, long minimum) =>
         string.Equals(Text(key), "unlimited", StringComparison.OrdinalIgnoreCase) ? long.MaxValue : Bytes(key, minimum, long.MaxValue);
 

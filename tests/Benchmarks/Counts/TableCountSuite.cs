@@ -69,13 +69,17 @@ internal sealed class TableCountSuite(string directory, CancellationToken stop)
         var writtenAt = Environment.CpuUsage.TotalTime;
         var merges = store.Statistics.Compaction.Merges - mergesBefore;
         var allocated = GC.GetTotalAllocatedBytes() - allocatedBefore;
+        var cacheBefore = store.Statistics.Cache;
         ReadRows(store, keys);
+        var cache = store.Statistics.Cache;
         return
         [
             new("merges", merges, "merges", MoreIsBetter: false),
             new("CPU per merge", (writtenAt - startedAt).TotalMilliseconds / merges, "ms", MoreIsBetter: false),
             new("allocated per merge", allocated / 1e6 / merges, "MB", MoreIsBetter: false),
             new("CPU per get", (Environment.CpuUsage.TotalTime - writtenAt).TotalMicroseconds / Gets, "µs", MoreIsBetter: false),
+            new("blocks read per get", (double)(cache.Misses - cacheBefore.Misses) / Gets, "blocks", MoreIsBetter: false),
+            new("files opened per get", (double)(cache.FileOpens - cacheBefore.FileOpens) / Gets, "files", MoreIsBetter: false),
         ];
     }
 

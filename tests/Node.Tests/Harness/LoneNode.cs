@@ -8,14 +8,14 @@ namespace AkkaKv.Node.Tests;
 /// <summary>The in-memory state of node n1 in a three-node ring, with a frozen clock and no actor system.</summary>
 internal sealed class LoneNode : IDisposable
 {
-    public LoneNode(string hocon = "", bool hasRing = true)
+    public LoneNode(string hocon = "", bool hasRing = true, FaultInjectionFileSystem? files = null)
     {
         var settings = NodeSettings.FromHocon(
             """
             akkakv.node { name = n1, data-directory = "/data" }
             akkakv.lanes { heartbeat-interval = 10ms, silence-limit = 2s }
             """ + "\n" + hocon);
-        Parts = NodeParts.Open(settings, new FaultInjectionFileSystem(), Time);
+        Parts = NodeParts.Open(settings, files ?? new FaultInjectionFileSystem(), Time);
         Parts.Lifecycle.PublicPort = 4053;
         Document = Rings.Of(Parts.Context.Self, Second, Third);
         if (hasRing) Parts.Lifecycle.Use(Ring);

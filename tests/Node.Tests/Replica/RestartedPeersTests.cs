@@ -12,10 +12,11 @@ public sealed class RestartedPeersTests
     private readonly FakeTimeProvider _time = new();
     private readonly RestartedPeers _peers;
     private bool _isBehind;
+    private bool _isLoading;
 
     public RestartedPeersTests()
     {
-        _peers = new RestartedPeers(_ => _isBehind, _time);
+        _peers = new RestartedPeers(_ => _isBehind, _ => _isLoading, _time);
         _peers.OnConnected(Peer, starts: 3);
     }
 
@@ -38,6 +39,20 @@ public sealed class RestartedPeersTests
         Assert.Equal(Keys, AvoidedWritesAfter(60_000));
         Assert.InRange(AvoidedWritesAfter(SlowStart.WriteDelayMilliseconds + (SlowStart.RampMilliseconds / 2)), 450, 550);
         Assert.Equal(0, AvoidedWritesAfter(SlowStart.RampMilliseconds));
+    }
+
+    [Fact]
+    public void Peer_should_be_avoided_while_it_loads_its_tables_even_if_it_reports_that_late()
+    {
+        _peers.OnConnected(Peer, starts: 4);
+        Assert.Equal(Keys, AvoidedWritesAfter(0));
+
+        _isLoading = true;
+        Assert.Equal(Keys, AvoidedWritesAfter(20_000));
+
+        _isLoading = false;
+        Assert.Equal(Keys, AvoidedWritesAfter(0));
+        Assert.Equal(0, AvoidedWritesAfter(SlowStart.WriteDelayMilliseconds + SlowStart.RampMilliseconds));
     }
 
     private int AvoidedWritesAfter(long milliseconds)

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Cluster;
 using AkkaKv.Protocol;
+using AkkaKv.Storage;
+using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
@@ -74,6 +76,34 @@ public sealed class ReadinessTests : IDisposable
         Assert.NotNull(Missing);
         _node.Time.Advance(TimeSpan.FromSeconds(2));
         Assert.Null(Missing);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Restarted_node_should_wait_for_its_table_indexes_up_to_the_catch_up_time(bool doesLoadEnd)
+    {
+        var files = new FaultInjectionFileSystem();
+        await WriteTablesAsync(files, count: 70);
+        using var mayLoad = new ManualResetEventSlim();
+        files.OnCall = _ =>
+        {
+            if (Thread.CurrentThread.Name == "table check") mayLoad.Wait(Eventually.Limit);
+            return IoFault.None;
+        };
+        using var node = new LoneNode(files: files);
+        var readiness = new Readiness(node.Parts.Context, node.Parts.Disk, node.Parts.Peers);
+        Assert.NotNull(readiness.Missing(NodePhase.Serving));
+        node.Time.Advance(TimeSpan.FromSeconds(11));
+        Assert.Equal("it is loading the indexes of its tables", readiness.Missing(NodePhase.Serving));
+        Assert.True(node.Parts.Lifecycle.IsLoading);
+
+        if (doesLoadEnd) mayLoad.Set();
+        else node.Time.Advance(TimeSpan.FromSeconds(20));
+
+        await Eventually.HoldsAsync(() => readiness.Missing(NodePhase.Serving) is null, "the node is ready");
+        Assert.Equal(!doesLoadEnd, node.Parts.Disk.IsLoadingTables);
+        mayLoad.Set();
     }
 
     [Fact]
@@ -176,6 +206,22 @@ public sealed class ReadinessTests : IDisposable
     }
 
     public void Dispose() => _node.Dispose();
+
+    private static async Task WriteTablesAsync(FaultInjectionFileSystem files, int count)
+    {
+        string path;
+        using (var node = new LoneNode(files: files)) path = node.Parts.Disk.Directory.StorePath(0);
+        var withoutCompaction = new StorageOptions { LevelZeroTables = int.MaxValue, CommitLogSpaceBytes = 0 };
+        await using var store = LsmStore.Open(path, withoutCompaction, files);
+        for (var table = 0; table < count; table++)
+        {
+            var batch = new WriteBatch();
+            // The oldest tables get the highest keys, so that the node's first step of indexing keys does not wait for them.
+            for (var row = 0; row < 200; row++) batch.Put([(byte)(count - table), (byte)row], [1]);
+            await store.CommitAsync(batch);
+            await store.FlushAsync();
+        }
+    }
 
     private void Reach(ReplicaId peer, params Suspicion[] suspicions)
     {

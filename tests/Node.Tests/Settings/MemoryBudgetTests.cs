@@ -75,6 +75,13 @@ public sealed class MemoryBudgetTests
         Assert.Equal(off.CacheBytes + off.AllRowCacheBytes - on.RedisBytes, on.CacheBytes + on.AllRowCacheBytes);
     }
 
+    [Theory]
+    [InlineData("256MiB", 50_000)]
+    [InlineData("1GiB", 1_000_000)]
+    [InlineData("8GiB", 10_000_000)]
+    public void Budget_should_have_room_for_hints(string total, long hints) =>
+        Assert.InRange(Budget($"memory = {total}", stores: 1).HintIndexLimitBytes / 29, hints, hints * 3 / 2);
+
     [Fact]
     public void Percentage_should_be_of_the_available_memory()
     {

@@ -180,7 +180,10 @@ public sealed class NodeSettingsTests
         Assert.Empty(settings.Cluster.ConflictRules);
         Assert.Equal(SiblingLimits.Default, settings.SiblingLimits);
         Assert.Equal((1024 * 1024, 10_000), (settings.ValueBytesLimit, settings.RequestsInFlight));
-        Assert.Equal(4096, settings.BlockBytes);
+        Assert.Equal((4096, true), (settings.BlockBytes, settings.GrowsBlocks));
+        Assert.Equal((4L << 20, true), (settings.Repair.BytesPerSecond, settings.Repair.ScalesNetworkRate));
+        Assert.Equal((32L << 20, true), (settings.Repair.ReadBytesPerSecond, settings.Repair.ScalesReadRate));
+        Assert.Equal(long.MaxValue, settings.Hints.LimitBytes);
         Assert.Equal(new MemorySettings(MemorySettings.AutomaticBytes(MemorySettings.AvailableBytes)), settings.Memory);
         Assert.True(settings.HasSloppyReads);
         Assert.Equal((5000.0, 50.0), (settings.RequestTimeout.TotalMilliseconds, settings.HedgeAfter.TotalMilliseconds));

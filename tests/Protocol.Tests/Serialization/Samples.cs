@@ -264,6 +264,7 @@ internal static class Samples
             SharesAkka = true,
         },
         ["sign-of-life-reply-v1"] = new SignOfLife(Cluster, Replica, new Incarnation(1, 0), 2, 1) { IsReply = true },
+        ["sign-of-life-loading-v1"] = new SignOfLife(Cluster, Replica, new Incarnation(1, 0), 2, 1) { IsLoading = true },
         ["sign-of-life-least-v1"] = new SignOfLife(Cluster, Replica, new Incarnation(1, 0), 1, 0),
         ["tree-query-v1"] = new TreeQuery(Range, 3, [160, 163], 2, IsUpperHalf: true),
         ["leaf-query-v1"] = new LeafQuery(Range, [4096, 8191], 0x0123_4567_89AB_CDEF, 3000),

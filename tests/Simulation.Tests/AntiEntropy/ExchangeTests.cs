@@ -103,6 +103,27 @@ public class ExchangeTests
         Assert.True(link.LongestBytes <= 64 * 1024, $"{link.LongestBytes} bytes");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Give_should_make_the_peer_look_up_only_a_sample_if_it_lacks_the_records(bool hasRecords)
+    {
+        const int Records = 4_000;
+        var (near, far) = (new MemoryReplica(leafBits: 0, 1), new MemoryReplica(leafBits: 0, 1));
+        for (var i = 0; i < Records; i++)
+        {
+            var record = Write(null, A, "x");
+            near.Set(Key(i), record);
+            if (hasRecords) far.Set(Key(i), record);
+        }
+
+        var (report, link) = Exchange(near, far, ExchangeMode.Give);
+
+        Assert.Equal(near.Records, far.Records);
+        Assert.Equal(hasRecords ? 0 : Records, report.RecordsSent);
+        Assert.Equal((hasRecords ? Records : 0) + 32, link.OfferedEntries);
+    }
+
     /// <summary>More records under one leaf than a page holds, and records larger than a message.</summary>
     [Fact]
     public void Large_leaves_and_large_records_should_go_in_pages()

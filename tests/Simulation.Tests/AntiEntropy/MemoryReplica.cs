@@ -126,9 +126,12 @@ internal sealed class MemoryLink(MemoryReplica target, Random random, double los
 
     public int Messages { get; private set; }
 
+    public int OfferedEntries { get; private set; }
+
     public async Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation)
     {
         if (random.NextDouble() < loss) return new ReplicaRefusal(RefusalReason.Expired, "the question was lost");
+        if (request is EntryOffer offer) OfferedEntries += offer.Tokens.Length;
         var reply = await target.Side.AskAsync((RepairRequest)Carry(request), cancellation);
         between?.Invoke();
         return random.NextDouble() < loss ? new ReplicaRefusal(RefusalReason.Expired, "the answer was lost") : (ReplicaReply)Carry(reply);

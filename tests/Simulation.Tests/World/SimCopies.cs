@@ -69,7 +69,7 @@ internal sealed class SimCopies : IPartitionExchange
     public async Task<ExchangeReport> CompareAsync(int partition, int partitions, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)
     {
         if (_node.Ring.Document.Partitions.Length != partitions) return new ExchangeReport { Outcome = ExchangeOutcome.Failed, Refusal = RefusalReason.StaleRing };
-        if (Simulation.HasMerkleTrees) return await ExchangeAsync(partition, partitions, peer, cancellation);
+        if (Simulation.HasMerkleTrees) return await ExchangeAsync(partition, partitions, peer, mode, cancellation);
         var shape = new LeafShape(16);
         var leaves = shape.RangeOf(partition, _node.Ring.Document.Partitions.Length);
         var range = new RepairRange((uint)leaves.From, (uint)leaves.Until, (uint)shape.LeafBits);
@@ -85,13 +85,14 @@ internal sealed class SimCopies : IPartitionExchange
         return new ExchangeReport { Outcome = ExchangeOutcome.Mended };
     }
 
-    private Task<ExchangeReport> ExchangeAsync(int partition, int partitions, ReplicaId peer, CancellationToken cancellation)
+    private Task<ExchangeReport> ExchangeAsync(
+        int partition, int partitions, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)
     {
         var repair = _node.Mover.Repair;
         var range = SimRepair.Shape.RepairRangeOf(partition, partitions);
         var remote = new NodeExchange.PeerSide(peer, SendAsync, number => _node.Replica.Purges.Adopt(TokenRange.Of(range), number));
         repair.UpdateTree();
-        return PartitionExchange.RunAsync(repair.Server, remote, repair, range, ExchangeMode.Give, cancellation);
+        return PartitionExchange.RunAsync(repair.Server, remote, repair, range, mode, cancellation);
 
         Task<ReplicaReply> SendAsync(ReplicaId to, ReplicaRequest request, CancellationToken token) =>
             request is RecordPush ? _push(to, request, token) : repair.SendAsync(to, request, token);

@@ -128,6 +128,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         other.Tell(heartbeat with
         {
             Space = _peers.Space.Own,
+            IsLoading = _life.IsLoading,
             AkkaUid = akka.SelfUid,
             AkkaMembers = akka.Connected.Length,
             AkkaLowest = akka.Lowest,

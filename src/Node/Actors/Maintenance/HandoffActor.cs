@@ -56,7 +56,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private bool _isClearing;
 
     public HandoffActor(
-        NodeContext node, NodeDisk disk, PeerTable peers, IPartitionExchange exchange, ReplicaClient replicaClient,
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeRepair repair, ReplicaClient replicaClient,
         BackgroundScheduler scheduler)
     {
         _node = node;
@@ -74,7 +74,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             disk.Hints,
             new StoredHints(disk.Stores, _replicaClient.AskLocalAsync) { ReadAhead = 31 },
             _replicaClient.AskAsync,
-            new ByteRateLimiter(node.Settings.Hints.BytesPerSecond, node.Time))
+            repair.HintRate)
         {
             Time = node.Time,
             Scheduler = scheduler,
@@ -85,7 +85,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             AdoptPurge = (range, number) => disk.Directory.Purges.Adopt(TokenRange.Of(range), number),
         };
         var stored = new StoredCopies(disk.Stores, node.Self, _replicaClient.AskAsync, _replicaClient.SettleStoresAsync);
-        _copies = new StrayCopies(disk.Hints, node.Self, stored, exchange, node.Time)
+        _copies = new StrayCopies(disk.Hints, node.Self, stored, repair.HintExchange, node.Time)
         {
             NewestRing = () => node.Ring,
             Remote = _remote,
@@ -112,7 +112,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Cleared(int Partition, string? Failure) : INoSerializationVerificationNeeded;
 
-    private sealed record Collapsed(Exception? Failure) : INoSerializationVerificationNeeded;
+    private sealed record Collapsed(bool HasReplacedHints, Exception? Failure) : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -120,9 +120,9 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, IPartitionExchange exchange, ReplicaClient replicaClient,
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeRepair repair, ReplicaClient replicaClient,
         BackgroundScheduler scheduler) =>
-        Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, exchange, replicaClient, scheduler));
+        Akka.Actor.Props.Create(() => new HandoffActor(node, disk, peers, repair, replicaClient, scheduler));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -142,7 +142,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         Report();
         _peers.Lag.Tick();
         foreach (var target in _disk.Hints.Targets) BeginRun(ring, target, now);
-        if (_disk.Hints.Bytes > _node.Settings.Hints.LimitBytes) BeginCollapse(ring);
+        CollapseIfFull(ring);
     }
 
     /// <summary>Tells each member which partitions have hints for it, if that has changed since the last report.</summary>
@@ -220,24 +220,27 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _log.Debug("Hinted handoff to {0} is backing off: {1} {2}", name, failure.Reason, failure.Detail);
     }
 
-    private void BeginCollapse(Ring ring)
+    private void CollapseIfFull(Ring ring)
     {
-        if (_isCollapsing) return;
+        var isFull = _disk.Hints.MemoryBytes > _disk.Memory.HintIndexLimitBytes || _disk.Hints.Bytes > _node.Settings.Hints.LimitBytes;
+        if (_isCollapsing || !isFull) return;
         _isCollapsing = true;
         var (self, meters) = (_self, _node.Meters);
         Task.Run(async () =>
         {
             Exception? failure = null;
+            var hasReplacedHints = false;
             try
             {
-                if (await _copies.CollapseAsync(ring).ConfigureAwait(false)) meters.HintRanges.Add(1);
+                hasReplacedHints = await _copies.CollapseAsync(ring).ConfigureAwait(false);
+                if (hasReplacedHints) meters.HintRanges.Add(1);
             }
             catch (Exception e)
             {
                 failure = e;
             }
 
-            self.Tell(new Collapsed(failure), self);
+            self.Tell(new Collapsed(hasReplacedHints, failure), self);
         });
     }
 
@@ -245,6 +248,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     {
         _isCollapsing = false;
         if (collapsed.Failure is { } failure) _log.Warning("Failed to collapse hints into a range: {0}", failure.Message);
+        // One partition per tick would not keep up with the writes.
+        if (collapsed.HasReplacedHints && _node.Ring is { } ring) CollapseIfFull(ring);
     }
 
     /// <summary>

@@ -12,6 +12,8 @@ internal static class HintsEndpoint
         Hints = node.Disk.Hints.Count,
         Bytes = node.Disk.Hints.Bytes,
         LimitBytes = node.Context.Settings.Hints.LimitBytes,
+        MemoryBytes = node.Disk.Hints.MemoryBytes,
+        MemoryLimitBytes = node.Disk.Memory.HintIndexLimitBytes,
         MembersUnheard = node.Peers.CatchUp.Unheard,
         Targets = SelfReport.HintTargets(node),
     });

@@ -13,13 +13,14 @@ internal enum ExchangeMode
 
     /// <summary>
     /// Offers this node's record hashes and sends the records that the peer requests. The Merkle trees are not compared, because this mode
-    /// is for stray copies, which are a small fraction of the peer's data.
+    /// is for stray copies, which are a small fraction of the peer's data. If the peer lacks most of a page's sample, it gets the whole
+    /// page.
     /// </summary>
     Give,
 
     /// <summary>
-    /// Like <see cref="Give"/>, but compares the Merkle trees first and offers only the records of differing leaves. For a former owner,
-    /// whose data the peer mostly has.
+    /// Like <see cref="Give"/>, but compares the Merkle trees first and offers only the records of differing leaves. For a current or
+    /// former owner, whose data the peer mostly has.
     /// </summary>
     Push,
 }
@@ -63,6 +64,9 @@ internal sealed record ExchangeReport
 
     /// <summary>Bytes of messages from the peer.</summary>
     public long BytesReceived { get; init; }
+
+    /// <summary>True if the Merkle trees could not be compared. <see cref="ExchangeMode.Give"/> does not need them.</summary>
+    public bool LacksTrees => Refusal is RefusalReason.NotComparable or RefusalReason.TreeNotReady;
 }
 
 /// <summary>
@@ -70,9 +74,9 @@ internal sealed record ExchangeReport
 /// repair jobs, hinted handoff and partition transfers.
 /// </summary>
 /// <remarks>
-/// Any number of exchanges may be requested. They run one at a time per peer and share the <c>akkakv.repair.bytes-per-second</c> rate
-/// limit. Concurrent exchanges of one partition are harmless. Writes neither delay nor fail an exchange. If they change a range that was
-/// already compared, the next exchange finds the difference.
+/// Any number of exchanges may be requested. They run one at a time per peer and share a rate limit. Concurrent exchanges of one partition
+/// are harmless. Writes neither delay nor fail an exchange. If they change a range that was already compared, the next exchange finds the
+/// difference.
 /// </remarks>
 internal interface IPartitionExchange
 {

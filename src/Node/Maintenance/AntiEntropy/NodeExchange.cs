@@ -4,19 +4,18 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Runs the exchanges that this node initiates, one at a time per peer, and records their results. All of them share the rate limit
-/// <c>akkakv.repair.bytes-per-second</c>.
+/// Runs the exchanges that this node initiates, one at a time per peer, and records their results.
 /// </summary>
 /// <param name="node">This node.</param>
 /// <param name="disk">Its data directory and stores.</param>
 /// <param name="log">Records the results for operators.</param>
 /// <param name="local">The local side of each exchange.</param>
 /// <param name="send">Sends requests to peers.</param>
-internal sealed class NodeExchange(NodeContext node, NodeDisk disk, RepairLog log, ILocalSide local, SendToReplica send)
+/// <param name="rateLimiter">Limits the network traffic of all exchanges together.</param>
+internal sealed class NodeExchange(
+    NodeContext node, NodeDisk disk, RepairLog log, ILocalSide local, SendToReplica send, IRateLimiter rateLimiter)
     : IPartitionExchange
 {
-    private readonly ByteRateLimiter _rateLimiter = new(node.Settings.Repair.BytesPerSecond, node.Time);
-
     /// <summary>
     /// Allows one exchange per peer at a time. Never disposed: a semaphore holds no system resources unless its wait handle is used.
     /// </summary>
@@ -51,7 +50,7 @@ internal sealed class NodeExchange(NodeContext node, NodeDisk disk, RepairLog lo
         try
         {
             var remote = new PeerSide(peer, send, number => disk.Directory.Purges.Adopt(ring.RangeOf(partition), number));
-            report = await PartitionExchange.RunAsync(local, remote, _rateLimiter, range, mode, cancellation).ConfigureAwait(false);
+            report = await PartitionExchange.RunAsync(local, remote, rateLimiter, range, mode, cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {

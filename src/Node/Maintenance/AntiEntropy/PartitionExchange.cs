@@ -31,6 +31,12 @@ internal sealed class PartitionExchange
     /// <summary>Entries in a page; their tokens and hashes are 32 KiB.</summary>
     private const int EntriesAtOnce = 2048;
 
+    /// <summary>The entries that are offered first, to learn whether the peer lacks most of a page.</summary>
+    private const int SampleEntries = 16;
+
+    /// <summary>Smaller pages are offered whole, because a sample would save the peer too little.</summary>
+    private const int SampledPageEntries = 8 * SampleEntries;
+
     private readonly ILocalSide _local;
     private readonly IRepairSide _remote;
     private readonly IRateLimiter _rateLimiter;
@@ -87,7 +93,7 @@ internal sealed class PartitionExchange
             var nodes = next.Nodes.Length > limit ? next.Nodes[..limit] : next.Nodes;
             if (next.Level == 0)
             {
-                await (mode == ExchangeMode.Push ? OfferAsync(nodes) : CompareLeavesAsync(nodes)).ConfigureAwait(false);
+                await (mode == ExchangeMode.Push ? OfferAsync(nodes, isSampled: false) : CompareLeavesAsync(nodes)).ConfigureAwait(false);
                 continue;
             }
 
@@ -169,23 +175,42 @@ internal sealed class PartitionExchange
         for (var first = _range.FromLeaf; first < _range.UntilLeaf; first += LeavesAtOnce)
         {
             var count = (int)Math.Min(LeavesAtOnce, _range.UntilLeaf - first);
-            await OfferAsync([.. Enumerable.Range((int)first, count).Select(leaf => (uint)leaf)]).ConfigureAwait(false);
+            await OfferAsync([.. Enumerable.Range((int)first, count).Select(leaf => (uint)leaf)], isSampled: true).ConfigureAwait(false);
         }
     }
 
     /// <summary>Offers the hashes of this node's records, page by page, and sends the records that the peer asks for.</summary>
-    private async Task OfferAsync(ImmutableArray<uint> leaves)
+    private async Task OfferAsync(ImmutableArray<uint> leaves, bool isSampled)
     {
         for (var (from, isEnd) = (0UL, false); !isEnd;)
         {
             var entries = await SendLocalAsync<LeafEntries>(new LeafQuery(_range, leaves, from, EntriesAtOnce)).ConfigureAwait(false);
             (from, isEnd) = (entries.NextToken, entries.IsEnd);
             if (entries.Tokens.IsEmpty) continue;
-            var wanted = await SendRemoteAsync<EntriesWanted>(new EntryOffer(_range, entries.Tokens, entries.Hashes)).ConfigureAwait(false);
-            _tally.Differences += wanted.Tokens.Length;
-            await _recordRepair.RepairAsync([], wanted.Tokens).ConfigureAwait(false);
+            var wanted = isSampled && await PeerLacksMostAsync(entries).ConfigureAwait(false)
+                ? [.. entries.Tokens.Distinct()]
+                : await WantedAsync(entries.Tokens, entries.Hashes).ConfigureAwait(false);
+            _tally.Differences += wanted.Length;
+            await _recordRepair.RepairAsync([], wanted).ConfigureAwait(false);
         }
     }
+
+    /// <summary>
+    /// An offer has no keys, so the peer cannot use its Bloom filters, and reads a block of every sorted run for each scattered token. That
+    /// costs more than merging a few records that it already has.
+    /// </summary>
+    private async Task<bool> PeerLacksMostAsync(LeafEntries entries)
+    {
+        if (entries.Tokens.Length < SampledPageEntries) return false;
+        var wanted = await WantedAsync(SampleOf(entries.Tokens), SampleOf(entries.Hashes)).ConfigureAwait(false);
+        return wanted.Length >= SampleEntries * 7 / 8;
+
+        static ImmutableArray<ulong> SampleOf(ImmutableArray<ulong> all) =>
+            [.. Enumerable.Range(0, SampleEntries).Select(number => all[number * all.Length / SampleEntries])];
+    }
+
+    private async Task<ImmutableArray<ulong>> WantedAsync(ImmutableArray<ulong> tokens, ImmutableArray<ulong> hashes) =>
+        (await SendRemoteAsync<EntriesWanted>(new EntryOffer(_range, tokens, hashes)).ConfigureAwait(false)).Tokens;
 
     private async Task<T> SendLocalAsync<T>(RepairRequest request)
         where T : ReplicaReply => Expect<T>(await _local.AskAsync(request, _cancellation).ConfigureAwait(false));

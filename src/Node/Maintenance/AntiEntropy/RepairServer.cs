@@ -35,6 +35,12 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     /// <summary>False for a partition that this node holds only until it has handed it off.</summary>
     public Func<RepairRange, bool> IsOwner { get; init; } = _ => true;
 
+    /// <summary>True if this is the local side of the exchanges that replay range hints.</summary>
+    public bool IsReplayingHints { get; init; }
+
+    /// <summary>True for a partition in which other nodes hold hints for this one.</summary>
+    public Func<RepairRange, bool> IsBehind { get; init; } = _ => false;
+
     /// <summary>The purge numbers of this node's partitions; empty if nothing is purged.</summary>
     public PurgeTable Purges { get; init; } = new(_ => { });
 
@@ -111,8 +117,11 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     /// <summary>
     /// A handoff is part of a move, and must not wait for it: the old copy misses every new write, so the comparison grows with any delay.
     /// </summary>
-    private WorkClass WorkOf(RepairRequest request) =>
-        request is TransferQuery or EntryOffer || !IsOwner(request.Range) ? WorkClass.Move : WorkClass.Repair;
+    private WorkClass WorkOf(RepairRequest request)
+    {
+        if (IsReplayingHints || (request is EntryOffer && IsBehind(request.Range))) return WorkClass.Recovery;
+        return request is TransferQuery or EntryOffer || !IsOwner(request.Range) ? WorkClass.Move : WorkClass.Repair;
+    }
 
     /// <summary>Returns the reason that a request is invalid, or null if it is valid.</summary>
     private static string? Validate(RepairRequest request)
@@ -198,7 +207,8 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     {
         (ReplicaReply Reply, long Bytes) result;
         using (Scheduler.Begin(work)) result = read();
-        await disk.SpendAsync(result.Bytes, cancellation).ConfigureAwait(false);
+        // As with per-key hints, only the scheduler and the sender's rate limit slow a recovery down.
+        if (work != WorkClass.Recovery) await disk.SpendAsync(result.Bytes, cancellation).ConfigureAwait(false);
         await Scheduler.PauseAsync(work, cancellation).ConfigureAwait(false);
         return result.Reply;
     }
@@ -306,12 +316,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     private (ReplicaReply Reply, long BytesRead) Lacking(EntryOffer offer)
     {
         var held = new EntryPage(uint.MaxValue);
-        foreach (var token in offer.Tokens.Distinct())
-        {
-            var until = RowKey.EndOf(new Token(token));
-            held.Add(rows.Scan(RowKey.First(new Token(token)), until));
-        }
-
+        held.Add(TokenLookup.RecordsAt(rows, [.. offer.Tokens.Distinct().Order()]).Select(found => found.Row));
         return (new EntriesWanted(EntryDifference.Shortfall(offer, held.Done())), held.BytesRead);
     }
 

@@ -42,7 +42,7 @@ internal interface ICopySide
 /// <para>A copy is removed only if it is unchanged since the exchange began and nothing else needs it. Copies stored in the meantime
 /// therefore stay, and rows need no write timestamp.</para>
 /// <para>A hint range is settled in five steps: resume storing individual hints for new writes that the target misses, wait for commits in
-/// flight, offer all local records of the partition in an exchange, remove the copies, and remove the range.</para>
+/// flight, send the records that the target lacks in an exchange, remove the copies, and remove the range.</para>
 /// </remarks>
 /// <param name="hints">The node's hints.</param>
 /// <param name="self">This node.</param>
@@ -175,8 +175,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         using var before = side.TakeSnapshot();
         foreach (var recipient in recipients)
         {
-            var report = await exchange.CompareAsync(partition, ring.Document.Partitions.Length, recipient, ExchangeMode.Give, cancellation)
-                .ConfigureAwait(false);
+            var report = await SendMissingAsync(ring, partition, recipient, cancellation).ConfigureAwait(false);
             if (report.Outcome == ExchangeOutcome.Failed)
                 return new ReplicaRefusal(report.Refusal ?? RefusalReason.Unreachable, report.Detail);
         }
@@ -185,6 +184,20 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
             return new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed");
         given();
         return IsWriter(ring, partition) ? null : await RemoveAsync(ring.RangeOf(partition), before, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>An owner compares Merkle trees if it can, because the recipient already has most of its records.</summary>
+    private async Task<ExchangeReport> SendMissingAsync(Ring ring, int partition, ReplicaId recipient, CancellationToken cancellation)
+    {
+        var partitions = ring.Document.Partitions.Length;
+        if (IsWriter(ring, partition))
+        {
+            var report = await exchange.CompareAsync(partition, partitions, recipient, ExchangeMode.Push, cancellation)
+                .ConfigureAwait(false);
+            if (!report.LacksTrees) return report;
+        }
+
+        return await exchange.CompareAsync(partition, partitions, recipient, ExchangeMode.Give, cancellation).ConfigureAwait(false);
     }
 
     private async Task<ReplicaRefusal?> RemoveAsync(TokenRange range, ICopySnapshot before, CancellationToken cancellation)

@@ -33,7 +33,7 @@ internal sealed class RangeHandoff(IPartitionExchange exchange, QueryStores quer
     private async Task<ExchangeReport> SendMissingAsync(int partition, ReplicaId owner, CancellationToken cancellation)
     {
         var report = await exchange.CompareAsync(partition, partitions, owner, ExchangeMode.Push, cancellation).ConfigureAwait(false);
-        return report.Refusal == RefusalReason.NotComparable || (report.Refusal == RefusalReason.TreeNotReady && !WaitsForTrees)
+        return report.LacksTrees && !(WaitsForTrees && report.Refusal == RefusalReason.TreeNotReady)
             ? await exchange.CompareAsync(partition, partitions, owner, ExchangeMode.Give, cancellation).ConfigureAwait(false)
             : report;
     }

@@ -50,9 +50,6 @@ internal sealed class PurgeServer(
     /// <summary>A page ends after the row that exceeds this size, which bounds the response time.</summary>
     private const int PageBytes = 4 * 1024 * 1024;
 
-    /// <summary>Reading this many rows in sequence costs about as much as a seek, which reads a block of every sorted run.</summary>
-    private const int RowsPerSeek = 32;
-
     /// <summary>Versions that expired at or before this time count as deleted. Null if this node's clock is not trusted.</summary>
     public Func<long?> ExpiredBy { get; init; } = () => null;
 
@@ -214,7 +211,7 @@ internal sealed class PurgeServer(
     {
         var expiredBy = ExpiredBy();
         var requests = new List<RemoveRequest>(remove.Tokens.Length);
-        foreach (var (index, row) in RecordsAt(remove.Tokens))
+        foreach (var (index, row) in TokenLookup.RecordsAt(rows, remove.Tokens))
         {
             var record = RecordCodec.Decode(row.Value);
             if (RegisterCodec.PurgeHashOf(row.Value, record, RowKey.KeyOf(row.Key).Span) != remove.Hashes[index]) continue;
@@ -228,31 +225,6 @@ internal sealed class PurgeServer(
         }
 
         return Summarize(await store.RemoveAsync(requests, cancellation).ConfigureAwait(false));
-    }
-
-    /// <summary>
-    /// The records with the given ascending tokens, each with the index of its token. Scans while the tokens are dense, and seeks across
-    /// gaps.
-    /// </summary>
-    private IEnumerable<(int Index, StorageRow Row)> RecordsAt(ImmutableArray<ulong> tokens)
-    {
-        for (var next = 0; next < tokens.Length;)
-        {
-            var first = new Token(tokens[next]);
-            var skipped = 0;
-            foreach (var row in Rows(new TokenRange(first, new Token(tokens[^1])), first).Where(row => RowKey.IsRecord(row.Key.Span)))
-            {
-                var token = RowKey.TokenOf(row.Key.Span).Value;
-                while (tokens[next] < token) next++;
-                skipped = tokens[next] == token ? 0 : skipped + 1;
-                if (skipped > RowsPerSeek) break;
-
-                // Different keys can share a token.
-                for (var index = next; index < tokens.Length && tokens[index] == token; index++) yield return (index, row);
-            }
-
-            if (skipped <= RowsPerSeek) yield break;
-        }
     }
 
     private async Task<ReplicaReply> PruneAsync(TokenRange range, PurgePrune prune, CancellationToken cancellation)

@@ -13,6 +13,9 @@ internal interface IKeyIndexStore
     /// <summary>True if a part of the open store is known to be unreadable.</summary>
     bool IsCorrupt { get; }
 
+    /// <summary>True if faster commits would soon be throttled, which would delay the indexed store's flushes. Thread-safe.</summary>
+    bool IsCompactionBehind => false;
+
     /// <summary>Opens or reopens the store, and creates it if necessary.</summary>
     /// <returns>The state of the last commit; null if the store is new.</returns>
     /// <exception cref="InvalidDataException">The store is corrupt or has an unknown format.</exception>

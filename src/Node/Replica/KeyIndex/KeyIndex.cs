@@ -84,6 +84,9 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     /// <summary>The size of the changes that wait for <see cref="Apply"/>.</summary>
     public long BacklogBytes => _backlog.Bytes;
 
+    /// <inheritdoc cref="IKeyIndexStore.IsCompactionBehind"/>
+    public bool IsCompactionBehind => entries.IsCompactionBehind;
+
     /// <summary>The number of range drops that have begun since the store was opened.</summary>
     public int Drops => _drops;
 

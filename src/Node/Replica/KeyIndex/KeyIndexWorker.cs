@@ -5,12 +5,15 @@ namespace AkkaKv.Node;
 
 /// <summary>The thread that applies the backlogs of a node's key indexes, and builds and sweeps them. It sleeps when idle.</summary>
 /// <remarks>
-/// After each maintenance step, the thread rests <see cref="RestFactor"/> times as long as the step took. Building and sweeping therefore
-/// use at most a quarter of one core and of one disk request slot, and slow down when the machine is busy.
+/// After each maintenance step, the thread rests in proportion to the time that the step took. A sweep uses a quarter of one core and of
+/// one disk request slot. A build also uses the time that clients leave, because the node serves no listings until it ends.
 /// </remarks>
 internal sealed class KeyIndexWorker : IDisposable
 {
-    private const int RestFactor = 3;
+    private const double LowestShare = 0.25;
+
+    /// <summary>The remaining rest lets the store's flushes and bulk loads take the index's lock.</summary>
+    private const double HighestShare = 0.95;
 
     private static readonly TimeSpan ApplyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BlockedRetry = TimeSpan.FromMilliseconds(100);
@@ -19,6 +22,7 @@ internal sealed class KeyIndexWorker : IDisposable
 
     private readonly ImmutableArray<KeyIndex> _indexes;
     private readonly Func<bool> _isRingMoving;
+    private readonly Func<double> _buildShare;
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Thread _thread;
 
@@ -40,14 +44,18 @@ internal sealed class KeyIndexWorker : IDisposable
     /// <summary>When each index that was blocked or has failed may be maintained again.</summary>
     private readonly TimeSpan[] _retryAt;
 
-    public KeyIndexWorker(ImmutableArray<KeyIndex> indexes, Func<bool> isRingMoving)
+    public KeyIndexWorker(ImmutableArray<KeyIndex> indexes, Func<bool> isRingMoving, Func<double> buildShare)
     {
         (_indexes, _isRingMoving) = (indexes, isRingMoving);
+        _buildShare = buildShare;
         _retryAt = new TimeSpan[indexes.Length];
         foreach (var index in indexes) index.WorkArrived += Wake;
         _thread = new Thread(Run) { IsBackground = true, Name = "key index" };
         _thread.Start();
     }
+
+    /// <summary>The rest after a step, for work that may use a share of the time.</summary>
+    public static TimeSpan RestAfter(TimeSpan step, double share) => step * ((1 / Math.Clamp(share, LowestShare, HighestShare)) - 1);
 
     /// <summary>Stops the thread after its current step, and closes the indexes. Call it after their stores have been closed.</summary>
     public void Dispose()
@@ -111,7 +119,8 @@ internal sealed class KeyIndexWorker : IDisposable
             if (next is null || _retryAt[store] < next) next = _retryAt[store];
         }
 
-        _stepAt = _clock.Elapsed + (RestFactor * busy);
+        var isUrgent = _indexes.Any(index => !index.Status.IsComplete) && !_indexes.Any(index => index.IsCompactionBehind);
+        _stepAt = _clock.Elapsed + RestAfter(busy, isUrgent ? _buildShare() : LowestShare);
         return next < _stepAt ? _stepAt : next;
     }
 

@@ -38,6 +38,9 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     /// <inheritdoc/>
     public bool IsCorrupt => _engine?.DamagedRanges().Count > 0;
 
+    /// <inheritdoc/>
+    public bool IsCompactionBehind => _engine?.Statistics.Compaction.Backlog >= options.SlowdownTables / 2;
+
     private LsmStore Engine => _engine ?? throw new ObjectDisposedException(nameof(LsmKeyIndexStore));
 
     private string StampPath => directory + ".stamp";
@@ -53,6 +56,7 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         LevelBaseBytes = memtableBytes,
         LevelMultiplier = 8,
         BlockBytes = 4096,
+        MetadataTargetBytes = null,
         // A backlog of tables only slows listings, whereas a stalled index would delay the store's flushes.
         SlowdownTables = 32,
         StopTables = 64,

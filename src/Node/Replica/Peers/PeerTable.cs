@@ -37,6 +37,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// <summary>A peer appears once for each router that considers it silent.</summary>
     private ImmutableArray<ReplicaId> _silent = [];
     private LagMonitor? _lag;
+    private RestartedPeers? _restarted;
 
     /// <summary>The state of the lane to each other member. Written by that lane.</summary>
     public ConcurrentDictionary<ReplicaId, PeerState> States { get; } = new();
@@ -94,7 +95,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// <summary>The replication lag between data centers.</summary>
     public LagMonitor Lag => Volatile.Read(ref _lag) ?? LazyInitializer.EnsureInitialized(ref _lag, CreateLagMonitor);
 
-    public RestartedPeers Restarted { get; } = new(peer => disk.Hints.HoldsFor(peer), context.Time);
+    public RestartedPeers Restarted => Volatile.Read(ref _restarted) ?? LazyInitializer.EnsureInitialized(ref _restarted, CreateRestarted);
 
     /// <summary>The replicas that any local coordinator considers slow, each with the highest median read latency reported.</summary>
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow => _slow.Values.SelectMany(slow => slow)
@@ -155,6 +156,12 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         CatchUp.Restart();
         Liveness.Restart();
     }
+
+    private RestartedPeers CreateRestarted() => new(disk.Hints.HoldsFor, IsLoading, context.Time);
+
+    /// <summary>Only a recent heartbeat counts, because the end of the loading may never reach a node without regular ones.</summary>
+    private bool IsLoading(ReplicaId peer) =>
+        Liveness.LatestOf(peer) is { IsLoading: true } && Liveness.ExchangesHeartbeats(peer, Monotonic.Milliseconds(context.Time));
 
     private LagMonitor CreateLagMonitor() => new(new LagEnvironment(context.Self, context.Time, IsReachable, disk.Hints.PendingSince)
     {

@@ -5,8 +5,9 @@ namespace AkkaKv.Node;
 /// <summary>Gives each peer that has restarted a <see cref="SlowStart"/> as the coordinator of forwarded requests. Thread-safe.</summary>
 /// <remarks>Without it, a write that a client sends to another owner would be forwarded to the new process after all.</remarks>
 /// <param name="isBehind">Whether this node still holds hints for a peer. The peer is not ready until it has them.</param>
+/// <param name="isLoading">Whether a peer reports that it is still loading the indexes of its tables.</param>
 /// <param name="time">The clock.</param>
-internal sealed class RestartedPeers(Func<ReplicaId, bool> isBehind, TimeProvider time)
+internal sealed class RestartedPeers(Func<ReplicaId, bool> isBehind, Func<ReplicaId, bool> isLoading, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<ReplicaId, ulong> _starts = [];
@@ -35,7 +36,8 @@ internal sealed class RestartedPeers(Func<ReplicaId, bool> isBehind, TimeProvide
         {
             if (!_returning.TryGetValue(peer, out var start)) return false;
             var now = Monotonic.Milliseconds(time);
-            if (start.IsSuspended) start.Update(prefersOthers: isBehind(peer), now);
+            // The first heartbeat of the new process may arrive after its lane has opened.
+            start.Update(prefersOthers: (start.IsSuspended && isBehind(peer)) || isLoading(peer), now);
             if (start.HasEnded(now)) _returning.Remove(peer);
             _isAnyReturning = _returning.Count > 0;
             return !start.Admits(token, isRead, now);

@@ -52,13 +52,10 @@ internal readonly record struct HintOutcome(bool RemovesHint, bool RemovesCopy);
 /// record.</para>
 /// <para>A hint whose record cannot be delivered is <em>withheld</em>. It does not block other hints or mark its target as lagging. It is
 /// retried with exponential backoff, or as soon as it is rewritten.</para>
-/// <para>All writes to a key share one hint per target, which takes about 40 bytes of memory. Thread-safe.</para>
+/// <para>All writes to a key share one hint per target, which takes about 30 bytes of memory. Thread-safe.</para>
 /// </remarks>
 internal sealed class HintIndex
 {
-    /// <summary>Hints are bucketed by this many leading token bits, enough for the maximum partition count.</summary>
-    private const int SliceBits = 16;
-
     /// <summary>The approximate size of a hint row, including its key.</summary>
     private const int RowBytes = 96;
 
@@ -69,14 +66,15 @@ internal sealed class HintIndex
 
     /// <summary>The targets in <see cref="_targets"/> with hints that are not withheld. Read for every request, without the lock.</summary>
     private volatile ReplicaId[] _targetIds = [];
-    private long _bytes;
-    private int _count;
 
     /// <summary>The number of hints for all targets.</summary>
-    public int Count => Volatile.Read(ref _count);
+    public int Count => (int)SumOf(hints => hints.Count);
 
     /// <summary>The size of all hints plus the fallback copies stored with them.</summary>
-    public long Bytes => Interlocked.Read(ref _bytes);
+    public long Bytes => SumOf(hints => hints.Bytes);
+
+    /// <summary>The memory that the per-key hints take.</summary>
+    public long MemoryBytes => SumOf(hints => hints.MemoryBytes);
 
     /// <summary>Changes whenever a hint or range is added or removed.</summary>
     public long Version { get; private set; }
@@ -129,13 +127,11 @@ internal sealed class HintIndex
         lock (_gate)
         {
             var hints = OfTarget(target);
-            if (hints.Ranges.Exists(range => range.Contains(token) && !hints.Settling.Contains(range))) return false;
+            if (hints.IsCollapsed(token)) return false;
             var wasIdle = hints.IsIdle;
             hints.NotePending(hint.At);
             hints.Withheld.Remove(token.Value);
-            var added = new KeyHint(hint.RecordHash, hint.At, hint.CopyBytes + RowBytes);
-            var replaced = hints.Tokens.Put(token, added);
-            Add(hints, token, replaced is null ? 1 : 0, added.Bytes - (replaced?.Bytes ?? 0));
+            if (hints.Tokens.Put(token, new KeyHint(hint.RecordHash, hint.At, hint.CopyBytes + RowBytes))) Version++;
             if (wasIdle) NoteTargets();
             return true;
         }
@@ -202,7 +198,7 @@ internal sealed class HintIndex
         {
             return _targets.Values.Any(hints =>
                 hints.Ranges.Concat(hints.Settling).Any(range => range.First <= last && range.Last >= first)
-                || hints.Tokens.TokensIn(first, last).Any());
+                || hints.Tokens.AnyIn(first, last));
         }
     }
 
@@ -219,7 +215,9 @@ internal sealed class HintIndex
             if (_targets.TryGetValue(settle.Target, out var hints) && hints.Tokens.TryGet(token, out var hint)
                 && (hint.Hash == settle.HintHash || held == settle.RecordHash))
             {
-                Remove(hints, token);
+                hints.Withheld.Remove(token.Value);
+                hints.Tokens.Remove(token, token);
+                Version++;
                 DropIfEmpty(settle.Target, hints);
                 if (hints.IsIdle) NoteTargets();
                 removes = true;
@@ -253,39 +251,30 @@ internal sealed class HintIndex
         lock (_gate)
         {
             if (!_targets.TryGetValue(target, out var hints)) return [];
-            var found = new SortedSet<int>();
-            var withheld = isWithheldCounted ? null : hints.Withheld.Keys.CountBy(token => SliceOf(new Token(token))).ToDictionary();
-            foreach (var (slice, (count, _)) in hints.Slices)
-            {
-                if (withheld is null || withheld.GetValueOrDefault(slice) < count) found.Add(PartitionOf(slice, partitions));
-            }
-
-            foreach (var range in hints.Ranges)
-            {
-                var last = PartitionOf(SliceOf(range.Last), partitions);
-                for (var partition = PartitionOf(SliceOf(range.First), partitions); partition <= last; partition++) found.Add(partition);
-            }
-
-            return [.. found];
+            var withheld = isWithheldCounted
+                ? null
+                : hints.Withheld.Keys.CountBy(token => KeyHints.PartitionOf(new Token(token), partitions)).ToDictionary();
+            var found = hints.Tokens.CountByPartition(partitions)
+                .Where(group => withheld is null || withheld.GetValueOrDefault(group.Partition) < group.Count)
+                .Select(group => group.Partition);
+            return [.. found.Union(hints.Ranges.SelectMany(range => PartitionsIn(range, partitions))).Order()];
         }
     }
 
-    /// <summary>The target and partition with the most hint bytes, ignoring claimed ranges; null if there is none.</summary>
+    /// <summary>The target and partition with the most hints, ignoring claimed ranges; null if there is none.</summary>
     /// <param name="partitions">The ring's number of partitions.</param>
     public (ReplicaId Target, int Partition)? Largest(int partitions)
     {
         lock (_gate)
         {
             (ReplicaId Target, int Partition)? largest = null;
-            var most = 0L;
+            var most = 0;
             foreach (var (target, hints) in _targets)
             {
-                foreach (var group in hints.Slices.GroupBy(slice => PartitionOf(slice.Key, partitions), slice => slice.Value.Bytes))
+                var claimed = hints.Claimed.SelectMany(range => PartitionsIn(range, partitions)).ToHashSet();
+                foreach (var (partition, count) in hints.Tokens.CountByPartition(partitions))
                 {
-                    var isClaimed = hints.Claimed.Exists(range =>
-                        PartitionOf(SliceOf(range.First), partitions) <= group.Key
-                        && group.Key <= PartitionOf(SliceOf(range.Last), partitions));
-                    if (!isClaimed && group.Sum() is var bytes && bytes > most) (largest, most) = ((target, group.Key), bytes);
+                    if (count > most && !claimed.Contains(partition)) (largest, most) = ((target, partition), count);
                 }
             }
 
@@ -333,7 +322,9 @@ internal sealed class HintIndex
         {
             var hints = OfTarget(target);
             hints.NotePending(range.At);
-            foreach (var token in hints.Tokens.TokensIn(range.First, range.Last).ToList()) Remove(hints, token);
+            hints.Tokens.Remove(range.First, range.Last);
+            foreach (var token in hints.Withheld.Keys.Where(token => range.Contains(new Token(token))).ToList())
+                hints.Withheld.Remove(token);
 
             // This mirrors the disk, where a range hint's row is keyed by its target and first token.
             hints.Ranges.RemoveAll(held => held.First == range.First);
@@ -381,9 +372,16 @@ internal sealed class HintIndex
         }
     }
 
-    private static int SliceOf(Token token) => (int)(token.Value >> (64 - SliceBits));
+    private static IEnumerable<int> PartitionsIn(HintedRange range, int partitions)
+    {
+        var first = KeyHints.PartitionOf(range.First, partitions);
+        return Enumerable.Range(first, KeyHints.PartitionOf(range.Last, partitions) - first + 1);
+    }
 
-    private static int PartitionOf(int slice, int partitions) => (int)((long)slice * partitions >> SliceBits);
+    private long SumOf(Func<KeyHints, long> figure)
+    {
+        lock (_gate) return _targets.Values.Sum(hints => figure(hints.Tokens));
+    }
 
     private TargetHints OfTarget(ReplicaId target)
     {
@@ -391,24 +389,6 @@ internal sealed class HintIndex
         _targets.Add(target, hints = new TargetHints());
         NoteTargets();
         return hints;
-    }
-
-    private void Add(TargetHints hints, Token token, int count, int bytes)
-    {
-        var slice = SliceOf(token);
-        var (slices, sliceBytes) = hints.Slices.GetValueOrDefault(slice);
-        if (slices + count == 0) hints.Slices.Remove(slice);
-        else hints.Slices[slice] = (slices + count, sliceBytes + bytes);
-        Volatile.Write(ref _count, _count + count);
-        Interlocked.Add(ref _bytes, bytes);
-        hints.Bytes += bytes;
-        if (count != 0) Version++;
-    }
-
-    private void Remove(TargetHints hints, Token token)
-    {
-        hints.Withheld.Remove(token.Value);
-        Add(hints, token, -1, -hints.Tokens.Remove(token).Bytes);
     }
 
     private void DropIfEmpty(ReplicaId target, TargetHints hints)
@@ -425,8 +405,6 @@ internal sealed class HintIndex
     {
         public KeyHints Tokens { get; } = new();
 
-        public Dictionary<int, (int Count, long Bytes)> Slices { get; } = [];
-
         /// <summary>The tokens among <see cref="Tokens"/> whose records could not be delivered.</summary>
         public Dictionary<ulong, WithheldHint> Withheld { get; } = [];
 
@@ -441,8 +419,6 @@ internal sealed class HintIndex
         /// <summary>Ranges that are being replayed. Writes that the target misses in them get per-key hints again.</summary>
         public List<HintedRange> Settling { get; } = [];
 
-        public long Bytes { get; set; }
-
         public long? PendingSince { get; private set; }
 
         /// <summary>Called before a hint or range with this creation time is added.</summary>
@@ -450,11 +426,22 @@ internal sealed class HintIndex
 
         public bool Covers(Token token) => Tokens.Contains(token) || Ranges.Exists(range => range.Contains(token));
 
+        /// <summary>True if a range hint covers the token and is not being replayed.</summary>
+        public bool IsCollapsed(Token token)
+        {
+            foreach (var range in Ranges)
+            {
+                if (range.Contains(token) && !Settling.Contains(range)) return true;
+            }
+
+            return false;
+        }
+
         public HintTotals Totals(ReplicaId target)
         {
             var oldest = Tokens.OldestAt ?? long.MaxValue;
             foreach (var range in Ranges) oldest = Math.Min(oldest, range.At);
-            return new HintTotals(target, Tokens.Count, Bytes, Ranges.Count, oldest == long.MaxValue ? 0 : oldest)
+            return new HintTotals(target, Tokens.Count, Tokens.Bytes, Ranges.Count, oldest == long.MaxValue ? 0 : oldest)
             {
                 Withheld = Withheld.Count,
                 WithheldBecause = Withheld.Values.FirstOrDefault().Because ?? "",

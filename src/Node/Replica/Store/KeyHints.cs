@@ -9,74 +9,123 @@ namespace AkkaKv.Node;
 internal readonly record struct KeyHint(ulong Hash, long At, int Bytes);
 
 /// <summary>One target's per-key hints by token. Not thread-safe.</summary>
-/// <remarks>Event loops wait for these operations, so the hints are bucketed by token, and no operation visits or moves them all.</remarks>
+/// <remarks>
+/// Event loops wait for these operations, so the hints are kept in small sorted pages, and no operation visits or moves them all. Pages
+/// split where the hints are, because a target may share only a few partitions with this node.
+/// </remarks>
 internal sealed class KeyHints
 {
-    private const int BucketBits = 12;
-
-    private readonly Dictionary<int, Bucket> _buckets = [];
+    /// <summary>In token order. None is empty.</summary>
+    private readonly List<KeyHintPage> _pages = [];
 
     public int Count { get; private set; }
 
+    /// <summary>The sum of <see cref="KeyHint.Bytes"/>.</summary>
+    public long Bytes { get; private set; }
+
+    public long MemoryBytes { get; private set; }
+
     /// <summary>The creation time of the oldest hint; null if there is none.</summary>
-    public long? OldestAt => _buckets.Values.Min(bucket => bucket.OldestAt ??= bucket.Hints.Values.Min(hint => hint.At));
+    public long? OldestAt => _pages.Count == 0 ? null : _pages.Min(page => page.OldestAt);
 
     public bool Contains(Token token) => TryGet(token, out _);
 
     public bool TryGet(Token token, out KeyHint hint)
     {
-        hint = default;
-        return _buckets.TryGetValue(BucketOf(token), out var bucket) && bucket.Hints.TryGetValue(token.Value, out hint);
+        var number = FirstPageReaching(token);
+        var found = number < _pages.Count ? _pages[number].Find(token) : null;
+        hint = found.GetValueOrDefault();
+        return found is not null;
     }
 
-    /// <summary>Adds a hint, or replaces one but keeps its creation time. Returns the replaced hint, if any.</summary>
-    public KeyHint? Put(Token token, KeyHint hint)
+    /// <summary>True if there is a hint in an inclusive range.</summary>
+    public bool AnyIn(Token first, Token last)
     {
-        if (!_buckets.TryGetValue(BucketOf(token), out var bucket)) _buckets.Add(BucketOf(token), bucket = new() { OldestAt = hint.At });
-        if (bucket.Hints.TryGetValue(token.Value, out var replaced))
+        var number = FirstPageReaching(first);
+        return number < _pages.Count && _pages[number].TokenAt(_pages[number].CountBefore(first)) <= last;
+    }
+
+    /// <summary>Adds a hint, or replaces one but keeps its creation time. Returns true if the hint is new.</summary>
+    public bool Put(Token token, KeyHint hint)
+    {
+        var countBefore = Count;
+        if (_pages.Count == 0) _pages.Add(new KeyHintPage());
+        var number = Math.Min(FirstPageReaching(token), _pages.Count - 1);
+        var page = _pages[number];
+        AddToTotals(page, sign: -1);
+        page.Put(token, hint);
+        if (page.IsFull)
         {
-            bucket.Hints[token.Value] = hint with { At = replaced.At };
-            return replaced;
+            _pages.Insert(number + 1, page.Split());
+            AddToTotals(_pages[number + 1], sign: 1);
         }
 
-        bucket.Hints.Add(token.Value, hint);
-        if (hint.At < bucket.OldestAt) bucket.OldestAt = hint.At;
-        Count++;
-        return null;
+        AddToTotals(page, sign: 1);
+        return Count > countBefore;
     }
 
-    /// <summary>Removes a hint that exists, and returns it.</summary>
-    public KeyHint Remove(Token token)
+    /// <summary>Removes the hints in an inclusive range.</summary>
+    public void Remove(Token first, Token last)
     {
-        var bucket = _buckets[BucketOf(token)];
-        var isRemoved = bucket.Hints.Remove(token.Value, out var hint);
-        Invariant.Assert(isRemoved);
-        if (hint.At == bucket.OldestAt) bucket.OldestAt = null;
-        if (bucket.Hints.Count == 0) _buckets.Remove(BucketOf(token));
-        Count--;
-        return hint;
-    }
-
-    /// <summary>The tokens with hints in an inclusive range.</summary>
-    public IEnumerable<Token> TokensIn(Token first, Token last)
-    {
-        for (var number = BucketOf(first); number <= BucketOf(last); number++)
+        var from = FirstPageReaching(first);
+        var (kept, until) = (from, from);
+        for (; until < _pages.Count && _pages[until].First <= last; until++)
         {
-            if (!_buckets.TryGetValue(number, out var bucket)) continue;
-            foreach (var token in bucket.Hints.Keys)
+            var page = _pages[until];
+            AddToTotals(page, sign: -1);
+            page.Remove(first, last);
+            AddToTotals(page, sign: 1);
+            if (page.Count > 0) _pages[kept++] = page;
+        }
+
+        _pages.RemoveRange(kept, until - kept);
+    }
+
+    /// <summary>The partitions that have hints, ascending, each with the number of its hints.</summary>
+    /// <param name="partitions">The ring's number of partitions.</param>
+    public List<(int Partition, int Count)> CountByPartition(int partitions)
+    {
+        List<(int Partition, int Count)> counts = [];
+        foreach (var page in _pages)
+        {
+            var lastPartition = PartitionOf(page.Last, partitions);
+            for (var from = 0; from < page.Count;)
             {
-                if (token >= first.Value && token <= last.Value) yield return new Token(token);
+                // Most pages lie within one partition, and their entries are not read.
+                var partition = PartitionOf(from == 0 ? page.First : page.TokenAt(from), partitions);
+                var until = partition == lastPartition ? page.Count : page.CountBefore(StartOf(partition + 1, partitions));
+                if (counts is [.., var latest] && latest.Partition == partition) counts[^1] = (partition, latest.Count + until - from);
+                else counts.Add((partition, until - from));
+                from = until;
             }
         }
+
+        return counts;
     }
 
-    private static int BucketOf(Token token) => (int)(token.Value >> (64 - BucketBits));
+    public static int PartitionOf(Token token, int partitions) => (int)Math.BigMul(token.Value, (ulong)partitions, out _);
 
-    private sealed class Bucket
+    private static Token StartOf(int partition, int partitions) =>
+        new((ulong)(new UInt128(upper: (ulong)partition, lower: (ulong)partitions - 1) / (uint)partitions));
+
+    /// <summary>The number of the first page that ends at or after a token; the page count if there is none.</summary>
+    private int FirstPageReaching(Token token)
     {
-        public Dictionary<ulong, KeyHint> Hints { get; } = [];
+        var (low, high) = (0, _pages.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            if (_pages[middle].Last.Value < token.Value) low = middle + 1;
+            else high = middle;
+        }
 
-        /// <summary>Null after the oldest hint was removed, until the time is needed again.</summary>
-        public long? OldestAt { get; set; }
+        return low;
+    }
+
+    private void AddToTotals(KeyHintPage page, int sign)
+    {
+        Count += sign * page.Count;
+        Bytes += sign * page.Bytes;
+        MemoryBytes += sign * page.MemoryBytes;
     }
 }

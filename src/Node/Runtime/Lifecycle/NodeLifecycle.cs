@@ -40,7 +40,7 @@ internal sealed class NodeLifecycle
     public NodeLifecycle(NodeContext context, NodeDisk disk, PeerTable peers)
     {
         (_context, _disk, _peers) = (context, disk, peers);
-        _readiness = new Readiness(context, peers);
+        _readiness = new Readiness(context, disk, peers);
         // Each node has a different seed, so nodes that were downed together do not rejoin at the same moment.
         RejoinBackoff = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
     }
@@ -97,6 +97,9 @@ internal sealed class NodeLifecycle
 
     /// <summary>True until a restarted node is ready, and again once it is about to stop. It then sends clients to other nodes.</summary>
     public bool PrefersOthers => _isDraining || _isStopping || (!_readiness.WasReady && _disk.Directory.Starts > 1);
+
+    /// <summary>True while readiness waits for the indexes of the tables. Peers then forward requests to other owners.</summary>
+    public bool IsLoading => !_readiness.WasReady && _disk.IsLoadingTables;
 
     /// <summary>
     /// Describes why the node is not ready; null once it is safe to stop the next node. Poll it regularly: readiness latches at the first

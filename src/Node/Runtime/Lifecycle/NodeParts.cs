@@ -45,6 +45,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Autoscaler = new AutoscalerStatus(context);
         disk.Directory.Purges.PartitionAround = context.PartitionAround;
         disk.Gate.Ring = () => context.Ring;
+        disk.KeyIndexBuildShare = () => Background.ShareOf(WorkClass.Recovery);
         NodeGauges.Show(this);
     }
 

@@ -17,6 +17,7 @@ namespace AkkaKv.Node;
 /// <para>Both waits are bounded, so no member can keep this node out of service indefinitely: the first by <see cref="ReachTimeout"/>, the
 /// second by <c>akkakv.http.catch-up-time</c>. Once ready, the node stays ready regardless of other members. Otherwise, the failure of many
 /// nodes would also take the survivors out of service.</para>
+/// <para>For up to the catch-up time, the node also waits until it has loaded the indexes and filters of its tables.</para>
 /// <para>A node that replaces a lost member also waits, without a limit, until it has that member's partitions. They are one replica short
 /// until then, so stopping another node would make them unavailable. A node that is leaving the ring is not ready either: it exits as soon
 /// as it has been removed, so load balancers must stop using it before then.</para>
@@ -25,7 +26,7 @@ namespace AkkaKv.Node;
 /// waits for that restart, for at most <see cref="RejoinTimeout"/>.</para>
 /// <para>Polled once per interval by <see cref="LivenessActor"/>, and by the HTTP API. Thread-safe.</para>
 /// </remarks>
-internal sealed class Readiness(NodeContext node, PeerTable peers)
+internal sealed class Readiness(NodeContext node, NodeDisk disk, PeerTable peers)
 {
     /// <summary>After this time, a node becomes ready even if it cannot reach some members, and serves what it can.</summary>
     private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(10);
@@ -63,6 +64,7 @@ internal sealed class Readiness(NodeContext node, PeerTable peers)
                 return $"it is receiving the partitions of the lost member {lost.Name}";
             if (waited < node.Settings.CatchUpTime && peers.CatchUp.LacksFrom(peers.IsReachable))
                 return "it is receiving hints for the writes that it missed";
+            if (waited < node.Settings.CatchUpTime && disk.IsLoadingTables) return "it is loading the indexes of its tables";
             _wasReady = true;
             return null;
         }

@@ -19,6 +19,27 @@ public sealed class RepairServerSchedulingTests
     public async Task Checking_the_offer_of_a_handoff_should_count_as_a_move() =>
         Assert.Equal(ScanTime, (await ServeAsync(new EntryOffer(Everything, [1], [1]), isOwner: true)).TimeOf(WorkClass.Move));
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Both_sides_of_a_range_hint_should_count_as_a_recovery_and_skip_the_read_limit(bool isSender)
+    {
+        var time = new FakeTimeProvider();
+        var (scheduler, replica) = (new BackgroundScheduler(null, time), new EmptyReplica(time));
+        var server = new RepairServer(tree: null, replica, replica, replica)
+        {
+            Scheduler = scheduler,
+            IsReplayingHints = isSender,
+            IsBehind = _ => !isSender,
+        };
+        RepairRequest request = isSender ? new LeafQuery(Everything, [0], 0, 10) : new EntryOffer(Everything, [1, 2, 3], [1, 2, 3]);
+
+        Assert.IsNotType<ReplicaRefusal>(await server.AskAsync(request, CancellationToken.None));
+
+        // One scan serves all tokens of the offer.
+        Assert.Equal((ScanTime, 0), (scheduler.TimeOf(WorkClass.Recovery), replica.Charges));
+    }
+
     private static async Task<BackgroundScheduler> ServeAsync(RepairRequest request, bool isOwner)
     {
         var time = new FakeTimeProvider();
@@ -30,6 +51,8 @@ public sealed class RepairServerSchedulingTests
 
     private sealed class EmptyReplica(FakeTimeProvider time) : IReplicaRows, IRecordWriter, IRateLimiter
     {
+        public int Charges { get; private set; }
+
         public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
         {
             time.Advance(ScanTime);
@@ -41,6 +64,10 @@ public sealed class RepairServerSchedulingTests
         public Task<ReplicaReply> StoreAsync(ReplicaStore store, long ringEpoch, CancellationToken cancellation) =>
             throw new NotSupportedException();
 
-        public ValueTask SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
+        public ValueTask SpendAsync(long bytes, CancellationToken cancellation)
+        {
+            Charges++;
+            return ValueTask.CompletedTask;
+        }
     }
 }

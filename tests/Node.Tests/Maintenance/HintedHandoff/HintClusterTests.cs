@@ -56,6 +56,37 @@ public sealed class HintClusterTests
     }
 
     [Fact]
+    public async Task Hints_beyond_the_memory_budget_should_become_ranges_that_the_repair_rates_do_not_limit()
+    {
+        const string SlowRepair = "akkakv.repair { bytes-per-second = 1024, read-bytes-per-second = 65536 }";
+        await using var cluster = await TestCluster.StartAsync(3, $"akkakv.memory = 256MiB\n{SlowRepair}\n{NoRepair}");
+        var target = cluster[2].Running.Parts.Context.Self;
+        await cluster[2].StopAsync();
+        var holders = cluster.Nodes.Take(2).Select(node => node.Running.Parts).ToList();
+        await Eventually.HoldsAsync(() => holders.TrueForAll(node => node.Peers.ConnectedMembers == 2), "the others know that n3 is down");
+
+        // These hints exist only in the index, which is much faster than writing their keys.
+        var random = new Random(1);
+        foreach (var disk in holders.Select(node => node.Disk))
+        {
+            for (var hint = 0; hint < 200_000; hint++)
+                disk.Hints.Put(target, new Token((ulong)random.NextInt64() << 1), new HintValue(RecordHash: 1, At: 1, CopyBytes: 0));
+            await Eventually.HoldsAsync(() => disk.Hints.MemoryBytes <= disk.Memory.HintIndexLimitBytes, "the hints fit in the budget");
+            Assert.NotEmpty(disk.Hints.RangesOf(target));
+        }
+
+        var keys = Enumerable.Range(0, 200).Select(number => $"key-{number}").ToList();
+        foreach (var key in keys)
+            Assert.Equal(HttpStatusCode.NoContent, (await cluster[0].Http.PutAsync($"/kv/{key}", new string('x', 8_000))).Status);
+        await cluster[2].StartAndServeAsync();
+
+        await Eventually.HoldsAsync(() => holders.TrueForAll(node => node.Disk.Hints.RangesOf(target).Count == 0), "no range is left");
+        var rows = new StoreRows(cluster[2].Running.Parts.Disk.Stores);
+        await Eventually.HoldsAsync(
+            () => keys.TrueForAll(key => rows.Get(RowKey.Of(System.Text.Encoding.UTF8.GetBytes(key))) is not null), "n3 has every key");
+    }
+
+    [Fact]
     public async Task Copies_without_hints_should_be_handed_off_and_cleared()
     {
         await using var cluster = await TestCluster.StartAsync(4, $"akkakv.cluster.expect = 4\n{NoRepair}");

@@ -15,11 +15,13 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
 
     /// <summary>The range rows: at most one per target and start token.</summary>
     private readonly Dictionary<(ReplicaId Target, Token First), HintedRange> _disk = [];
+    private readonly List<ExchangeMode> _modes = [];
     private readonly StrayCopies _copies;
     private TaskCompletionSource _writes = Done();
     private ExchangeOutcome _outcome = ExchangeOutcome.Mended;
     private Action _duringExchange = () => { };
     private ReplicaRefusal? _notDropped;
+    private RefusalReason? _treeRefusal;
 
     public StrayCopiesTests() => _copies = new StrayCopies(_hints, Self, this, this, _time);
 
@@ -96,6 +98,23 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
         Assert.Empty(_disk);
     }
 
+    [Theory]
+    [InlineData(false, null, "Give", true)]
+    [InlineData(true, null, "Push", true)]
+    [InlineData(true, RefusalReason.TreeNotReady, "Push Give", true)]
+    [InlineData(true, RefusalReason.NotComparable, "Push Give", true)]
+    [InlineData(true, RefusalReason.Unreachable, "Push", false)]
+    public async Task Only_an_owner_should_compare_trees(bool isOwner, RefusalReason? treeRefusal, string modes, bool isSettled)
+    {
+        var copies = isOwner ? new StrayCopies(_hints, new ReplicaId(2), this, this, _time) : _copies;
+        _treeRefusal = treeRefusal;
+        Hint("a");
+        Assert.True(await copies.CollapseAsync(_ring));
+
+        Assert.Equal(isSettled, await copies.SettleRangesAsync(_ring, Target, default) is null);
+        Assert.Equal((modes, isSettled), (string.Join(' ', _modes), _disk.Count == 0));
+    }
+
     bool ICopySide.HoldsAny(TokenRange range) => false;
 
     Task ICopySide.WriteRangeAsync(ReplicaId target, HintedRange range)
@@ -126,6 +145,9 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
     Task<ExchangeReport> IPartitionExchange.CompareAsync(int partition, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)
     {
         _duringExchange();
+        _modes.Add(mode);
+        if (mode == ExchangeMode.Push && _treeRefusal is { } refusal)
+            return Task.FromResult(new ExchangeReport { Outcome = ExchangeOutcome.Failed, Refusal = refusal });
         return Task.FromResult(new ExchangeReport { Outcome = _outcome });
     }
 

@@ -28,6 +28,9 @@ internal sealed class DiskReserve(long fileBytes, int stores, long? configuredBy
     /// <summary>The reserve, as of the last measurement.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The size of the node's tables, as of the last measurement.</summary>
+    public long MeasuredTableBytes { get; private set; }
+
     /// <summary>The space for one table and one commit log in each store.</summary>
     private long FlushBytes => 2 * fileBytes * stores;
 
@@ -43,6 +46,7 @@ internal sealed class DiskReserve(long fileBytes, int stores, long? configuredBy
         var tableBytes = TableBytes();
         lock (_gate)
         {
+            MeasuredTableBytes = tableBytes;
             if (Volume() is not { Size: > 0 } volume) return long.MaxValue;
             Bytes = configuredBytes ?? AutomaticBytes(tableBytes, volume.Size);
             members.Own = LevelAt(volume.Free, tableBytes);
