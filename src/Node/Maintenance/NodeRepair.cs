@@ -32,9 +32,11 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         var merges = disk.Stores
             .Select((_, store) => new RecordMerge(node.Self, disk.Directory.Epochs.OfStore(store, node.PartitionAround), node.Clock))
             .ToArray();
+        var retentionMilliseconds = Math.Min((long)RequestLimits.MaximumTimeout.TotalMilliseconds, node.Clocks.ExpiryDelayMilliseconds);
         var purger = new PurgeServer(disk.Directory.Purges, rows, this, Reads, RoleOf)
         {
             ExpiredBy = () => node.Clocks.DropsBefore,
+            AttemptsEndedBy = () => node.Clocks.PhysicalMilliseconds - retentionMilliseconds,
             CopiesFound = copiesFound,
             KeepsTransactionState = key =>
             {

@@ -96,8 +96,12 @@ internal sealed class PurgedKey(Simulation simulation, string key)
         return hashes.Count == 1 ? hashes[0] : null;
     }
 
-    private ulong? TombstoneOf(SimNode owner) =>
-        owner.Disk.RowOf(key) is { } row && row.Record.IsGone(expiredBy: null) ? row.Record.Hash(_keyBytes) : null;
+    private ulong? TombstoneOf(SimNode owner)
+    {
+        if (owner.Disk.RowOf(key)?.Record is not { } record || !record.IsGone(expiredBy: null)) return null;
+        var attemptsEndedBy = owner.Clocks.PhysicalMilliseconds - (long)RequestLimits.MaximumTimeout.TotalMilliseconds;
+        return RetryMarks.GuardsAgainstLateAttempt(record, attemptsEndedBy) ? null : record.Hash(_keyBytes);
+    }
 
     private Task DelayAsync()
     {

@@ -53,6 +53,9 @@ internal sealed class PurgeServer(
     /// <summary>Versions that expired at or before this time count as deleted. Null if this node's clock is not trusted.</summary>
     public Func<long?> ExpiredBy { get; init; } = () => null;
 
+    /// <summary>See <see cref="RetryMarks.GuardsAgainstLateAttempt"/>.</summary>
+    public Func<long> AttemptsEndedBy { get; init; } = () => long.MaxValue;
+
     /// <summary>
     /// Called when this node finds stray copies, which block the purge. Copies without hints must be handed off to the replicas, or they
     /// would block every purge of the partition.
@@ -141,18 +144,18 @@ internal sealed class PurgeServer(
         return (keys.ToImmutable(), null);
     }
 
-    /// <summary>True if a purge could remove a record. Only strong keys and records with siblings need to be decoded.</summary>
+    /// <summary>True if a purge could remove a record. Only strong keys, and records with siblings or retries, are decoded.</summary>
     private bool IsToRemove(StorageRow row, in RecordOutline outline, long? expiredBy)
     {
         if (outline.HasTransactionState && KeepsTransactionState(RowKey.KeyOf(row.Key))) return false;
         if (outline.Siblings == 1)
         {
             var isGone = outline.Values == 0 || outline.LatestExpiry <= expiredBy;
-            if (!isGone || !outline.IsRegister) return isGone;
+            if (!isGone || !(outline.IsRegister || outline.HasSupersededRetries)) return isGone;
         }
 
         var record = RecordCodec.Decode(row.Value);
-        if (!outline.IsRegister) return record.IsGone(expiredBy);
+        if (!outline.IsRegister) return record.IsGone(expiredBy) && !RetryMarks.GuardsAgainstLateAttempt(record, AttemptsEndedBy());
         var retainedAfter = expiredBy - RecordClassifier.StrongRetentionMilliseconds;
         return record.IsGone(retainedAfter) && record.LatestTimestamp.UnixMilliseconds <= retainedAfter
             && !RegisterCodec.Decode(row.Value).HasUnreachableStamp(expiredBy!.Value);

@@ -61,6 +61,13 @@ internal static class RetryMarks
         held is not { SupersededCopies.IsEmpty: true, Siblings: [{ WriteId.IsRetry: false }] }
         && MarksOf(held).Except(MarksOf(written)).Any();
 
+    /// <summary>True if a tombstone must stay, because a late attempt of a write that it superseded would recreate the key.</summary>
+    /// <param name="deleted">The record.</param>
+    /// <param name="attemptsEndedBy">Unix milliseconds. No attempt of a write that was acknowledged before this time still runs.</param>
+    public static bool GuardsAgainstLateAttempt(Record deleted, long attemptsEndedBy) =>
+        deleted.LatestTimestamp.UnixMilliseconds > attemptsEndedBy
+        && deleted.SupersededCopies.Any(copy => !deleted.Siblings.Any(sibling => sibling.WriteId.IsSameWriteAs(copy.WriteId)));
+
     private static IEnumerable<SupersededRetry> MarksOf(Record record) => record.Siblings.Where(sibling => sibling.WriteId.IsRetry)
         .Select(sibling => new SupersededRetry(sibling.Dot, sibling.WriteId.AsFirst())).Concat(record.SupersededCopies);
 }

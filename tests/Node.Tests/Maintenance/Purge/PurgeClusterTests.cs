@@ -12,6 +12,7 @@ public sealed class PurgeClusterTests
 {
     private const string Fast = """
         akkakv.cluster.partitions = 8
+        akkakv.reclaim.expiry-delay = 1s
         akkakv.repair-jobs { enabled = on, purges = on, step-interval = 100ms, places = 4, round-interval = 1d, exchange-limit = 20s }
         akka.cluster.sharding {
           retry-interval = 200ms
