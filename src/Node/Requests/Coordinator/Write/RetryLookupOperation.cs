@@ -9,6 +9,9 @@ namespace AkkaKv.Node;
 internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, WriteRequest write)
     : Operation(coordinator, ticket, ring, deadline)
 {
+    /// <summary>The limit with several data centers. It allows for a round trip between continents, but not for a congested link.</summary>
+    private const long RemoteLimitMilliseconds = 400;
+
     /// <summary>
     /// How long after this node has adopted a ring a write may still begin under an earlier one. It covers nodes that learn of the ring
     /// late, and the retries of a client whose clock is ahead.
@@ -38,9 +41,10 @@ internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket
 
     public override void Begin()
     {
+        var limit = Math.Min((Deadline - Coordinator.Now) / 2, Ring.DataCenters.Length > 1 ? RemoteLimitMilliseconds : long.MaxValue);
         var call = new RegisterCall(write, RespondAndEnd, register => StrongOperation.ContextOf(Ring, _token, register))
         {
-            Deadline = Coordinator.Now + ((Deadline - Coordinator.Now) / 2),
+            Deadline = Coordinator.Now + limit,
         };
         Coordinator.Registers.FindDuplicate(call, otherwise: Write);
     }
