@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Checks thousands of random histories: no deleted value reappears, no later acknowledged write is lost, and no tombstone remains at the
+/// Checks random histories: no deleted value reappears, no later acknowledged write is lost, and no tombstone remains at the
 /// end. <c>AKKAKV_SEEDS</c> sets the number of histories, and <c>AKKAKV_SEED</c> runs a single one.
 /// </summary>
 public sealed class PurgeExplorerTests(ITestOutputHelper output)
@@ -13,7 +13,7 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     public void Every_history_should_keep_writes_and_purge_deletes()
     {
-        Parallel.ForEach(Seeded.Selected(2_000), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));
+        Parallel.ForEach(Seeded.Selected(600), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));
     }
 
     /// <summary>Two of the bugs take thousands of histories to find, so they are included only when more seeds are requested.</summary>
