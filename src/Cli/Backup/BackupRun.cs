@@ -1,3 +1,4 @@
+using AkkaKv.Node;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
@@ -77,12 +78,15 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
         await new BackupHold(source, time).RenewAsync(plan.Checkpoint, cancellation);
         // Store the newer ring. The first one may have come from a node that had not yet received the latest change.
         var cluster = await source.DescribeAsync(plan.Checkpoint, cancellation);
-        var manifest = Current() with
+        var manifest = Current();
+        if (manifest.Local?.Mode == LocalBackupModes.Unconfirmed && cluster.Ring.Features.Contains(NodeFeature.Transactions))
+            manifest = await WithoutTornCollectionsAsync(manifest, cancellation);
+        manifest = manifest with
         {
             CompletedAt = cluster.Time,
             CheckpointedAt = null,
             SnapshotId = 0,
-            PartialReason = PartialReasonOf(cluster),
+            PartialReason = PartialReasonOf(manifest, cluster),
         };
         if (cluster.Ring.Epoch > manifest.DecodeRing().Epoch) manifest = manifest with { Ring = cluster.EncodedRing };
         if (await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..])
@@ -97,9 +101,22 @@ internal sealed class BackupRun(IBackupSource source, BackupRepository repositor
         return manifest;
     }
 
-    private string? PartialReasonOf(ClusterMetadata cluster)
+    /// <summary>Reads the whole chain, because a changed page can tear a collection whose other keys are inherited.</summary>
+    private async Task<BackupManifest> WithoutTornCollectionsAsync(BackupManifest backup, CancellationToken cancellation)
     {
-        var backup = plan.Checkpoint;
+        var chain = new BackupChain(repository, [backup, .. plan.Parent?.Chain.Manifests ?? []]);
+        var torn = new TornCollections();
+        await foreach (var row in chain.ReadAsync(0, ulong.MaxValue, cancellation).SelectMany(entry => entry.Rows)) torn.Add(row);
+        if (torn.Keys is not [_, ..] keys) return backup;
+        return backup with
+        {
+            Segments = await new KeyOmission(repository, chain).RunAsync(keys, cancellation),
+            Local = backup.Local! with { OmittedKeys = keys },
+        };
+    }
+
+    private static string? PartialReasonOf(BackupManifest backup, ClusterMetadata cluster)
+    {
         var restore = RestoreOverlap.ReasonOf(backup, cluster.Restore);
         if (backup.Local is not { } local) return restore;
         var hasStrongKeys = cluster.Ring.Features.Contains(NodeFeature.Transactions)

@@ -24,9 +24,7 @@ internal sealed class RangeDownload(
     /// <summary>A slow or mostly unchanged range is still stored this often, which bounds the work that an interruption loses.</summary>
     private static readonly TimeSpan SegmentTime = TimeSpan.FromSeconds(10);
 
-    private readonly ArrayBufferWriter<byte> _entries = new();
-    private readonly ArrayBufferWriter<byte> _index = new();
-    private readonly ArrayBufferWriter<byte> _states = new();
+    private readonly SegmentContent _content = new();
     private readonly ArrayBufferWriter<byte> _request = new();
 
     /// <summary>The parent's states that have been read but not yet exported.</summary>
@@ -61,10 +59,9 @@ internal sealed class RangeDownload(
                 Digest = unchecked(segment.Digest + range.Digest),
             };
             progress.Add(first, range.Last, range.Keys, range.KeyBytes);
-            if (range.Last == last || _entries.WrittenCount + _states.WrittenCount >= SegmentBytes
-                || time.GetElapsedTime(startedAt) >= SegmentTime)
+            if (range.Last == last || _content.Bytes >= SegmentBytes || time.GetElapsedTime(startedAt) >= SegmentTime)
             {
-                await onStored(await StoreAsync(segment, cancellation), revision);
+                await onStored(await _content.StoreAsync(repository, plan.Checkpoint.Id, segment, cancellation), revision);
                 if (range.Last == last) return;
                 (segment, startedAt) = (Empty(range.Last + 1), time.GetTimestamp());
             }
@@ -128,7 +125,7 @@ internal sealed class RangeDownload(
                 return response;
             // A segment's states must cover all of its entries. Without any, the next backup uses its index.
             _hasStates = false;
-            _states.ResetWrittenCount();
+            _content.DiscardStates();
         }
 
         _request.ResetWrittenCount();
@@ -139,19 +136,15 @@ internal sealed class RangeDownload(
     /// <summary>Appends the changed entries and states, and checks each of the two lists against the node's digest.</summary>
     private void Append(ReadOnlyMemory<byte> entries, ulong first, ExportedRange range)
     {
-        var (states, digests) = (_hasStates ? TokenState.ReadTrailer(ref entries) : null, new List<EntryDigest>());
-        for (var rest = entries; !rest.IsEmpty;)
-        {
-            var entry = BackupEntry.Read(ref rest);
-            digests.Add(new EntryDigest(entry.Token, entry.Digest));
-        }
+        var states = _hasStates ? TokenState.ReadTrailer(ref entries) : null;
+        List<BackupEntry> changed = [];
+        while (!entries.IsEmpty) changed.Add(BackupEntry.Read(ref entries));
 
-        CheckSum(digests, first, range);
+        CheckSum(changed.Select(entry => new EntryDigest(entry.Token, entry.Digest)), first, range);
         if (states is not null) CheckSum(states.Select(state => new EntryDigest(state.Token, state.Digest)), first, range);
         while (_known.TryPeek(out var known) && known.Token <= range.Last) _known.Dequeue();
-        _entries.Write(entries.Span);
-        foreach (var digest in digests) digest.WriteTo(_index);
-        foreach (var state in states ?? []) state.WriteTo(_states);
+        foreach (var entry in changed) _content.Add(entry);
+        _content.Add(states ?? []);
     }
 
     /// <summary>Checks that the changes and the parent's other entries add up to the node's digest.</summary>
@@ -170,23 +163,5 @@ internal sealed class RangeDownload(
 
         for (; hasKnown && known.Current.Token <= range.Last; hasKnown = known.MoveNext()) sum = unchecked(sum + known.Current.Digest);
         if (sum != range.Digest) throw new InvalidDataException("its entries do not match its checksum");
-    }
-
-    private async Task<BackupSegment> StoreAsync(BackupSegment segment, CancellationToken cancellation)
-    {
-        return segment with
-        {
-            Data = await WriteAsync(_entries, SegmentFile.EncodeData),
-            Index = await WriteAsync(_index, SegmentFile.EncodeIndex),
-            States = await WriteAsync(_states, SegmentFile.EncodeStates),
-        };
-
-        async Task<StoredFile?> WriteAsync(ArrayBufferWriter<byte> content, Func<ReadOnlySpan<byte>, ReadOnlyMemory<byte>> encode)
-        {
-            if (content.WrittenCount == 0) return null;
-            var file = await repository.WriteFileAsync(plan.Checkpoint.Id, encode(content.WrittenSpan), cancellation);
-            content.ResetWrittenCount();
-            return file;
-        }
     }
 }

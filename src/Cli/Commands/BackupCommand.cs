@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace AkkaKv.Cli;
 
@@ -37,11 +38,24 @@ internal static class BackupCommand
         writer.WriteString("completedAt", backup.CompletedAt.UtcDateTime);
         writer.WriteNumber("keys", backup.Keys);
         writer.WriteNumber("bytes", backup.StoredBytes);
-        if (backup.Local is not { } local) return;
+        WriteLocal(writer, backup.Local);
+    }
+
+    /// <summary>Writes the property <c>local</c>, unless the backup is complete.</summary>
+    public static void WriteLocal(Utf8JsonWriter writer, LocalScope? local)
+    {
+        if (local is null) return;
         writer.WriteStartObject("local");
         writer.WriteString("dataCenter", local.DataCenter);
         writer.WriteString("mode", local.Mode);
         if (local.CaughtUpTo is { } time) writer.WriteString("caughtUpTo", time.UtcDateTime);
+        WriteArray(writer, "omitted", local.OmittedKeys ?? [], key =>
+        {
+            writer.WriteStartObject();
+            if (Utf8.IsValid(key)) writer.WriteString("key", key);
+            else writer.WriteBase64String("key64", key);
+            writer.WriteEndObject();
+        });
         writer.WriteEndObject();
     }
 

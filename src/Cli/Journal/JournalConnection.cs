@@ -39,7 +39,8 @@ internal sealed class JournalConnection
             await _terminal.Error.WriteLineAsync($"{report.Actors:N0} actors of the journal {JournalResults.NameOf(report)} checked");
         }
 
-        return new JournalResults(await repair, scope.IsDryRun) { IsCopy = scope.Mode != RepairMode.Requested };
+        var areGapsHarmless = scope.Mode != RepairMode.Requested && scope.Backup is not { IsLocal: true };
+        return new JournalResults(await repair, scope.IsDryRun) { AreGapsHarmless = areGapsHarmless };
     }
 
     /// <inheritdoc cref="JournalTools.SpareIntactLogsAsync"/>

@@ -13,8 +13,8 @@ internal sealed record JournalResults(IReadOnlyList<RepairReport> Reports, bool 
 
     public static JournalResults None { get; } = new([], IsDryRun: false);
 
-    /// <summary>True if the journals have just been restored or imported.</summary>
-    public bool IsCopy { get; init; }
+    /// <summary>True after a restore or an import that has every event which was acknowledged before the copy began.</summary>
+    public bool AreGapsHarmless { get; init; }
 
     public bool HasChanges => Reports.Any(report => report.HasChanges);
 
@@ -34,7 +34,7 @@ internal sealed record JournalResults(IReadOnlyList<RepairReport> Reports, bool 
                 yield return $"  {(IsDryRun ? "Would continue" : "Continued")} from a snapshot behind a gap: {Describe(fromSnapshot)}";
             if (report.RemovedEvents > 0)
                 yield return $"  Events that {(IsDryRun ? "would be" : "were")} removed for that: {report.RemovedEvents:N0}";
-            if (IsCopy && report[ActorOutcome.Shortened].Count > 0)
+            if (AreGapsHarmless && report[ActorOutcome.Shortened].Count > 0)
                 yield return "  Gaps are normal if the actors ran during the copy, which has only some of the events of that time.";
             if (report.RolledBack.Count > 0) yield return $"  Lost their events after the backup: {Describe(report.RolledBack)}";
             if (report.Reindexed.Count > 0)

@@ -9,6 +9,9 @@ namespace AkkaKv.Cli;
 /// <param name="connection">The cluster.</param>
 internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options, JournalConnection connection)
 {
+    private const string LocalWarning = "The backup is local, so persistent actors may lack acknowledged events. Projections may have "
+        + "applied those events; rebuild them if that matters.";
+
     private readonly LoadedKeys _keys = new(hasOtherKeys: !options.RejectsConflicts);
 
     /// <summary>The number of keys that were left out, because the cluster has their logs.</summary>
@@ -43,7 +46,10 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
         var scope = new RepairScope(options.Overwrite ? RepairMode.Replaced : RepairMode.Added)
         {
             Loaded = _keys,
-            Backup = new RestoredBackup(CompleteUntil(manifest), manifest.HoldId == 0 ? null : manifest.HoldId),
+            Backup = new RestoredBackup(CompleteUntil(manifest), manifest.HoldId == 0 ? null : manifest.HoldId)
+            {
+                IsLocal = manifest.Local is not null,
+            },
             Prefix = System.Text.Encoding.UTF8.GetString(options.Prefix),
         };
         var journals = _keys.FindJournals();
@@ -59,6 +65,7 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
     public RestoreReport Describe(RestoreReport report)
     {
         report = report with { Totals = report.Totals with { Existing = report.Totals.Existing + _sparedKeys } };
+        if (chain.Manifest.Local is not null && _keys.Actors > 0) report = report with { Warnings = [.. report.Warnings, LocalWarning] };
         if (!options.IsDryRun || !options.Overwrite || _keys.Actors == 0) return report;
         var warning = $"Persistent actors that would return to the state of the backup, and lose any later events: {_keys.Actors:N0}.";
         return report with { Warnings = [.. report.Warnings, warning] };

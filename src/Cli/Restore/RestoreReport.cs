@@ -16,6 +16,9 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
     /// <summary>True if an earlier run of the same restore was interrupted.</summary>
     public bool IsRepeat { get; init; }
 
+    /// <inheritdoc cref="BackupManifest.Local"/>
+    public LocalScope? Local { get; init; }
+
     /// <summary>The time spent verifying the backup.</summary>
     public TimeSpan Verifying { get; init; }
 
@@ -71,6 +74,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         json.WriteNumber("seconds", Math.Round(Elapsed.TotalSeconds, 3));
         BackupCommand.WriteArray(json, "users", Finished?.Users ?? [], json.WriteStringValue);
         Journals.WriteJson(json);
+        BackupCommand.WriteLocal(json, Local);
         BackupCommand.WriteArray(json, "warnings", [.. AllWarnings()], json.WriteStringValue);
         json.WriteEndObject();
     }

@@ -44,6 +44,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         var report = new RestoreReport(chain.Manifest.Id, options)
         {
             IsRepeat = check.IsRepeat == true,
+            Local = chain.Manifest.Local,
             Verifying = terminal.Time.GetElapsedTime(started),
         };
         if (options.SkipExisting) await _journals.SpareIntactLogsAsync(cancellation);

@@ -1,6 +1,8 @@
+using System.Text;
 using System.Text.Json;
 using AkkaKv.Cluster.Tests;
 using AkkaKv.Protocol;
+using static AkkaKv.Cluster.Tests.CountingApplication;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -61,7 +63,7 @@ public sealed class LocalBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Large_collections_should_be_included_only_while_strong_keys_can_be_confirmed()
+    public async Task Large_collections_should_be_included_in_every_mode()
     {
         await using var cluster = await InProcessCluster.StartAsync(["west", "east", "north"], Hocon);
         var collections = await FillAsync(cluster);
@@ -71,16 +73,85 @@ public sealed class LocalBackupTests : IDisposable
         await cluster.StopNodeAsync(2);
         var alone = await BackUpAsync(cluster, "unconfirmed");
 
-        Assert.Contains("large Redis collections are left out", alone.GetProperty("partialReason").GetString(), StringComparison.Ordinal);
+        Assert.Empty(alone.GetProperty("local").GetProperty("omitted").EnumerateArray());
         Assert.All([requested, withMajority, alone], backup => Assert.False(backup.TryGetProperty("parentId", out _)));
         await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
         await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(alone));
         await target.SendAsync<Found>(new Get("before"));
-        Assert.Empty(await DescribeAsync(target, "paged:*"));
-        Assert.NotEmpty(await DescribeAsync(target, "small:*"));
+        Assert.Equal(collections, await DescribeAsync(target));
         await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(withMajority), "--overwrite");
         Assert.Equal(collections, await DescribeAsync(target));
         Assert.Equal(ExitCode.Failed, (await target.RunAsync("backup", "create", _folder["other"], "--local")).ExitCode);
+    }
+
+    [Fact]
+    public async Task Collection_that_changes_during_an_unconfirmed_backup_should_be_left_out_and_named()
+    {
+        const ulong LastPartition = 15;
+        await using var cluster = await InProcessCluster.StartAsync(["west", "east"], Hocon);
+        await FillAsync(cluster);
+        await BackUpAsync(cluster, "unconfirmed", "--local");
+        await using var redis = await RedisNodes.ConnectAsync(cluster.RedisPortOf(0), "allowAdmin=true");
+        await using var proxy = new RecordingProxy(cluster.Address);
+        // The backup sees the list under its new name, and has read its old name before the rename.
+        var renamed = Enumerable.Range(0, 1_000).Select(number => $"renamed:{number}").First(name => PartitionOf(name) == LastPartition);
+        Assert.NotEqual(LastPartition, PartitionOf("paged:list"));
+        proxy.Before = async request =>
+        {
+            if (request.Query["first"] != $"{LastPartition << 60}" || request.Path != "/cluster/backup:changes") return;
+            var token = TokenOf("paged:list").Value;
+            await Eventually.HoldsAsync(() => proxy.ExportedRanges.Any(range => range.First <= token && token <= range.Last), "the old name is read");
+            await redis.GetDatabase().KeyRenameAsync("paged:list", renamed);
+        };
+
+        var created = await CliRun.Of("backup", "create", _folder.Path, "--local", "--json", "--server", await proxy.StartAsync());
+
+        var omitted = OmittedIn(created.Json);
+        Assert.Equal(["paged:list", renamed], omitted);
+        await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
+        var restored = await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(created.Json));
+        Assert.Equal(omitted, OmittedIn(restored));
+        Assert.Contains(renamed, restored.GetProperty("warnings")[0].GetString(), StringComparison.Ordinal);
+        Assert.Equal(await DescribeAsync(cluster, "[sp]*"), await DescribeAsync(target, "[spr]*"));
+
+        var next = await BackUpAsync(cluster, "unconfirmed", "--local");
+        Assert.Empty(OmittedIn(next));
+        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(next), "--overwrite");
+        Assert.Equal(await DescribeAsync(cluster), await DescribeAsync(target));
+
+        static Token TokenOf(string key) => Token.Of(Encoding.UTF8.GetBytes(key));
+
+        static ulong PartitionOf(string key) => TokenOf(key).Value >> 60;
+
+        static List<string> OmittedIn(JsonElement output) =>
+            [.. output.GetProperty("local").GetProperty("omitted").EnumerateArray().Select(one => one.GetProperty("key").GetString()!)];
+    }
+
+    [Fact]
+    public async Task Persistent_actors_should_recover_and_continue_after_a_restore()
+    {
+        const string Journal = "akka-persistence/journal/";
+        await using var cluster = await InProcessCluster.StartAsync(["west", "east"], Hocon);
+        await CountAsync(cluster.Client, increments: 6, id: "whole");
+        await CountAsync(cluster.Client, increments: 3, id: "gap");
+        await CountAsync(cluster.Client, increments: 5, untilDeleted: Journal + "deleting/1", id: "deleting");
+        // To a backup, a deleted row is the same as one that has not arrived.
+        await cluster.JsonAsync("delete", Journal + "gap/2");
+        await cluster.StopNodeAsync(1);
+        var backup = await cluster.JsonAsync("backup", "create", _folder.Path, "--timeout", "10s", "--local");
+
+        await using var target = await InProcessCluster.StartAsync(1);
+        var restored = await target.RunAsync("backup", "restore", _folder.Path, "--id", IdOf(backup));
+
+        Assert.True(restored.ExitCode == ExitCode.Success, restored.Error);
+        Assert.Contains("Ended before a gap: 1 actor ('gap')", restored.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("Gaps are normal", restored.Text, StringComparison.Ordinal);
+        Assert.Contains("persistent actors may lack acknowledged events", Unwrapped(restored), StringComparison.Ordinal);
+        foreach (var (id, recovered) in new[] { ("whole", 6), ("gap", 1), ("deleting", 5) })
+        {
+            Assert.Equal(recovered + 4, await CountAsync(target.Client, increments: 4, id: id));
+            Assert.Equal(recovered + 5, await CountAsync(target.Client, increments: 1, id: id));
+        }
     }
 
     private static string IdOf(JsonElement backup) => backup.GetProperty("id").GetString()!;

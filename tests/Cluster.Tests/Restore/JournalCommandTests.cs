@@ -1,11 +1,10 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using Akka.Actor;
-using Akka.Configuration;
 using AkkaKv.Cli;
 using AkkaKv.Cli.Tests;
 using AkkaKv.Protocol;
+using static AkkaKv.Cluster.Tests.CountingApplication;
 
 namespace AkkaKv.Cluster.Tests;
 
@@ -133,32 +132,5 @@ public sealed class JournalCommandTests : IDisposable
         var json = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(json)) row.WriteTo(writer);
         return Encoding.UTF8.GetString(json.WrittenSpan);
-    }
-
-    /// <summary>Starts the application, and returns its actor's count after the increments.</summary>
-    /// <param name="client">The cluster.</param>
-    /// <param name="increments">The number of events to persist.</param>
-    /// <param name="untilDeleted">If set, the actor deletes its events after a snapshot, and runs until this key is gone.</param>
-    private static async Task<long> CountAsync(IAkkaKvClient client, int increments, string? untilDeleted = null)
-    {
-        var config = ConfigurationFactory.ParseString("""
-            akka { loglevel = OFF, stdout-loglevel = OFF }
-            akka.persistence.akkakv { timeout = 30s, request-timeout = 10s }
-            """).WithFallback(AkkaKvPersistence.ConfigFor());
-        using var system = ActorSystem.Create("shop", BootstrapSetup.Create().WithConfig(config).And(new AkkaKvPersistenceSetup(client)));
-        var failure = new TaskCompletionSource<Exception>();
-        var actor = system.ActorOf(Props.Create<CountingActor>("cart", untilDeleted is not null, failure));
-        var count = 0L;
-        for (var increment = 0; increment < increments; increment++)
-        {
-            var reply = actor.Ask<long>(CountingActor.Request.Increment);
-            if (await Task.WhenAny(reply, failure.Task) != reply) throw await failure.Task;
-            count = await reply;
-        }
-
-        if (untilDeleted is not null)
-            await Eventually.HoldsAsync(async () => await client.SendAsync(new Get(untilDeleted)) is NotFound, "the events are removed");
-        await system.Terminate();
-        return count;
     }
 }

@@ -8,8 +8,13 @@ namespace AkkaKv.Cli;
 /// <param name="Mode">One of the <see cref="LocalBackupModes"/>.</param>
 internal sealed record LocalScope(string DataCenter, string Mode)
 {
+    private const int NamedKeys = 10;
+
     /// <summary>About when the other data centers acknowledged the oldest write that may be missing; null if that is unknown.</summary>
     public DateTimeOffset? CaughtUpTo { get; init; }
+
+    /// <summary>The keys of the <see cref="TornCollections"/>, which the backup leaves out; null if there are none.</summary>
+    public IReadOnlyList<byte[]>? OmittedKeys { get; init; }
 
     /// <summary>True if the backup can use a snapshot and cluster-wide quorums.</summary>
     [JsonIgnore]
@@ -29,6 +34,14 @@ internal sealed record LocalScope(string DataCenter, string Mode)
         if (!hasStrongKeys) return reason;
         return Mode is LocalBackupModes.Majority or LocalBackupModes.Isolated
             ? $"{reason}. Strong keys and transactions are complete"
-            : $"{reason}. Strong keys may be outdated, transactions may be incomplete, and large Redis collections are left out";
+            : $"{reason}. Strong keys may be outdated, and transactions may be incomplete{DescribeOmitted()}";
+    }
+
+    private string DescribeOmitted()
+    {
+        if (OmittedKeys is not { } keys) return "";
+        var names = string.Join(", ", keys.Take(NamedKeys).Select(key => KvJson.Display(key)));
+        var others = keys.Count > NamedKeys ? $" and {keys.Count - NamedKeys:N0} more, which --json lists" : "";
+        return $". These Redis collections are left out, because their local copies were inconsistent: {names}{others}";
     }
 }

@@ -10,9 +10,6 @@ internal sealed record LocalExport(string DataCenter, string Mode)
     /// <summary>True if no request leaves the data center, so the backup has no snapshot and no linearizable reads.</summary>
     public bool ReadsLocalOwnersOnly => Mode != LocalBackupModes.Majority;
 
-    /// <summary>The pages of a collection are separate keys, and copies from different moments do not form a tree.</summary>
-    public bool OmitsPagedCollections => Mode == LocalBackupModes.Unconfirmed;
-
     /// <summary>The best backup that a data center can take by itself.</summary>
     /// <param name="ring">The ring.</param>
     /// <param name="dataCenter">The data center.</param>

@@ -63,13 +63,6 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
             for (var i = 0; i < batch.Length; i++) rows[batch[i]] = converted.FromRead(rows[batch[i]], chosen[i]);
         }
 
-        if (request.Local is { OmitsPagedCollections: true })
-        {
-            var kept = Enumerable.Range(0, rows.Count).Where(index => !IsOfPagedCollection(rows[index], read.Ring)).ToList();
-            hashes = hashes is { } all ? kept.ConvertAll(index => all[index]) : null;
-            rows = kept.ConvertAll(index => rows[index]);
-        }
-
         var header = new ExportedRange
         {
             Last = read.Range.Last.Value,
@@ -77,13 +70,6 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
             BytesRead = copies.Max(copy => copy.Bytes),
         };
         return new ExportEncoder(header, rows, hashes).Encode(request.Known, read.Unchanged, buffers);
-    }
-
-    private static bool IsOfPagedCollection(ReplicaRow row, Ring ring)
-    {
-        var key = RowKey.KeyOf(row.RowKey).Span;
-        return CollectionKeys.Contains(key)
-            || (ring.Conflicts.IsStrong(key) && RecordCodec.Decode(row.Record).Versions.Any(RestoredCollections.HasPages));
     }
 
     /// <summary>Copies the key, because the coordinator may keep it after the pooled buffer has been returned.</summary>

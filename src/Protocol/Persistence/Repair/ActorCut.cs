@@ -38,7 +38,8 @@ internal sealed record ActorKeys(
 /// lies behind all those rows, and everything behind the gap can go.</para>
 /// <para>Deletions during a backup that was listed in <see cref="RunningBackups"/> remove no row, and are undone here. During any other
 /// copy, they can leave a gap in acknowledged rows, or be recorded without the snapshot on which they relied. The actor then continues
-/// from the snapshot that preserves the most.</para>
+/// from the snapshot that preserves the most. The same applies to a local backup, which has some of the writes of an earlier deletion.
+/// </para>
 /// </remarks>
 /// <param name="Outcome">What was found.</param>
 /// <param name="Head">The head row to store.</param>
@@ -65,7 +66,8 @@ internal sealed record ActorCut(ActorOutcome Outcome, JournalHead Head, long End
         var run = runs.After(undone ?? keys.Head.DeletedTo);
         var outcome = ActorOutcome.Whole;
 
-        var wereDeletionsHeld = scope.Backup?.HoldId is not null && (keys.Head.Holds is not null || keys.Head.DeletedTo == 0);
+        var wereDeletionsHeld = scope.Backup is { HoldId: not null, IsLocal: false }
+            && (keys.Head.Holds is not null || keys.Head.DeletedTo == 0);
         var mayHaveLostRows = !wereDeletionsHeld && (isHeadCopied || scope.Mode == RepairMode.Requested);
         if (mayHaveLostRows && LacksSnapshotForDeletion(keys, scope))
         {
@@ -84,6 +86,7 @@ internal sealed record ActorCut(ActorOutcome Outcome, JournalHead Head, long End
         if (!MayCutAt(run, keys, scope)) return Damaged(keys);
         if (outcome == ActorOutcome.Whole && mayHaveLostRows && scope is { Backup: null, Mode: RepairMode.Added } && SkipsEvents(keys, run))
             outcome = ActorOutcome.Incomplete;
+        if (MayHaveOvertakenSnapshot(keys, scope) && !HasInitialState(keys, run)) outcome = ActorOutcome.Incomplete;
 
         var hasLaterKeys = keys.Head.Highest > run.End || OriginsBehind(run, keys).Any();
         if (outcome == ActorOutcome.Whole && hasLaterKeys) outcome = ActorOutcome.Shortened;
@@ -105,6 +108,14 @@ internal sealed record ActorCut(ActorOutcome Outcome, JournalHead Head, long End
         (keys.LatestListedSnapshot > 0 || keys.Snapshots.Count > 0)
         && run.DeletedTo > 0
         && keys.Snapshots.All(snapshot => snapshot.SequenceNr < run.DeletedTo);
+
+    /// <summary>True if a deletion may have reached the data center of a local backup before the snapshot on which it relied.</summary>
+    private static bool MayHaveOvertakenSnapshot(ActorKeys keys, RepairScope scope) =>
+        scope.Backup is { IsLocal: true } && keys.HeadOrigin == KeyOrigin.Copied;
+
+    /// <summary>True if a run begins with the first event, or if a snapshot has the effects of the events before it.</summary>
+    private static bool HasInitialState(ActorKeys keys, RowRun run) =>
+        run.DeletedTo == 0 || keys.Snapshots.Any(snapshot => snapshot.SequenceNr >= run.DeletedTo && snapshot.SequenceNr <= run.End);
 
     private static ActorCut Keeping(RowRun run, JournalHead head, ActorOutcome outcome)
     {
@@ -135,7 +146,7 @@ internal sealed record ActorCut(ActorOutcome Outcome, JournalHead Head, long End
         var wasBeingRemoved = keys.Rows.Any(row => row.Last <= deletedTo && row.Origin != KeyOrigin.Live);
         if (usesSnapshots) return hasRemovedRows || wasBeingRemoved || wasWrittenMeanwhile;
         // Without any snapshot, the deletion can be undone only as a whole.
-        return hasRemovedRows && new RowRuns(keys.Rows).After(0).End >= deletedTo;
+        return (hasRemovedRows || MayHaveOvertakenSnapshot(keys, scope)) && new RowRuns(keys.Rows).After(0).End >= deletedTo;
     }
 
     /// <summary>The longest log that starts at the first event or at a snapshot; null if there is none that may be used.</summary>

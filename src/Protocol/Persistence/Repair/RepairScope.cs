@@ -29,7 +29,11 @@ internal enum KeyOrigin
 /// <summary>The backup from which a journal was restored.</summary>
 /// <param name="StartedAt">The backup contains every write that was acknowledged before this time.</param>
 /// <param name="HoldId">Its ID among the <see cref="RunningBackups"/>; null if it was not listed there.</param>
-internal sealed record RestoredBackup(DateTimeOffset StartedAt, long? HoldId);
+internal sealed record RestoredBackup(DateTimeOffset StartedAt, long? HoldId)
+{
+    /// <summary>True if it was read from a data center that may lag. Its hold then began later than <see cref="StartedAt"/>.</summary>
+    public bool IsLocal { get; init; }
+}
 
 /// <summary>The logs that a repair covers, and what it knows about their keys.</summary>
 internal sealed record RepairScope(RepairMode Mode)

@@ -34,6 +34,15 @@ public sealed class JournalRestoreTests(ITestOutputHelper output)
         "FromSnapshot", "late head", "late snapshot");
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public void Actors_should_recover_a_prefix_from_a_local_backup_or_be_reported() => Seeds.Run(
+        output, Name, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: true) { IsLocal = true }.Run(), "Shortened");
+
+    [Fact]
+    public void Restore_that_relies_on_the_hold_of_a_local_backup_should_be_found() => Seeds.Find(
+        output, "local hold", (1, 300), seed => new RestoreRun(seed, holdsDeletions: true) { IsLocal = true, TrustsLocalHold = true }.Run());
+
+    [Fact]
     public void Export_that_omits_late_deletions_should_be_found() => Seeds.Find(
         output, "no late heads", (7, 60), seed => new RestoreRun(seed, holdsDeletions: false) { IsExport = true, ForgetsLateHeads = true }.Run());
 

@@ -50,10 +50,12 @@ internal sealed class JournalWorld(int seed)
     /// <param name="cluster">The cluster.</param>
     /// <param name="milliseconds">How long the backup takes.</param>
     /// <param name="holdsDeletions">False for a backup of an earlier release.</param>
-    public async Task<JournalBackup> BackUpAsync(HistoryStore cluster, int milliseconds, bool holdsDeletions = true)
+    /// <param name="lagMilliseconds">For a local backup, the time before it whose writes may not have arrived.</param>
+    public async Task<JournalBackup> BackUpAsync(HistoryStore cluster, int milliseconds, bool holdsDeletions = true, int lagMilliseconds = 0)
     {
         var start = Events.Now;
-        var origin = new RestoredBackup(cluster.Now, holdsDeletions ? start + 1 : null);
+        var origin = new RestoredBackup(cluster.Now, holdsDeletions ? start + 1 : null) { IsLocal = lagMilliseconds > 0 };
+        if (origin.IsLocal) await PassAsync(lagMilliseconds).ConfigureAwait(false);
         if (origin.HoldId is { } id) cluster.Put(BackupsKey, new BackupList { Backups = { new ListedBackup { Id = id } } }.ToByteArray());
         await PassAsync(milliseconds).ConfigureAwait(false);
         cluster.Remove(BackupsKey);

@@ -35,6 +35,12 @@ internal sealed class RestoreRun
     /// <summary>True to copy the journal as an export does, which ends with the <see cref="LateDeletions"/>.</summary>
     public bool IsExport { get; init; }
 
+    /// <summary>True to take the backup in a data center that lags, so that it has only some of the writes before its hold.</summary>
+    public bool IsLocal { get; init; }
+
+    /// <summary>A planted bug: the restore of a local backup relies on its hold for all deletions.</summary>
+    public bool TrustsLocalHold { get; init; }
+
     /// <summary>A planted bug: the backup says that it holds deletions, but does not list itself.</summary>
     public bool ForgetsHold { get; init; }
 
@@ -56,7 +62,10 @@ internal sealed class RestoreRun
         var projected = await _world.NewProcess(_source).QueryAsync(_readsAll, 0, Ids).ConfigureAwait(false);
         await _world.PassAsync(_chance.Between(0, 1_000)).ConfigureAwait(false);
         foreach (var actor in _actors.Values) actor.BeginBackup();
-        var backup = await _world.BackUpAsync(_source, _chance.Between(100, 8_000), _holdsDeletions && !ForgetsHold).ConfigureAwait(false);
+        var lag = IsLocal ? _chance.Between(1, 1_000) : 0;
+        var duration = _chance.Between(100, IsLocal ? 1_000 : 8_000);
+        var backup = await _world.BackUpAsync(_source, duration, _holdsDeletions && !ForgetsHold, lag).ConfigureAwait(false);
+        if (TrustsLocalHold) backup = backup with { Origin = backup.Origin! with { IsLocal = false } };
         if (ForgetsHold) backup = backup with { Origin = backup.Origin! with { HoldId = 1 } };
         if (IsExport) backup = await CompleteExportAsync(backup).ConfigureAwait(false);
         await _world.PassAsync(_chance.Between(0, 3_000)).ConfigureAwait(false);
@@ -97,7 +106,7 @@ internal sealed class RestoreRun
     }
 
     /// <summary>True if the backup has everything that was acknowledged before it began.</summary>
-    private bool IsExact => _holdsDeletions || !Deletes;
+    private bool IsExact => (_holdsDeletions && !IsLocal) || !Deletes;
 
     private async Task<(HistoryStore Target, RepairReport Report)> RestoreAsync(JournalBackup backup)
     {
@@ -126,9 +135,11 @@ internal sealed class RestoreRun
         {
             var state = states[actor.Id] = await process.RecoverAsync(actor.Id).ConfigureAwait(false);
             if (!state.SequenceEqual(actor.State.Take(state.Count))) throw new SimulationFault($"{actor.Id} recovers other events.");
-            if ((IsExact || IsExport) && state.Count < actor.AcknowledgedBeforeBackup)
+            if ((IsExact || IsExport || !actor.Deletes) && state.Count < actor.AcknowledgedBeforeBackup)
                 throw new SimulationFault($"{actor.Id} recovers {state.Count} of {actor.AcknowledgedBeforeBackup} acknowledged events.");
             var recovered = state.Count;
+            // Only the removal of its rows has arrived, so a projection is ahead of the actor.
+            if (IsLocal && recovered < actor.AcknowledgedBeforeBackup) projected.RemoveAll(found => found.PersistenceId == actor.Id);
             while (state.Count < actor.State.Count + 3) await process.PersistAsync(actor.Id, state).ConfigureAwait(false);
             added.AddRange(state.Skip(recovered).Select(name => $"{actor.Id} {name}"));
             if (!state.SequenceEqual(await _world.NewProcess(target).RecoverAsync(actor.Id).ConfigureAwait(false)))
@@ -162,8 +173,8 @@ internal sealed class RestoreRun
     private async Task RunApplicationAsync()
     {
         foreach (var actor in _actors.Values) actor.Deletes = Deletes && _chance.Of(0.5);
-        // The first deletion of some actors then falls into the export.
-        foreach (var actor in _actors.Values.Where(_ => IsExport)) actor.FirstSnapshotAt = _chance.Between(0, 12_000_000);
+        // The first deletion of some actors then falls into the export or the lag.
+        foreach (var actor in _actors.Values.Where(_ => IsExport || IsLocal)) actor.FirstSnapshotAt = _chance.Between(0, 12_000_000);
         while (!_isStopping)
         {
             // A process without the index of all events leaves events to backfill.
