@@ -13,6 +13,9 @@ internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, 
     /// <summary>The time since the node started; null if it runs a release that exports no states.</summary>
     public TimeSpan? Uptime { get; init; }
 
+    /// <summary>The cluster's <see cref="BackupMarks"/>.</summary>
+    public IReadOnlyList<string> Marks { get; init; } = [];
+
     /// <summary>True if the cluster has several data centers, and the node supports local backups.</summary>
     public bool SpansDataCenters { get; init; }
 
@@ -97,6 +100,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
             return new ClusterMetadata(metadata.Time, ring, RingCodec.Decode(ring), minimumToken)
             {
                 Uptime = metadata.UptimeMs is { } uptime ? TimeSpan.FromMilliseconds(uptime) : null,
+                Marks = metadata.Marks ?? [],
                 SpansDataCenters = metadata.Local is not null,
                 Local = metadata.Local is { } local && (local.IsRequired || PrefersLocal) ? ScopeOf(local, metadata.Time) : null,
             };
@@ -182,6 +186,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
                 Keys = manifest.Keys,
                 Bytes = manifest.StoredBytes,
                 IsIncremental = manifest.ParentId is not null,
+                Marks = manifest.HashEpoch is { } epoch ? [BackupMarks.Of(epoch, manifest.Id)] : null,
             }),
         },
         cancellation);

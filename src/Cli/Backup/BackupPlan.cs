@@ -1,3 +1,5 @@
+using AkkaKv.Node;
+
 namespace AkkaKv.Cli;
 
 /// <summary>The starting point of a run: a new backup or an interrupted one, and the chain on which it builds.</summary>
@@ -33,6 +35,9 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
                 ? found
                 : null;
         var parent = isFull ? null : await BackupParent.FindAsync(repository, ids, cluster, keep, warn, cancellation);
+        // Resuming would give up the parent's hashes too, and so read all of the remaining data.
+        if (checkpoint is { ParentId: not null } && !HasValidHashes(checkpoint, cluster) && HasValidHashes(parent?.Previous, cluster))
+            checkpoint = null;
         if (checkpoint is not null && checkpoint.ParentId == parent?.Chain.Manifest.Id)
         {
             var intact = await checkpoint.Segments.ToAsyncEnumerable()
@@ -92,15 +97,22 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
         return new BackupPlan(backup, parent, IsResumed: false);
     }
 
+    private static string? HashEpochAfter(BackupManifest? previous, ClusterMetadata cluster)
+    {
+        if (cluster.Uptime is null) return null;
+        return HasValidHashes(previous, cluster) ? previous!.HashEpoch : Guid.NewGuid().ToString("N");
+    }
+
     /// <summary>
     /// A record's hash covers its version but not its value, and a cluster whose data directories are put back can issue a version again.
-    /// That requires stopping every node, so earlier hashes stay comparable while one has kept running.
+    /// That requires stopping every node, and removes the marks of all later backups.
     /// </summary>
-    private static string? HashEpochAfter(BackupManifest? previous, ClusterMetadata cluster) =>
-        cluster.Uptime is not { } uptime ? null
-        : previous is { HashEpoch: { } since } && cluster.Time - uptime < previous.StartedAt
-            && previous.DecodeRing().Generation == cluster.Ring.Generation ? since
-        : Guid.NewGuid().ToString("N");
+    private static bool HasValidHashes(BackupManifest? backup, ClusterMetadata cluster)
+    {
+        if (backup is not { HashEpoch: { } epoch } || backup.DecodeRing().Generation != cluster.Ring.Generation) return false;
+        var hasKeptRunning = cluster.Time - cluster.Uptime < backup.StartedAt;
+        return hasKeptRunning || cluster.Marks.Contains(BackupMarks.Of(epoch, backup.Id));
+    }
 
     private static async ValueTask<bool> IsIntactAsync(
         BackupRepository repository, string id, BackupSegment segment, CancellationToken cancellation)

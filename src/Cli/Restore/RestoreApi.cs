@@ -57,6 +57,19 @@ internal sealed class RestoreApi(
     public Task<RestoreDigestResponse> DigestAsync(string key64, long position, CancellationToken cancellation) =>
         SendAsync<RestoreDigestResponse>(Post($"digest?key64={Uri.EscapeDataString(key64)}&position={Text(position)}", null), cancellation);
 
+    /// <summary>Returns null if the node runs an earlier release.</summary>
+    public async Task<RestoreConfirmResponse?> TryConfirmAsync(ReadOnlyMemory<byte> states, CancellationToken cancellation)
+    {
+        try
+        {
+            return await SendAsync<RestoreConfirmResponse>(Post("confirm", states, Binary), cancellation);
+        }
+        catch (CliException e) when (e.Error == "UnknownPath")
+        {
+            return null;
+        }
+    }
+
     /// <summary>Returns the ID of a new restore.</summary>
     public async Task<long> BeginAsync(CancellationToken cancellation) =>
         (await WithoutResumingAsync(() => SendAsync<RestoreResponse>(Post("begin", Body()), cancellation))).Id!.Value;

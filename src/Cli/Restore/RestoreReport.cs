@@ -16,6 +16,9 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
     /// <summary>True if an earlier run of the same restore was interrupted.</summary>
     public bool IsRepeat { get; init; }
 
+    /// <summary>The number of keys that were not sent, because the cluster still had them from an earlier run.</summary>
+    public long AlreadyRestored { get; init; }
+
     /// <inheritdoc cref="BackupManifest.Local"/>
     public LocalScope? Local { get; init; }
 
@@ -41,6 +44,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         terminal.WriteLine(Options.IsDryRun
             ? $"Would restore {keys}. The backup is intact, and nothing was changed."
             : $"Restored {keys} in {Units.Seconds(Elapsed.TotalSeconds)}.");
+        if (AlreadyRestored > 0) terminal.WriteLine($"Keys that an interrupted run had already restored: {AlreadyRestored:N0}");
         if (Options.SkipExisting && Totals.Existing > 0)
             terminal.WriteLine($"Existing keys skipped: {Totals.Existing:N0}, of which {Totals.Conflicts:N0} differ from the backup");
         else if (Totals.Conflicts > 0) terminal.WriteLine($"Keys whose current value would be lost: {Totals.Conflicts:N0}");
@@ -58,6 +62,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         json.WriteString("id", BackupId);
         json.WriteBoolean("dryRun", Options.IsDryRun);
         json.WriteBoolean("resumed", IsRepeat);
+        json.WriteNumber("alreadyRestored", AlreadyRestored);
         json.WriteNumber("keys", Totals.Keys);
         json.WriteNumber("bytes", Totals.Bytes);
         json.WriteNumber("expired", Totals.Expired);

@@ -12,6 +12,7 @@ namespace AkkaKv.Cli;
 internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, RestoreApi api, Terminal terminal, bool isJson)
 {
     private readonly RestoredJournals _journals = new(chain, options, api.ConnectToJournals(terminal, isJson));
+    private readonly StoredEntries _stored = new(chain, options, api, terminal.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <summary>The repair of a journal changes restored keys, which a repeated restore would take for conflicts.</summary>
     private string HowToRepeat =>
@@ -48,6 +49,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
             Verifying = terminal.Time.GetElapsedTime(started),
         };
         if (options.SkipExisting) await _journals.SpareIntactLogsAsync(cancellation);
+        if (!options.IsDryRun && check.Parts is [_, ..] parts) await FindStoredAsync(parts, cancellation);
         // The node would reject a conflict anyway, but only after it has stored the chunks before it.
         if (options.IsDryRun || (report.IsRepeat && options.RejectsConflicts))
             report = await CompareAsync(report, canCompare: check.IsRepeat is not null, cancellation);
@@ -73,11 +75,17 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
             "NoMatchingKeys");
     }
 
+    private Task FindStoredAsync(IReadOnlyList<RestorePartInfo> parts, CancellationToken cancellation) => BackupDisplay.FollowAsync(
+        terminal,
+        isJson,
+        _stored.FindAsync(parts, cancellation),
+        () => (_stored.Progress, $"{RestoreReport.Keys(_stored.Confirmed)} already restored"));
+
     private async Task<RestoreReport> CompareAsync(RestoreReport report, bool canCompare, CancellationToken cancellation)
     {
         var upload = new RestoreUpload(chain, options, canCompare ? api.CompareAsync : CountAsync, (_, _) => Task.CompletedTask)
         {
-            Selects = entry => options.Selects(entry) && (!options.IsDryRun || _journals.Admits(entry)),
+            Selects = entry => options.Selects(entry) && (!options.IsDryRun || _journals.Admits(entry)) && !_stored.Contains(entry),
         };
         await FollowAsync(upload, "compared", cancellation);
         var totals = await new CollectionComparer(chain, api).DecideAsync(upload.Totals, cancellation);
@@ -110,7 +118,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         var upload = new RestoreUpload(
             chain, options, (entries, token) => api.WriteAsync(id, entries, token), (next, token) => api.CheckpointAsync(id, next, token))
         {
-            Selects = entry => options.Selects(entry) && _journals.Admits(entry)
+            Selects = entry => options.Selects(entry) && _journals.Admits(entry) && !_stored.TrySkip(entry)
                 && (equal.IsEmpty || !entry.Rows.All(row => equal.Contains(Convert.ToBase64String(row.Key.Span)))),
         };
         try
@@ -118,9 +126,10 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
             var pageBytes = MayHaveCollections ? await LoadPagesAsync(id, cancellation) : 0;
             await FollowAsync(upload, "restored", cancellation);
             var totals = await new CollectionComparer(chain, api).DecideAsync(upload.Totals, cancellation);
-            totals = totals with { Keys = totals.Keys + equal.Count, Bytes = totals.Bytes + pageBytes };
+            totals = (totals with { Keys = totals.Keys + equal.Count, Bytes = totals.Bytes + pageBytes }).With(_stored.Skipped);
             var journals = await _journals.RepairAsync(cancellation);
             var finished = await api.FinishAsync(id, cancellation);
+            report = report with { AlreadyRestored = _stored.Skipped.Existing };
             return report with { Totals = totals, Journals = journals, Finished = finished, Warnings = finished.Warnings };
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -143,7 +152,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
     /// <returns>The size of the pages.</returns>
     private async Task<long> LoadPagesAsync(long id, CancellationToken cancellation)
     {
-        var selector = new CollectionSelector(options.Prefix);
+        var selector = new CollectionSelector(options.Prefix, _stored.Collections);
         await SendAsync(selector.SelectsAnchor);
         return selector.HasAnchors ? await SendAsync(selector.SelectsPage) : 0;
 

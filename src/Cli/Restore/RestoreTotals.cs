@@ -49,6 +49,15 @@ internal sealed record RestoreTotals
         Damaged = Damaged + chunk.Damaged,
     };
 
+    /// <summary>Adds the entries that an earlier run has stored.</summary>
+    public RestoreTotals With(RestoreTotals stored) => this with
+    {
+        Keys = Keys + stored.Keys,
+        Bytes = Bytes + stored.Bytes,
+        Existing = Existing + stored.Existing,
+        Collections = Collections + stored.Collections,
+    };
+
     /// <summary>Turns the totals of a comparison into those of a restore that skips the existing keys.</summary>
     public RestoreTotals WithoutExisting() =>
         this with { Keys = Keys - Existing, Collections = Collections - ExistingCollections, ExistingCollections = 0 };

@@ -156,10 +156,14 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var transfers = Context.ActorOf(
             TransferActor.Props(node, disk, moves, repair.Exchange, streams, replicas, settler, _parts.Reports), "transfers");
         Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicas, settler, _parts.RingChanges), "disks");
+        var exportSource = new NodeExportSource(_parts, _path, streams, replicas, repair.Server);
         var restores = new RestoreCoordinator(
             node, disk, peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
-            replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore, _parts.Transactions);
-        var exportSource = new NodeExportSource(_parts, _path, streams, replicas, repair.Server);
+            replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore, _parts.Transactions)
+        {
+            Confirmation = new KeyConfirmation(exportSource, _parts.Background),
+            NewPacer = () => new RestorePacer(_parts.Background, _parts.Traffic.Monitor.Clients.ActiveTenants().Count > 0, node.Time),
+        };
         _parts.Backups.Attach(new RangeExport(exportSource) { Scheduler = _parts.Background }, restores);
         _ringSubscribers = [antiEntropy, changes, transfers];
         return (antiEntropy, handoff, streams.Server);

@@ -48,6 +48,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(RepairResponse))]
 [JsonSerializable(typeof(RestoreBody))]
 [JsonSerializable(typeof(RestoreChunkResponse))]
+[JsonSerializable(typeof(RestoreConfirmResponse))]
 [JsonSerializable(typeof(RestoreDigestResponse))]
 [JsonSerializable(typeof(RestoreResponse))]
 [JsonSerializable(typeof(PlanResponse))]

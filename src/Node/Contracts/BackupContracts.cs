@@ -19,6 +19,9 @@ internal sealed record BackupMetadataResponse
     [Description("The time since the responding node started. Absent if the node lacks /cluster/backup:changes.")]
     public long? UptimeMs { get; set; }
 
+    [Description("The marks of the latest recorded backups, one for each chain.")]
+    public IReadOnlyList<string>? Marks { get; set; }
+
     [Description("Present if the cluster has several data centers.")]
     public LocalBackupInfo? Local { get; set; }
 }
@@ -72,6 +75,9 @@ internal sealed record LastBackupInfo
     public long Bytes { get; set; }
 
     public bool IsIncremental { get; set; }
+
+    [Description("Only in requests: names that the metadata returns from now on. Each replaces those with its text before the hyphen.")]
+    public IReadOnlyList<string>? Marks { get; set; }
 }
 
 [Description("The snapshot that keeps transactions whole in a backup.")]

@@ -59,6 +59,9 @@ internal sealed record RestoreResponse
     [Description("For check and begin: whether the request repeats an unfinished restore. Earlier releases omit it, and resume instead.")]
     public bool? IsRepeat { get; set; }
 
+    [Description("For check: the token ranges that the runs of the repeated restore have stored, in order. Earlier releases omit them.")]
+    public IReadOnlyList<RestorePartInfo>? Parts { get; set; }
+
     [Description("Whether all nodes can keep existing keys, as skipExisting requires. Earlier releases cannot, and omit it.")]
     public bool ComparesKeys { get; set; }
 
@@ -79,6 +82,23 @@ internal sealed record RestoreResponse
 
     [Description("How the cluster's rules or access control differ from the backup's.")]
     public IReadOnlyList<string> Warnings { get; set; } = [];
+}
+
+[Description("The tokens that one run of a restore has stored, from the end of the previous part.")]
+internal sealed record RestorePartInfo
+{
+    [Description("The run's ID.")]
+    public long Id { get; set; }
+
+    [Description("The exclusive end, as 16 hexadecimal digits.")]
+    public string Position { get; set; } = "";
+}
+
+[Description("The keys that a repeated restore need not send.")]
+internal sealed record RestoreConfirmResponse
+{
+    [Description("One bit for each state in the request, the lowest bit of each byte first, in base64. It is set if the key is confirmed.")]
+    public string Confirmed64 { get; set; } = "";
 }
 
 [Description("The result of storing a chunk of a backup, or of comparing it with the cluster.")]

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using AkkaKv.Cluster.Tests;
 using AkkaKv.Protocol;
@@ -22,7 +21,7 @@ public sealed class IncrementalBackupTests : IDisposable
         var random = new Random(1);
         await cluster.PutAsync([.. Enumerable.Range(0, 300).Select(key => ($"{(key % 3 == 0 ? "s" : "k")}/{key}", random.GetHexString(500)))]);
         await BackUpAsync(cluster, isIncremental: false);
-        var readByFull = await BytesReadAsync(cluster);
+        var readByFull = await cluster.BytesReadAsync();
 
         await cluster.PutAsync(("k/1", "in a memtable"), ("s/0", "in a memtable"), ("k/new", "added"));
         await cluster.SendAsync<Deleted>(new Delete("k/2"));
@@ -32,7 +31,7 @@ public sealed class IncrementalBackupTests : IDisposable
         foreach (var key in new[] { "k/5", "s/6" }) await cluster.SendAsync<Deleted>(new Delete(key));
         await PurgeAsync(cluster);
         var good = await BackUpAsync(cluster);
-        Assert.InRange(await BytesReadAsync(cluster) - readByFull, 1, readByFull / 8);
+        Assert.InRange(await cluster.BytesReadAsync() - readByFull, 1, readByFull / 8);
 
         var expected = await cluster.RowsAsync();
         foreach (var key in new[] { "k/7", "s/9", "k/8", "s/12" }) await cluster.SendAsync<Deleted>(new Delete(key));
@@ -59,26 +58,60 @@ public sealed class IncrementalBackupTests : IDisposable
             .Where(key => Token.Of(Encoding.UTF8.GetBytes(key)).Value >> 60 == 5).Take(3_000).ToList();
         foreach (var chunk in keys.Chunk(300)) await cluster.PutAsync([.. chunk.Select(key => (key, random.GetHexString(ValueBytes)))]);
         await BackUpAsync(cluster, isIncremental: false);
-        var readByFull = await BytesReadAsync(cluster);
+        var readByFull = await cluster.BytesReadAsync();
 
         await cluster.PutAsync([.. keys[..Overwritten].Select(key => (key, random.GetHexString(ValueBytes)))]);
         foreach (var key in keys[^10..]) await cluster.SendAsync<Deleted>(new Delete(key));
         await PurgeAsync(cluster);
         await BackUpAsync(cluster);
 
-        Assert.InRange(await BytesReadAsync(cluster) - readByFull, Overwritten * ValueBytes, (Overwritten + 3) * ValueBytes);
+        Assert.InRange(await cluster.BytesReadAsync() - readByFull, Overwritten * ValueBytes, (Overwritten + 3) * ValueBytes);
+    }
+
+    [Fact]
+    public async Task Backup_after_a_restart_should_read_everything_only_if_the_data_directory_was_put_back()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1, Settings);
+        using var other = new TemporaryFolder();
+        var random = new Random(1);
+        await cluster.PutAsync([.. Enumerable.Range(0, 300).Select(key => ($"k/{key}", random.GetHexString(1_000)))]);
+        await PurgeAsync(cluster);
+        await BackUpAsync(cluster, isIncremental: false);
+        var readByFull = await cluster.BytesReadAsync();
+        await cluster.JsonAsync("backup", "create", other["backups"]);
+
+        await RestartAsync(() => Copy(cluster.DataDirectoryOf(0), other["data"]));
+        await cluster.PutAsync(("k/1", "first history"));
+        await BackUpAsync(cluster);
+        Assert.InRange(await cluster.BytesReadAsync(), 1, readByFull / 10);
+
+        await RestartAsync(() => Copy(other["data"], cluster.DataDirectoryOf(0)));
+        await cluster.PutAsync(("k/1", "second history"));
+        await BackUpAsync(cluster);
+        Assert.InRange(await cluster.BytesReadAsync(), readByFull * 9 / 10, readByFull * 2);
+
+        async Task RestartAsync(Action whileStopped)
+        {
+            await cluster.StopNodeAsync(0);
+            whileStopped();
+            await cluster.StartNodeAsync(0, Settings);
+            await cluster.UntilUpAsync(1);
+        }
+
+        static void Copy(string source, string target)
+        {
+            if (Directory.Exists(target)) Directory.Delete(target, recursive: true);
+            foreach (var file in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories))
+            {
+                var copy = Path.Combine(target, Path.GetRelativePath(source, file));
+                Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+                File.Copy(file, copy);
+            }
+        }
     }
 
     private static Task PurgeAsync(InProcessCluster cluster) => Eventually.HoldsAsync(
         TimeSpan.FromMinutes(2), async () => (await cluster.RunAsync("compact")).ExitCode == ExitCode.Success, "the keys are purged");
-
-    private static async Task<long> BytesReadAsync(InProcessCluster cluster)
-    {
-        using var http = new HttpClient();
-        var lines = (await http.GetStringAsync(new Uri($"{cluster.Address}/metrics"))).Split('\n');
-        var sample = lines.Single(line => line.StartsWith("akkakv_backup_read_bytes_total", StringComparison.Ordinal));
-        return long.Parse(sample[(sample.LastIndexOf('}') + 1)..].Trim().Split(' ')[0], CultureInfo.InvariantCulture);
-    }
 
     /// <summary>Checks the new backup against the cluster, and returns the time of its completion.</summary>
     private async Task<string> BackUpAsync(InProcessCluster cluster, bool isIncremental = true)

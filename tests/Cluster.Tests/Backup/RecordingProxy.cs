@@ -20,6 +20,9 @@ internal sealed class RecordingProxy(string node) : IAsyncDisposable
     /// <summary>Runs before a request is passed on.</summary>
     public Func<HttpRequest, Task> Before { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Selects the requests that fail without reaching the node.</summary>
+    public Func<HttpRequest, bool> Rejects { get; init; } = _ => false;
+
     /// <summary>The ranges that the node has exported.</summary>
     public ConcurrentQueue<(ulong First, ulong Last)> ExportedRanges { get; } = new();
 
@@ -47,6 +50,13 @@ internal sealed class RecordingProxy(string node) : IAsyncDisposable
         using var body = new MemoryStream();
         await request.Body.CopyToAsync(body);
         await Before(request);
+        if (Rejects(request))
+        {
+            http.Response.StatusCode = StatusCodes.Status409Conflict;
+            await http.Response.WriteAsync("""{"error":"Injected","message":"Injected failure."}""");
+            return;
+        }
+
         using var message = new HttpRequestMessage(new HttpMethod(request.Method), $"{node}{request.Path.Value}{request.QueryString}");
         message.Content = new ByteArrayContent(body.ToArray());
         using var response = await Client.SendAsync(message);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using AkkaKv.Cli;
@@ -122,6 +123,15 @@ internal sealed class InProcessCluster : IAsyncDisposable
         var run = await RunAsync([.. args, "--json"]);
         Assert.True(run.ExitCode == ExitCode.Success, $"akkakv {string.Join(' ', args)}: {run.Error}");
         return run.Json;
+    }
+
+    /// <summary>The bytes that the first node has read for backups and for the checks of repeated restores.</summary>
+    public async Task<long> BytesReadAsync()
+    {
+        using var http = new HttpClient();
+        var lines = (await http.GetStringAsync(new Uri($"{Address}/metrics"))).Split('\n');
+        var sample = lines.SingleOrDefault(line => line.StartsWith("akkakv_backup_read_bytes_total", StringComparison.Ordinal));
+        return sample is null ? 0 : long.Parse(sample[(sample.LastIndexOf('}') + 1)..].Trim().Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
     /// <summary>Sends a request that must have the given type of response.</summary>

@@ -142,6 +142,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         var id = (await CheckAsync(200, "POST /cluster/restore:begin", body)).Json.GetProperty("id").GetInt64();
         await CheckAsync(200, $"POST /cluster/restore:chunk?id={id}");
         await CheckAsync(200, $"POST /cluster/restore:checkpoint?id={id}&position=ff");
+        Assert.Equal(1, (await CheckAsync(200, "POST /cluster/restore:check", body)).Json.GetProperty("parts").GetArrayLength());
+        await CheckAsync(200, "POST /cluster/restore:confirm");
         await CheckAsync(200, $"POST /cluster/restore:finish?id={id}", body);
         await CheckAsync(200, "POST /cluster/restore:compare");
         await CheckAsync(200, "POST /cluster/restore:abort");

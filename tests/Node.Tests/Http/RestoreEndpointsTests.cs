@@ -44,6 +44,17 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     }
 
     [Fact]
+    public async Task Bulk_load_should_be_charged_to_the_share_for_backups_on_every_owner()
+    {
+        var id = await BeginAsync(Request(prefix: "share/"));
+        var before = _cluster.Nodes.Select(node => node.Running.Parts.Background.TimeOf(WorkClass.Backup)).ToList();
+
+        await WriteAsync(id, Chunk(("share/key", RecordOf("a"))));
+
+        Assert.All(_cluster.Nodes.Zip(before), node => Assert.True(node.First.Running.Parts.Background.TimeOf(WorkClass.Backup) > node.Second));
+    }
+
+    [Fact]
     public async Task Repeated_chunk_should_undo_no_later_write()
     {
         var id = await BeginAsync(Request(prefix: "again/", overwrite: true));
@@ -69,12 +80,12 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
         var restore = (await Parts.Backups.Restores!.ReadAsync())! with { StartedAt = DateTimeOffset.UtcNow.AddMinutes(-10) };
         var writer = new StrongKeyWriter(SendAsync, Parts.Transactions);
         Put[] puts = [.. ((string[])["put", "deleted", "late", "late-missing"]).Select(name => new Put(Prefix + name, "backup"))];
-        await writer.WriteAsync(puts[..2], restore, Parts.Context.Ring!, CancellationToken.None);
+        await writer.WriteAsync(puts[..2], restore, Parts.Context.Ring!, Parts.Backups.Restores!.NewPacer(), CancellationToken.None);
         await Http.PutAsync($"/kv/{Prefix}put", "client");
         await Http.DeleteAsync($"/kv/{Prefix}deleted");
         await Task.WhenAll(puts.Select(put => ForgetAsync(put.Key, restore.WriteId)));
 
-        await writer.WriteAsync(puts, restore, Parts.Context.Ring!, CancellationToken.None);
+        await writer.WriteAsync(puts, restore, Parts.Context.Ring!, Parts.Backups.Restores!.NewPacer(), CancellationToken.None);
 
         Assert.Equal(["client", "backup", "backup"], await ValuesAsync($"{Prefix}put", $"{Prefix}late", $"{Prefix}late-missing"));
         Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync($"/kv/{Prefix}deleted")).Status);

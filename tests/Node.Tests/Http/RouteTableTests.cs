@@ -68,7 +68,7 @@ public sealed class RouteTableTests
         [
             "/cluster/salvage:compare", "/cluster/salvage:merge",
             "/cluster/backup:export", "/cluster/backup:changes", "/cluster/restore:compare", "/cluster/restore:digest",
-            "/cluster/restore:chunk", "/cluster/restore:checkpoint",
+            "/cluster/restore:confirm", "/cluster/restore:chunk", "/cluster/restore:checkpoint",
         ],
         RouteTable.All.Where(route => route.IsTransfer).Select(route => route.Pattern));
 

@@ -12,6 +12,9 @@ internal static class BackupEndpoints
 
     private const int RecordLimitBytes = 1024;
 
+    /// <summary>An owner that does not respond must not delay a backup. The other owners have the marks too.</summary>
+    private static readonly TimeSpan MarksTimeout = TimeSpan.FromSeconds(1);
+
     public static ApiParameter ClusterId => new("cluster", "The expected cluster ID. Other clusters respond with 409.");
 
     private static ApiParameter Snapshot =>
@@ -116,12 +119,14 @@ internal static class BackupEndpoints
             ring = ring with { Generation = (int)(id >> 34) | (1 << 30) };
         }
 
+        await node.Backups.LastBackup.RefreshAsync().WaitAsync(MarksTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await HttpDoor.OkAsync(http, new BackupMetadataResponse
         {
             Time = time,
             Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(ring))),
             MinimumFencingToken = node.Context.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
             UptimeMs = (long)node.Context.Uptime.TotalMilliseconds,
+            Marks = node.Backups.LastBackup.Marks,
             Local = LocalBackups.Describe(node),
         }).ConfigureAwait(false);
     }
@@ -233,6 +238,8 @@ internal static class BackupEndpoints
         if (reply is not RequestFailure)
         {
             var context = (reply as Found)?.Context ?? default;
+            var earlier = reply is Found found ? found.Versions.SelectMany(version => LastBackup.MarksIn(version.Value)) : [];
+            backup = backup with { Marks = BackupMarks.Latest([.. earlier, .. backup.Marks ?? []]) };
             var put = new Put(LastBackup.Key, ApiJson.Serialize(backup)) { IsFromNode = true, Context = context };
             reply = await HttpDoor.AskAsync(http, put, null).ConfigureAwait(false);
         }
@@ -249,6 +256,8 @@ internal static class BackupEndpoints
             var backup = ApiJson.Deserialize<LastBackupInfo>(body);
             if (backup is not { Keys: >= 0, Bytes: >= 0 } || !BackupIdText.IsValid(backup.Id))
                 throw new BadHttpInput("'id' must be 1 to 64 letters, digits and hyphens, and 'keys' and 'bytes' must not be negative.");
+            if (backup.Marks?.All(BackupIdText.IsValid) == false)
+                throw new BadHttpInput("Each of the 'marks' must be 1 to 64 letters, digits and hyphens.");
             // A time in the future would silence the alert.
             return backup.StartedAt > DateTimeOffset.UnixEpoch && backup.StartedAt <= now.AddMinutes(1)
                 ? backup with { AgeSeconds = 0 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections;
 using System.Globalization;
 using System.Text;
 using AkkaKv.Protocol;
@@ -26,6 +27,8 @@ internal static class RestoreEndpoints
             () => [new("prefix64", "Compares only the keys with this prefix, in base64.")]) with { IsTransfer = true },
         Step("digest", DigestAsync, "Compute part of the digest of a Redis collection, without changing anything", body: null,
             () => [Required("key64", "The key, in base64."), Required("position", "0, or the last next.", ApiType.Integer)])
+            with { IsTransfer = true },
+        Step("confirm", ConfirmAsync, "Find the keys that every owner already holds, without changing anything", ApiContent.Binary)
             with { IsTransfer = true },
         Step("begin", BeginAsync, "Begin a restore, which replaces any unfinished one", ApiContent.Json<RestoreBody>()),
         Step("chunk", WriteAsync, "Store backup entries on their owners", ApiContent.Binary, () => [Id]) with { IsTransfer = true },
@@ -60,6 +63,8 @@ internal static class RestoreEndpoints
         return Describe(node, repeated) with
         {
             IsRepeat = repeated is not null,
+            Parts = repeated?.Parts.Select(part => new RestorePartInfo { Id = part.Id, Position = new Token(part.Position).ToString() })
+                .ToList(),
             Rules = [.. restores.RulesAfter(request).Select(ChangeEndpoints.Describe)],
         };
     }
@@ -91,6 +96,16 @@ internal static class RestoreEndpoints
         };
     }
 
+    private static async Task<RestoreConfirmResponse> ConfirmAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var confirmed = await WithBodyAsync(
+            http, ExportedRange.MaximumKnownBytes, "states", read => restores.ConfirmAsync(read, http.RequestAborted))
+            .ConfigureAwait(false);
+        var bits = new byte[(confirmed.Length + 7) / 8];
+        new BitArray(confirmed).CopyTo(bits, 0);
+        return new RestoreConfirmResponse { Confirmed64 = Convert.ToBase64String(bits) };
+    }
+
     private static async Task<RestoreResponse> BeginAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
         var request = await ReadRequestAsync(http).ConfigureAwait(false);
@@ -101,21 +116,25 @@ internal static class RestoreEndpoints
     private static Task<RestoreChunkResponse> WriteAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
         HandleChunkAsync(http, read => restores.WriteAsync(IdOf(http), read, http.RequestAborted));
 
+    private static Task<RestoreChunkResponse> HandleChunkAsync(
+        HttpContext http, Func<Func<Task<ReadOnlyMemory<byte>>>, Task<ChunkOutcome>> step) =>
+        WithBodyAsync(http, ChunkLimitBytes, "backup entries", async read => Describe(await step(read).ConfigureAwait(false)));
+
     /// <summary>Bypasses <see cref="RequestBody"/>: slow chunks would make admission control reject clients' large values.</summary>
-    private static async Task<RestoreChunkResponse> HandleChunkAsync(
-        HttpContext http, Func<Func<Task<ReadOnlyMemory<byte>>>, Task<ChunkOutcome>> step)
+    private static async Task<T> WithBodyAsync<T>(
+        HttpContext http, int limitBytes, string items, Func<Func<Task<ReadOnlyMemory<byte>>>, Task<T>> step)
     {
         if (UnsupportedContentEncoding.Of(http.Request) is { } encoded) throw new BadHttpInput(encoded);
         if (http.Request.ContentLength is not { } length) throw new BadHttpInput("A chunk needs a Content-Length header.");
-        if (length > ChunkLimitBytes) throw new BadHttpInput(new RequestTooLarge(length, ChunkLimitBytes));
+        if (length > limitBytes) throw new BadHttpInput(new RequestTooLarge(length, limitBytes));
         byte[]? buffer = null;
         try
         {
-            return Describe(await step(ReadAsync).ConfigureAwait(false));
+            return await step(ReadAsync).ConfigureAwait(false);
         }
         catch (InvalidDataException e)
         {
-            throw new BadHttpInput($"The chunk does not consist of valid backup entries: {e.Message}");
+            throw new BadHttpInput($"The chunk does not consist of valid {items}: {e.Message}");
         }
         finally
         {

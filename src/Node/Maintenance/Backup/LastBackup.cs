@@ -23,8 +23,25 @@ internal sealed class LastBackup
 
     /// <summary>The cached value; null if there has been no backup, or the key has not been read yet.</summary>
     public LastBackupInfo? Latest => Volatile.Read(ref _latest) is { } latest
-        ? latest with { AgeSeconds = Math.Max(0, (long)(_time.GetUtcNow() - latest.StartedAt).TotalSeconds) }
+        ? latest with { AgeSeconds = Math.Max(0, (long)(_time.GetUtcNow() - latest.StartedAt).TotalSeconds), Marks = null }
         : null;
+
+    /// <summary>The cached <see cref="BackupMarks"/>.</summary>
+    public IReadOnlyList<string>? Marks => Volatile.Read(ref _latest)?.Marks;
+
+    /// <summary>The marks in a stored value.</summary>
+    public static IReadOnlyList<string> MarksIn(ReadOnlyMemory<byte> value)
+    {
+        try
+        {
+            return ApiJson.Deserialize<LastBackupInfo>(value.Span).Marks ?? [];
+        }
+        catch (FormatException)
+        {
+            // An earlier release let clients write reserved keys.
+            return [];
+        }
+    }
 
     /// <summary>Reads the key, unless the cached value is recent.</summary>
     public Task RefreshAsync() => _reader.RefreshAsync();

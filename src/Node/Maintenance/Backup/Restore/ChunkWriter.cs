@@ -68,17 +68,19 @@ internal sealed class ChunkWriter(IRestoreSender sender, PurgeTable purges, Stro
     /// <param name="restore">The restore.</param>
     /// <param name="ring">The ring.</param>
     /// <param name="purgeNumbers">The result of <see cref="PurgeNumbersOf"/>. Owners reject the rows after any later purge.</param>
+    /// <param name="pacer">Paces the strong keys. Each owner paces its own bulk loads.</param>
     /// <param name="cancellation">Cancels the writes.</param>
     /// <exception cref="RestoreException">Some keys may not be stored.</exception>
     public async Task WriteAsync(
-        RestoreChunk chunk, RestoreState restore, Ring ring, Dictionary<int, ulong> purgeNumbers, CancellationToken cancellation)
+        RestoreChunk chunk, RestoreState restore, Ring ring, Dictionary<int, ulong> purgeNumbers, RestorePacer pacer,
+        CancellationToken cancellation)
     {
         await Parallel.ForEachAsync(
             chunk.Partitions,
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentPartitions, CancellationToken = cancellation },
             (part, token) => new ValueTask(LoadAsync(part.Partition, part.Rows, restore, ring, purgeNumbers[part.Partition], token)))
             .ConfigureAwait(false);
-        await strongWriter.WriteAsync(chunk.StrongWrites, restore, ring, cancellation).ConfigureAwait(false);
+        await strongWriter.WriteAsync(chunk.StrongWrites, restore, ring, pacer, cancellation).ConfigureAwait(false);
     }
 
     private Task LoadAsync(

@@ -28,7 +28,8 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
     /// <summary>Reads from all owners, because a write may have reached only one of them.</summary>
     /// <returns>The keys in token order.</returns>
     /// <exception cref="RestoreException">A key cannot be read.</exception>
-    public async Task<IReadOnlyList<ExistingKey>> FindAsync(RestoreChunk chunk, Ring ring, byte[] prefix, CancellationToken cancellation)
+    public async Task<IReadOnlyList<ExistingKey>> FindAsync(
+        RestoreChunk chunk, Ring ring, byte[] prefix, RestorePacer pacer, CancellationToken cancellation)
     {
         var found = new ConcurrentBag<ExistingKey>();
         await Parallel.ForEachAsync(
@@ -38,7 +39,7 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
             {
                 if (await IsEmptyAsync(TokenOf(rows.First()), TokenOf(rows.Last()), ring, prefix, token).ConfigureAwait(false)) return;
                 var options = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReads, CancellationToken = token };
-                await Parallel.ForEachAsync(rows, options, ReadAsync).ConfigureAwait(false);
+                await pacer.ForEachAsync(rows, RestorePacer.SliceKeys, options, ReadAsync).ConfigureAwait(false);
             }).ConfigureAwait(false);
         return [.. found.OrderBy(key => TokenOf(key.Row))];
 
@@ -74,8 +75,8 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
         var hasAll = current.Length == backup.Length;
         return current.Where(version => !version.IsDeleted).All(version => backup.Any(original =>
             !original.IsTombstone
-            && RestoredCollections.Comparable(original.Value, original.ContentType)
-                .SequenceEqual(RestoredCollections.Comparable(version.Value, version.ContentType))
+            && RestoredValue.Comparable(original.Value, original.ContentType)
+                .SequenceEqual(RestoredValue.Comparable(version.Value, version.ContentType))
             && original.ContentType == version.ContentType
             && original.ExpiresAtUnixMilliseconds == version.ExpiresAtUnixMilliseconds
             && (hasAll || original.Timestamp == version.WrittenAt)));

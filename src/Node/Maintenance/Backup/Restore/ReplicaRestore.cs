@@ -12,19 +12,27 @@ namespace AkkaKv.Node;
 internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func<Ring> ring, Action requireFreeSpace, TimeProvider time)
     : IRestoreTarget
 {
+    /// <summary>Smaller loads do not pause. They occur only in small restores, in which one chunk can have thousands of them.</summary>
+    private const int PausedBytes = 64 * 1024;
+
+    public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
+
     /// <inheritdoc/>
     public async Task LoadAsync(RestoreLoad load, Func<ValueTask<ReplicaRows>> next, CancellationToken cancellation)
     {
         requireFreeSpace();
+        // Pause before the stored rows are checked, so that no more writes become concurrent with the restore.
+        var frame = await next().ConfigureAwait(false);
+        if (StreamCodec.BytesOf(frame) >= PausedBytes) await Scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
+        using var slice = Scheduler.Begin(WorkClass.Backup);
         var (from, until) = load.Rows.Bounds;
         // The narrowest range keeps concurrent loads of one partition from conflicting.
         var range = new TokenRange(RowKey.TokenOf(from.Span), RowKey.LastTokenBefore(until.Span));
         using var bulk = loader.Begin(range);
         // A row that is written after this check is concurrent with the restore, and the loader merges the two.
         var isEmpty = Read(() => !rows.Scan(from, until).Any());
-        for (var isEnd = false; !isEnd;)
+        while (true)
         {
-            var frame = await next().ConfigureAwait(false);
             foreach (var (rowKey, record) in frame.Rows)
             {
                 // The restored versions supersede exactly this record, so the check must use the same read.
@@ -34,9 +42,10 @@ internal sealed class ReplicaRestore(IReplicaRows rows, IBulkLoader loader, Func
                     bulk.Add(rowKey.Span, restored, load.Rows.PurgeNumber);
             }
 
-            isEnd = frame.IsEnd;
-            if ((isEnd || bulk.IsFull) && (await bulk.CommitAsync(cancellation).ConfigureAwait(false)).Rejection is { } rejection)
+            if ((frame.IsEnd || bulk.IsFull) && (await bulk.CommitAsync(cancellation).ConfigureAwait(false)).Rejection is { } rejection)
                 throw new RefusalException(rejection);
+            if (frame.IsEnd) break;
+            frame = await next().ConfigureAwait(false);
         }
 
         // A move that begins after this check streams the rows. One that began earlier has owners that the sender may not know.

@@ -11,14 +11,15 @@ internal delegate Task<ClientReply> SendToRouter(IProtocolMessage request, TimeS
 /// <code>
 /// check        changes nothing, so that the caller can fail before it verifies the backup
 /// compare      changes nothing, and finds the keys of a chunk that the cluster already has (ExistingKeys)
+/// confirm      changes nothing, and finds the keys that an interrupted run has stored and no client has changed (KeyConfirmation)
 /// begin        changes the ring (RestoreRing), and saves the state
 /// write        stores a chunk on its owners (ChunkWriter), in any order and any number of times
 /// checkpoint   saves the progress
 /// finish       adds the users (RestoreUsers), and marks the restore as complete
 /// abort        ends an unfinished restore
 /// </code>
-/// <para>A restore never continues an interrupted one, because clients may have written or deleted any key in between. It starts again
-/// from the first token under a new ID, and without the overwrite option it replaces no value that differs from the backup's.</para>
+/// <para>Clients may have written or deleted any key since a restore was interrupted. Its next run therefore has a new ID, and omits only
+/// the keys that are confirmed. Without the overwrite option, it replaces no value that differs from the backup's.</para>
 /// <para>The steps share only the stored state, so each one may go to any node. Every step throws <see cref="RestoreException"/> or
 /// <see cref="RingChangeException"/> if it fails.</para>
 /// </remarks>
@@ -52,6 +53,11 @@ internal sealed class RestoreCoordinator
 
     /// <summary>False while a member runs a release that restores a key without checking whether it exists.</summary>
     public bool ComparesKeys => _peers.Features.AllKnow(NodeFeature.RestoreConflicts);
+
+    public required KeyConfirmation Confirmation { get; init; }
+
+    /// <summary>Creates the pacer for a chunk.</summary>
+    public required Func<RestorePacer> NewPacer { get; init; }
 
     private long Now => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -115,8 +121,15 @@ internal sealed class RestoreCoordinator
             var chunk = RestoreChunk.Parse(entries, ring, prefix, Now);
             if (chunk.OversizedStrongValue(ring, _node.Settings.ValueBytesLimit) is { } failure)
                 throw RestoreException.Of("A strong key cannot be restored", failure);
-            return new ChunkOutcome(chunk, await _existing.FindAsync(chunk, ring, prefix, cancellation).ConfigureAwait(false));
+            return new ChunkOutcome(chunk, await _existing.FindAsync(chunk, ring, prefix, NewPacer(), cancellation).ConfigureAwait(false));
         });
+
+    /// <summary>Runs the <see cref="KeyConfirmation"/>.</summary>
+    /// <param name="read">Receives the encoded states. It is not called if the node has too many chunks in progress.</param>
+    /// <param name="cancellation">Cancels the reads.</param>
+    /// <exception cref="InvalidDataException">The states are malformed.</exception>
+    public Task<bool[]> ConfirmAsync(Func<Task<ReadOnlyMemory<byte>>> read, CancellationToken cancellation) =>
+        AdmitAsync(read, states => Confirmation.RunAsync(TokenState.ReadAll(states.Span), cancellation));
 
     /// <summary>Begins a restore. It stops a running one, and replaces the unfinished ones whose prefix it covers.</summary>
     public async Task<(RestoreState State, bool IsRepeat)> BeginAsync(RestoreRequest request, CancellationToken cancellation)
@@ -134,6 +147,7 @@ internal sealed class RestoreCoordinator
             SendsPagesFirst = request.SendsPagesFirst,
             StartedAt = _node.Time.GetUtcNow(),
             Writer = Guid.NewGuid(),
+            EarlierParts = repeated?.Parts,
         };
         await SaveAsync(state).ConfigureAwait(false);
         _node.Events.Add("restore-began", $"Restore of backup {state.BackupId} started");
@@ -160,7 +174,10 @@ internal sealed class RestoreCoordinator
             var stored = chunk.Rows.TakeWhile(row => RowKey.TokenOf(row.RowKey.Span).Value < state.Position).ToList();
             if (stored.Count > 0) chunk = chunk.Without(stored, ring, now);
 
-            var existing = state.Overwrite ? [] : await _existing.FindAsync(chunk, ring, state.Prefix, cancellation).ConfigureAwait(false);
+            var pacer = NewPacer();
+            var existing = state.Overwrite
+                ? []
+                : await _existing.FindAsync(chunk, ring, state.Prefix, pacer, cancellation).ConfigureAwait(false);
             if (state.SkipExisting)
             {
                 chunk = chunk.Without(existing.Select(key => key.Row), ring, now);
@@ -174,7 +191,7 @@ internal sealed class RestoreCoordinator
             if (chunk.OrdinaryPagedKey is { } ordinary) throw NeedsStrongKey(ordinary);
 
             // Keys that already have the backup's value are written again, because some of their owners may lack it.
-            await _writer.WriteAsync(chunk, state, ring, purgeNumbers, cancellation).ConfigureAwait(false);
+            await _writer.WriteAsync(chunk, state, ring, purgeNumbers, pacer, cancellation).ConfigureAwait(false);
             return new ChunkOutcome(chunk, existing);
         });
 
@@ -208,8 +225,7 @@ internal sealed class RestoreCoordinator
         return state;
     }
 
-    private async Task<ChunkOutcome> AdmitAsync(
-        Func<Task<ReadOnlyMemory<byte>>> read, Func<ReadOnlyMemory<byte>, Task<ChunkOutcome>> process)
+    private async Task<T> AdmitAsync<T>(Func<Task<ReadOnlyMemory<byte>>> read, Func<ReadOnlyMemory<byte>, Task<T>> process)
     {
         try
         {

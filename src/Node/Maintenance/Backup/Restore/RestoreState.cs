@@ -4,11 +4,19 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
+/// <summary>The tokens that one run of a restore has stored, from the end of the previous part.</summary>
+/// <param name="Id">The run's restore ID.</param>
+/// <param name="Position">The end, exclusive.</param>
+internal sealed record StoredPart(uint Id, ulong Position);
+
 /// <summary>The cluster's latest restore. It is stored in a reserved key, so that any node can serve its steps.</summary>
 internal sealed record RestoreState
 {
     /// <summary>No restore begins if it would leave more than this many unfinished.</summary>
     public const int InterruptedLimit = 32;
+
+    /// <summary>The keys of older parts are read to confirm them.</summary>
+    private const int PartLimit = 16;
 
     /// <summary>The largest offset between two nodes' clocks at which both accept transactions.</summary>
     private static readonly TimeSpan ClockOffset = TimeSpan.FromSeconds(2);
@@ -38,8 +46,18 @@ internal sealed record RestoreState
     /// <summary>The random source of <see cref="WriteId"/>.</summary>
     public required Guid Writer { get; init; }
 
-    /// <summary>The keys of all lower tokens have been stored. This only shows the progress: they may have been deleted since.</summary>
+    /// <summary>The keys of all lower tokens have been stored, but may have been changed or deleted since.</summary>
     public ulong Position { get; init; }
+
+    /// <summary>The <see cref="Parts"/> of the interrupted restore that this one repeats; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StoredPart[]? EarlierParts { get; init; }
+
+    /// <summary>What this run and the earlier ones have stored, in token order.</summary>
+    [JsonIgnore]
+    public StoredPart[] Parts => Position > (EarlierParts is [.., var last] ? last.Position : 0)
+        ? [.. (EarlierParts ?? []).TakeLast(PartLimit - 1), new StoredPart(Id, Position)]
+        : EarlierParts ?? [];
 
     /// <summary>True if the restore is complete or aborted. Earlier releases therefore do not resume an aborted restore.</summary>
     [JsonPropertyName("isComplete")]

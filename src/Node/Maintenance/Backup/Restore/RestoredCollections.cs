@@ -30,8 +30,4 @@ internal static class RestoredCollections
         if (source == Guid.Empty) return put;
         return put with { Value = CollectionHead.WithId(put.Value.Span, CollectionHead.DeriveId(source, restore)) };
     }
-
-    /// <summary>A value in a form that a restore does not change.</summary>
-    public static ReadOnlySpan<byte> Comparable(ReadOnlyMemory<byte> value, string contentType) =>
-        CollectionHead.IdOf(value, contentType) == Guid.Empty ? value.Span : CollectionHead.WithId(value.Span, Guid.Empty);
 }

@@ -37,7 +37,7 @@ internal sealed class StrongKeyWriter(Func<IProtocolMessage, Task<ClientReply>> 
 
     /// <summary>Completes once all writes are durable on a majority.</summary>
     /// <exception cref="RestoreException">Some keys may not be stored.</exception>
-    public async Task WriteAsync(IEnumerable<Put> writes, RestoreState restore, Ring ring, CancellationToken cancellation)
+    public async Task WriteAsync(IEnumerable<Put> writes, RestoreState restore, Ring ring, RestorePacer pacer, CancellationToken cancellation)
     {
         var puts = writes.Select(put => RestoredCollections.WithNewId(put, restore.Id)).ToList();
         var anchors = puts.Where(put => put.Key.Span.StartsWith(CollectionKeys.AnchorPrefix));
@@ -45,9 +45,12 @@ internal sealed class StrongKeyWriter(Func<IProtocolMessage, Task<ClientReply>> 
         var values = puts.Where(put => !CollectionKeys.Contains(put.Key.Span));
         var keyOptions = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentWrites, CancellationToken = cancellation };
         var pageOptions = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentPageBatches, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(anchors, keyOptions, (anchor, _) => WriteAnchorAsync(anchor)).ConfigureAwait(false);
-        await Parallel.ForEachAsync(BatchesOf(pages), pageOptions, WritePagesAsync).ConfigureAwait(false);
-        await Parallel.ForEachAsync(values, keyOptions, (put, token) => WriteValueAsync(put, restore, ring, token)).ConfigureAwait(false);
+        await pacer.ForEachAsync(anchors, RestorePacer.SliceKeys, keyOptions, (anchor, _) => WriteAnchorAsync(anchor))
+            .ConfigureAwait(false);
+        await pacer.ForEachAsync(BatchesOf(pages), RestorePacer.SliceKeys / PageBatchKeys, pageOptions, WritePagesAsync)
+            .ConfigureAwait(false);
+        await pacer.ForEachAsync(values, RestorePacer.SliceKeys, keyOptions, (put, token) => WriteValueAsync(put, restore, ring, token))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Sorting keeps a collection's pages together, so that a batch reads few anchors.</summary>

@@ -28,7 +28,7 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
         (_node, _disk, _peers, _repair, _send) = (node, disk, peers, repair, send);
         _transfers = transfers;
         var rows = new StoreRows(disk.Stores, disk.LastChanges);
-        _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace, node.Time);
+        _restore = new ReplicaRestore(rows, repair.Loader, () => node.Ring!, RequireFreeSpace, node.Time) { Scheduler = scheduler };
         Server = new StreamServer(rows, disk.Directory.Purges, peers.Sessions, RefusalOf, bytes => node.Meters.StreamedBytes.Add(bytes))
         {
             Scheduler = scheduler,

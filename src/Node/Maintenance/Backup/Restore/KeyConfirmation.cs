@@ -1,0 +1,78 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Finds the keys of a backup that every owner already holds, so that a repeated restore need not send them. Thread-safe.</summary>
+/// <remarks>
+/// The caller describes each key with a <see cref="TokenState"/>: its size, and the digest and hash of its <see cref="RestoredValue"/>.
+/// Where the owners' Merkle trees confirm those hashes, no row is read.
+/// </remarks>
+/// <param name="source">The cluster.</param>
+/// <param name="scheduler">Leaves time to clients.</param>
+internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler scheduler)
+{
+    /// <summary>If the keys lie among many others, as in the restore of a prefix, sending them again costs less than finding them.</summary>
+    private const int BytesReadPerByte = 4;
+
+    /// <summary>For each key, true if it is confirmed.</summary>
+    /// <param name="expected">The keys, in token order.</param>
+    /// <param name="cancellation">Cancels the reads.</param>
+    /// <exception cref="RestoreException">The owners cannot be read at the moment.</exception>
+    public async Task<bool[]> RunAsync(TokenState[] expected, CancellationToken cancellation)
+    {
+        var confirmed = new List<bool>(expected.Length);
+        var budget = ExportedRange.LimitBytes + (BytesReadPerByte * expected.Sum(key => (long)key.KeyBytes));
+        try
+        {
+            if (expected.Length > 0) await scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
+            while (confirmed.Count < expected.Length && budget > 0)
+                budget -= await ConfirmNextAsync(expected[confirmed.Count..], confirmed, cancellation).ConfigureAwait(false);
+        }
+        catch (ExportException e)
+        {
+            throw RestoreException.Unavailable($"The keys that are already restored cannot be checked. {e.Message}");
+        }
+
+        return [.. confirmed, .. new bool[expected.Length - confirmed.Count]];
+    }
+
+    /// <summary>A row that is unreadable, or that a transaction may be changing, does not match.</summary>
+    private static bool Matches(ReplicaRow row, TokenState expected)
+    {
+        try
+        {
+            return !RecordOutline.Of(row.Record.Span).HasTransactionState
+                && RestoredValue.DigestOf(RowKey.KeyOf(row.RowKey).Span, RecordCodec.Decode(row.Record)) == expected.Digest;
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Decides at least the first key, and returns the number of bytes that it has read.</summary>
+    private async Task<long> ConfirmNextAsync(TokenState[] expected, List<bool> confirmed, CancellationToken cancellation)
+    {
+        using var buffers = new ExportBuffers();
+        var range = new TokenRange(new Token(expected[0].Token), new Token(expected[^1].Token));
+        var read = new RangeRead(source, range, expected, buffers, ExportedRange.LimitBytes);
+        var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
+        using var slice = scheduler.Begin(WorkClass.Backup);
+        var owners = read.Ring.WriteOwnerIdsOf(read.Partition).ToList();
+        if (owners.Except(copies.Select(copy => copy.Source)).Any())
+            throw new ExportException($"Not every owner of partition {read.Partition} can be read.");
+
+        var rows = copies.SelectMany(copy => copy.Rows.Select(row => (copy.Source, Row: row)))
+            .ToLookup(held => RowKey.TokenOf(held.Row.RowKey.Span).Value);
+        foreach (var (index, key) in expected.TakeWhile(key => key.Token <= read.Range.Last.Value).Index())
+        {
+            // A stray copy can be a delete that has not reached the owners yet.
+            var held = rows[key.Token];
+            var isEverywhere = owners.TrueForAll(owner => held.Any(one => one.Source == owner));
+            var distinct = held.Select(one => one.Row).Distinct();
+            confirmed.Add(read.Unchanged[index] || (isEverywhere && distinct.All(row => Matches(row, key))));
+        }
+
+        return copies.Max(copy => copy.Bytes);
+    }
+}
