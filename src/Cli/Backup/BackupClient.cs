@@ -51,6 +51,10 @@ internal interface IBackupSource
     Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
 
+    /// <summary>Returns an <see cref="ExportedHashes"/> with at most that many nodes; null if the node runs an earlier release.</summary>
+    Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(
+        BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation);
+
     /// <summary>Returns the cluster's latest restore.</summary>
     Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation);
 
@@ -143,14 +147,25 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
 
     public Task<ReadOnlyMemory<byte>> ExportAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>
-        ExportAsync("export", backup, first, last, known, cancellation);
+        SendExportAsync(Post("export", RangeQueryOf(backup, first, last)), known, cancellation);
 
-    public async Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
-        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    public Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
+        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>
+        TrySendExportAsync(Post("changes", RangeQueryOf(backup, first, last)), known, cancellation);
+
+    public Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(
+        BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation) =>
+        TrySendExportAsync(Post("hashes", $"{RangeQueryOf(backup, first, last)}&nodes={nodes}"), known: default, cancellation);
+
+    private static string RangeQueryOf(BackupManifest backup, ulong first, ulong last) =>
+        string.Create(CultureInfo.InvariantCulture, $"{QueryOf(backup)}&first={first}&last={last}");
+
+    private async Task<ReadOnlyMemory<byte>?> TrySendExportAsync(
+        KvRequest request, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
         try
         {
-            return await ExportAsync("changes", backup, first, last, known, cancellation);
+            return await SendExportAsync(request, known, cancellation);
         }
         catch (CliException e) when (e.Error == "UnknownPath")
         {
@@ -158,10 +173,9 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> ExportAsync(
-        string verb, BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> SendExportAsync(KvRequest request, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
-        var request = Post(verb, string.Create(CultureInfo.InvariantCulture, $"{QueryOf(backup)}&first={first}&last={last}")) with
+        request = request with
         {
             // An aborted attempt may still be reading its body when the caller reuses the buffer.
             Body = known.ToArray(),

@@ -30,6 +30,15 @@ internal sealed class RangeDownload(
     /// <summary>The parent's states that have been read but not yet exported.</summary>
     private readonly Queue<TokenState> _known = new();
 
+    /// <summary>The ranges ahead that need no export.</summary>
+    private readonly Queue<UnchangedRange> _unchanged = new();
+
+    /// <summary>A response ends with its partition, so the states beyond that would be sent in vain.</summary>
+    private readonly int _partitionBits = 64 - BitOperations.Log2((uint)plan.Checkpoint.DecodeRing().Partitions.Length);
+
+    /// <summary>False once a node has responded that cannot export hashes.</summary>
+    private bool _hasHashes = true;
+
     /// <summary>False once a node of an earlier release has responded.</summary>
     private bool _hasStates = plan.Checkpoint.HashEpoch is not null;
 
@@ -49,7 +58,7 @@ internal sealed class RangeDownload(
         var (segment, revision, startedAt) = (Empty(first), 0UL, time.GetTimestamp());
         while (true)
         {
-            var range = await ExportAsync(first, await ChooseLastAsync(parent, first, last), cancellation);
+            var range = await NextAsync(parent, first, last, cancellation);
             revision = Math.Max(revision, range.HighestRevision);
             segment = segment with
             {
@@ -66,18 +75,76 @@ internal sealed class RangeDownload(
                 (segment, startedAt) = (Empty(range.Last + 1), time.GetTimestamp());
             }
 
-            var tokensPerRequest = (range.Last - first + 1.0) * RequestBytes / Math.Max(1, range.BytesRead);
-            _widthBits = Math.Min(BitOperations.Log2((ulong)Math.Min(tokensPerRequest, 1UL << 62)), _widthBits + 2);
+            // The changes between two unchanged ranges are denser than those of a whole request.
+            if (_unchanged.Count == 0) AdaptWidth(first, range);
             first = range.Last + 1;
         }
 
         static BackupSegment Empty(ulong token) => new() { First = token, Last = token, Keys = 0, KeyBytes = 0, Digest = 0 };
     }
 
+    private static void RequireWithin(ExportedRange range, ulong first, ulong last)
+    {
+        if (range.Last < first || range.Last > last) throw new InvalidDataException("it covers the wrong range");
+    }
+
+    private void AdaptWidth(ulong first, ExportedRange range)
+    {
+        var tokensPerRequest = (range.Last - first + 1.0) * RequestBytes / Math.Max(1, range.BytesRead);
+        _widthBits = Math.Min(BitOperations.Log2((ulong)Math.Min(tokensPerRequest, 1UL << 62)), _widthBits + 2);
+    }
+
+    /// <summary>Exports or skips a range that begins at a token.</summary>
+    private async Task<ExportedRange> NextAsync(
+        IAsyncEnumerator<TokenState> parent, ulong first, ulong last, CancellationToken cancellation)
+    {
+        try
+        {
+            if (_unchanged.Count == 0)
+            {
+                last = await ChooseLastAsync(parent, first, last);
+                await FindUnchangedAsync(first, last, cancellation);
+            }
+
+            if (!_unchanged.TryPeek(out var next)) return await ExportAsync(first, last, cancellation);
+            if (first < next.First) return await ExportAsync(first, next.First - 1, cancellation);
+            _unchanged.Dequeue();
+            ForgetKnownUpTo(next.Totals.Last);
+            return next.Totals;
+        }
+        catch (InvalidDataException e)
+        {
+            throw new CliException(
+                ExitCode.Failed, $"A response from the cluster was corrupted in transit: {e.Message}.",
+                "Check the network and any proxy, and run the backup again to resume it.", "BadAnswer");
+        }
+    }
+
+    private async Task FindUnchangedAsync(ulong first, ulong last, CancellationToken cancellation)
+    {
+        var known = _known.TakeWhile(state => state.Token <= last).ToList();
+        var nodes = UnchangedRange.NodesFor(known);
+        if (nodes == 0 || !_hasHashes) return;
+        if (await source.TryExportHashesAsync(plan.Checkpoint, first, last, nodes, cancellation) is not { } response)
+        {
+            _hasHashes = false;
+            return;
+        }
+
+        var hashes = ExportedHashes.Read(response.Span);
+        RequireWithin(hashes.Header, first, last);
+        foreach (var range in UnchangedRange.Find(first, known, hashes)) _unchanged.Enqueue(range);
+    }
+
+    private void ForgetKnownUpTo(ulong last)
+    {
+        while (_known.TryPeek(out var known) && known.Token <= last) _known.Dequeue();
+    }
+
     /// <summary>Chooses the end of the next request, and reads the parent's states up to it.</summary>
     private async Task<ulong> ChooseLastAsync(IAsyncEnumerator<TokenState> parent, ulong first, ulong last)
     {
-        last = Math.Min(last, first | ((1UL << _widthBits) - 1));
+        last = Math.Min(last, first | ((1UL << Math.Min(_widthBits, _partitionBits)) - 1));
         try
         {
             for (var lastRead = _known.LastOrDefault().Token; lastRead <= last; lastRead = parent.Current.Token)
@@ -99,19 +166,10 @@ internal sealed class RangeDownload(
     private async Task<ExportedRange> ExportAsync(ulong first, ulong last, CancellationToken cancellation)
     {
         var response = await RequestAsync(first, last, cancellation);
-        try
-        {
-            var range = ExportedRange.Read(response.Span);
-            if (range.Last < first || range.Last > last) throw new InvalidDataException("it covers the wrong range");
-            Append(response[ExportedRange.Bytes..], first, range);
-            return range;
-        }
-        catch (InvalidDataException e)
-        {
-            throw new CliException(
-                ExitCode.Failed, $"A response from the cluster was corrupted in transit: {e.Message}.",
-                "Check the network and any proxy, and run the backup again to resume it.", "BadAnswer");
-        }
+        var range = ExportedRange.Read(response.Span);
+        RequireWithin(range, first, last);
+        Append(response[ExportedRange.Bytes..], first, range);
+        return range;
     }
 
     private async Task<ReadOnlyMemory<byte>> RequestAsync(ulong first, ulong last, CancellationToken cancellation)
@@ -142,7 +200,7 @@ internal sealed class RangeDownload(
 
         CheckSum(changed.Select(entry => new EntryDigest(entry.Token, entry.Digest)), first, range);
         if (states is not null) CheckSum(states.Select(state => new EntryDigest(state.Token, state.Digest)), first, range);
-        while (_known.TryPeek(out var known) && known.Token <= range.Last) _known.Dequeue();
+        ForgetKnownUpTo(range.Last);
         foreach (var entry in changed) _content.Add(entry);
         _content.Add(states ?? []);
     }

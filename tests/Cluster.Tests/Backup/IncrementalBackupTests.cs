@@ -1,12 +1,14 @@
 using System.Text;
 using AkkaKv.Cluster.Tests;
+using AkkaKv.Node;
 using AkkaKv.Protocol;
+using Xunit.Abstractions;
 
 namespace AkkaKv.Cli.Tests;
 
 /// <summary>Incremental backups of real nodes, which find the changes with their Merkle trees.</summary>
 [Soak("backup")]
-public sealed class IncrementalBackupTests : IDisposable
+public sealed class IncrementalBackupTests(ITestOutputHelper output) : IDisposable
 {
     private const string Settings = """cluster { partitions = 16, consistency.strong = ["s/"] }""";
 
@@ -108,6 +110,34 @@ public sealed class IncrementalBackupTests : IDisposable
                 File.Copy(file, copy);
             }
         }
+    }
+
+    [Fact]
+    public async Task Backup_should_send_states_only_near_the_changes()
+    {
+        const int Keys = 12_000;
+        await using var cluster = await InProcessCluster.StartAsync(3, Settings);
+        // All keys are in one partition, as many are in a large data set.
+        var keys = Enumerable.Range(0, int.MaxValue).Select(number => $"k/{number}").Where(key => TokenOf(key) >> 60 == 5).Take(Keys)
+            .OrderBy(TokenOf).ToList();
+        await Task.WhenAll(keys.Chunk(Keys / 100).Select(chunk => cluster.PutAsync([.. chunk.Select(key => (key, "old"))])));
+        await BackUpAsync(cluster, isIncremental: false);
+        await cluster.PutAsync((keys[3_000], "new"), (keys[6_000], "new"));
+        await cluster.SendAsync<Deleted>(new Delete(keys[9_000]));
+        await using var proxy = new RecordingProxy(cluster.Address);
+
+        var run = await CliRun.Of("backup", "create", _folder.Path, "--server", await proxy.StartAsync());
+
+        Assert.True(run.ExitCode == ExitCode.Success, run.Error);
+        output.WriteLine($"{proxy.BytesSent("changes"):N0} bytes of states, and {proxy.BytesReceived("hashes"):N0} of hashes");
+        Assert.InRange(proxy.BytesSent("changes") + proxy.BytesReceived("hashes"), 1, Keys * TokenState.Bytes / 8);
+        using var target = new DirectoryTarget(_folder.Path);
+        Assert.Equal(await cluster.RowsAsync(), await TestBackups.ReadAsync(target));
+
+        await cluster.PutAsync((keys[1], "new"));
+        await BackUpAsync(cluster);
+
+        static ulong TokenOf(string key) => Token.Of(Encoding.UTF8.GetBytes(key)).Value;
     }
 
     private static Task PurgeAsync(InProcessCluster cluster) => Eventually.HoldsAsync(

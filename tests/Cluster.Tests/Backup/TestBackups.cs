@@ -125,6 +125,9 @@ internal sealed class TestBackups : IBackupSource
             IsEarlierRelease(first) ? default(ReadOnlyMemory<byte>?) : Export(backup, first, last, TokenState.ReadAll(known.Span), hasStates: true));
     }
 
+    public Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation) =>
+        Task.FromResult(default(ReadOnlyMemory<byte>?));
+
     public Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation) => Task.FromResult(Restore);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => Task.CompletedTask;

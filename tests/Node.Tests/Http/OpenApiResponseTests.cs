@@ -110,6 +110,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(409, $"POST /cluster/backup:metadata?cluster={Guid.Empty}");
         await CheckAsync(200, $"POST /cluster/backup:export?first=0&last=1&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:changes?first=0&last=1&snapshot={snapshot}");
+        await CheckAsync(200, $"POST /cluster/backup:hashes?first=0&last={ulong.MaxValue}&nodes=16&snapshot={snapshot}");
+        await CheckAsync(400, $"POST /cluster/backup:hashes?first=0&last=1&nodes=0&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:end?snapshot={snapshot}");
         Assert.True((await CheckAsync(200, "POST /cluster/backup:hold?id=1")).Json.GetProperty("held").GetBoolean());
         Assert.False((await CheckAsync(200, "POST /cluster/backup:release?id=1")).Json.GetProperty("held").GetBoolean());

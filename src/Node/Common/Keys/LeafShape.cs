@@ -18,7 +18,7 @@ internal readonly record struct LeafShape(int LeafBits)
     /// <summary>The number of leading token bits that select a leaf at the finest resolution. Commit log notes store this many.</summary>
     public const int SliceBits = 20;
 
-    public const int FanOut = 4;
+    public const int FanOut = MerkleHash.FanOut;
 
     private const int FanOutBits = 2;
     private const int MaximumBlockLevels = 4;

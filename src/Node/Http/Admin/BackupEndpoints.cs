@@ -43,6 +43,7 @@ internal static class BackupEndpoints
                 "exportRange", "Export the keys of a token range for a backup", "digests")) with { IsTransfer = true },
             Step("changes", (http, node) => ExportAsync(http, node, slots, hasStates: true), () => DescribeExport(
                 "exportChanges", "Export a token range for a backup, without reading unchanged keys", "states")) with { IsTransfer = true },
+            Step("hashes", (http, node) => HashesAsync(http, node, slots), DescribeHashes) with { IsTransfer = true },
             Step("record", (http, node) => RecordAsync(http, node.Backups, node.Context.Time), () => ApiOperation.Returning<LastBackupInfo>(
                 "recordBackup", "Record a successful backup for the status and metrics", ClusterId)
                 with { Body = ApiContent.Json<LastBackupInfo>() }),
@@ -61,6 +62,16 @@ internal static class BackupEndpoints
         Details = $"The body lists the {listed} of the previous backup, and is empty for a full backup.",
         Body = ApiContent.Binary,
     };
+
+    private static ApiOperation DescribeHashes() => new(
+        "exportHashes", "Get the Merkle tree nodes of a token range, to find the parts that a backup need not export",
+        [
+            Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."),
+            Required("nodes", "The most tree nodes to return.", ApiType.Integer), RequiredSnapshot, ClusterId,
+            LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
+        ],
+        new(200, "A header and the hashes. The response may end before the last token.", ApiContent.Binary),
+        ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."));
 
     private static HttpRoute Step(string verb, NodeHandler handler, Func<ApiOperation> describe) =>
         new($"POST /cluster/backup:{verb}", RouteRule.Admin, (http, node) => HandleAsync(http, node, handler), describe);
@@ -172,7 +183,17 @@ internal static class BackupEndpoints
 
     private static RingDocument WithoutSecret(RingDocument ring) => ring with { ContextKey = [.. new byte[ring.ContextKey.Length]] };
 
-    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots, bool hasStates)
+    private static Task HashesAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
+    {
+        // Without a snapshot, the range would count as exported under the node's implicit one.
+        _ = RequiredSnapshotOf(http);
+        return int.TryParse(http.Request.Query["nodes"].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var nodes)
+            && nodes is > 0 and <= TreeNodes.Limit
+            ? ExportAsync(http, node, slots, hasStates: false, nodes)
+            : throw new BadHttpInput($"'nodes' must be from 1 to {TreeNodes.Limit}.");
+    }
+
+    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots, bool hasStates, int? hashedNodes = null)
     {
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
@@ -184,7 +205,7 @@ internal static class BackupEndpoints
         {
             var known = await ReadKnownAsync(http, range, hasStates).ConfigureAwait(false);
             var snapshot = SnapshotOf(http) ?? await CheckAsync(http, node, snapshot: null).ConfigureAwait(false);
-            var request = new ExportRequest(range, snapshot, known) { WantsStates = hasStates, Local = local };
+            var request = new ExportRequest(range, snapshot, known) { WantsStates = hasStates, HashedNodes = hashedNodes, Local = local };
             await node.Backups.Export!.RunAsync(request, async body =>
             {
                 if (local is { ReadsLocalOwnersOnly: true }) LocalBackups.CheckIsolation(http, node, local);

@@ -82,6 +82,6 @@ internal sealed class ChangeSearch
     private RangeHashes HashesOf(IEnumerable<TokenState> states, IEnumerable<ReplicaRow> rows) => new(
         _shape,
         _range,
-        nodeLimit: Math.Clamp(4 * _known.Length, MinimumNodes, RangeHashes.MaximumNodes),
+        nodeLimit: Math.Clamp(4 * _known.Length, MinimumNodes, TreeNodes.Limit),
         states.Select(state => (new Token(state.Token), state.Hash)).Concat(rows.Select(RangeHashes.HashOf)));
 }

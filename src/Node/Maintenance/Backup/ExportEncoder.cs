@@ -32,12 +32,7 @@ internal sealed class ExportEncoder(ExportedRange header, List<ReplicaRow> rows,
             var before = isKnown ? known[at++] : new TokenState(TokenOf(rows[_next]), Digest: 0);
             var now = isKnown && unchanged[at - 1] && !HasRow(before.Token) ? before : WriteEntry(output, before);
             if (now != before) changed.Add(now);
-            _header = _header with
-            {
-                Keys = _header.Keys + now.Keys,
-                KeyBytes = _header.KeyBytes + now.KeyBytes,
-                Digest = unchecked(_header.Digest + now.Digest),
-            };
+            _header = _header.With(now);
         }
 
         if (hashes is not null) TokenState.WriteTrailer(output, changed);

@@ -9,6 +9,9 @@ internal sealed record ExportRequest(TokenRange Range, ulong Snapshot, TokenStat
     /// <summary>True if the response must end with the states that have changed.</summary>
     public bool WantsStates { get; init; }
 
+    /// <summary>If set, the response has no rows, but is an <see cref="ExportedHashes"/> with at most this many tree nodes.</summary>
+    public int? HashedNodes { get; init; }
+
     /// <summary>Null for a complete backup.</summary>
     public LocalExport? Local { get; init; }
 }

@@ -37,6 +37,10 @@ internal readonly record struct ExportedRange(ulong Last, long Keys, long KeyByt
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[32..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[40..]));
 
+    /// <summary>Adds a token to the totals.</summary>
+    public ExportedRange With(TokenState state) =>
+        this with { Keys = Keys + state.Keys, KeyBytes = KeyBytes + state.KeyBytes, Digest = unchecked(Digest + state.Digest) };
+
     public void WriteTo(Span<byte> bytes)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, Last);

@@ -46,6 +46,12 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
     {
         await Scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
         var read = new RangeRead(source, request.Range, request.Known, buffers, limitBytes) { Local = request.Local };
+        if (request.HashedNodes is { } nodes)
+        {
+            var agreed = await read.ReadHashesAsync(nodes, cancellation).ConfigureAwait(false);
+            return new ExportedHashes(HeaderOf(read, highestRevision: 0), source.Shape.LeafBits, agreed).Encode();
+        }
+
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = Scheduler.Begin(WorkClass.Backup);
         var converted = new SnapshotRows(read.Ring, request.Snapshot);
@@ -63,14 +69,15 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
             for (var i = 0; i < batch.Length; i++) rows[batch[i]] = converted.FromRead(rows[batch[i]], chosen[i]);
         }
 
-        var header = new ExportedRange
-        {
-            Last = read.Range.Last.Value,
-            HighestRevision = Math.Max(Math.Max(read.FloorRevision, converted.HighestRevision), (ulong)read.Ring.Document.RevisionFloor),
-            BytesRead = copies.Max(copy => copy.Bytes),
-        };
+        var header = HeaderOf(read, converted.HighestRevision) with { BytesRead = copies.Max(copy => copy.Bytes) };
         return new ExportEncoder(header, rows, hashes).Encode(request.Known, read.Unchanged, buffers);
     }
+
+    private static ExportedRange HeaderOf(RangeRead read, ulong highestRevision) => new()
+    {
+        Last = read.Range.Last.Value,
+        HighestRevision = Math.Max(Math.Max(read.FloorRevision, highestRevision), (ulong)read.Ring.Document.RevisionFloor),
+    };
 
     /// <summary>Copies the key, because the coordinator may keep it after the pooled buffer has been returned.</summary>
     private Task<Register> ReadChosenAsync(ReplicaRow row, Ring ring, CancellationToken cancellation) =>

@@ -74,6 +74,32 @@ internal sealed class RangeRead
     /// <exception cref="ExportException">The copies could lack an acknowledged write.</exception>
     public async Task<IReadOnlyList<ReplicaCopy>> RunAsync(CancellationToken cancellation)
     {
+        var (owned, strays) = await RunStepsAsync((owners, found) => ReadOwnersAsync(owners, found, cancellation), cancellation)
+            .ConfigureAwait(false);
+        return [.. owned, .. strays];
+    }
+
+    /// <summary>Like <see cref="RunAsync"/>, but reads only the owners' tree nodes (<see cref="RangeHashes.Agreed"/>).</summary>
+    /// <exception cref="ExportException">The hashes could miss an acknowledged write.</exception>
+    public async Task<ulong[]> ReadHashesAsync(int nodeLimit, CancellationToken cancellation)
+    {
+        var compared = Range;
+        var (hashes, _) = await RunStepsAsync(async (owners, strays) =>
+        {
+            compared = Range;
+            var nodes = new RangeHashes(_source.Shape, compared, nodeLimit, []);
+            var replies = await AskTreesAsync(owners, nodes.QueryFor(_leaves), cancellation).ConfigureAwait(false);
+            return nodes.Agreed([.. replies.Values], TokensOf(strays));
+        }, cancellation).ConfigureAwait(false);
+        return compared == Range ? hashes : [];
+    }
+
+    private static IEnumerable<Token> TokensOf(List<ReplicaCopy> copies) =>
+        copies.SelectMany(copy => copy.Rows).Select(row => RowKey.TokenOf(row.RowKey.Span));
+
+    private async Task<(T Owned, List<ReplicaCopy> Strays)> RunStepsAsync<T>(
+        Func<List<ReplicaId>, List<ReplicaCopy>, Task<T>> readOwners, CancellationToken cancellation)
+    {
         var purge = _source.Purges.Of(Ring.RangeOf(Partition));
         var entry = Ring.PartitionAt(Partition);
         foreach (var lost in Ring.MembersAt([.. entry.Holders]).Where(holder => !holder.IsPresent))
@@ -89,12 +115,12 @@ internal sealed class RangeRead
         var strays = await ReadEachAsync(others, member => ScanAsync(member, _limitBytes / others.Count, cancellation))
             .ConfigureAwait(false);
         await ReadEachAsync(owners, owner => CheckIntactAsync(owner, cancellation)).ConfigureAwait(false);
-        var owned = await ReadOwnersAsync(owners, strays, cancellation).ConfigureAwait(false);
+        var owned = await readOwners(owners, strays).ConfigureAwait(false);
 
         await ReadEachAsync(owners, owner => CheckStillOwnerAsync(owner, cancellation)).ConfigureAwait(false);
         if (purge.IsOpen) await RequireStillHeldAsync(strays, cancellation).ConfigureAwait(false);
         RequireUnchanged(purge.Number);
-        return [.. owned, .. strays];
+        return (owned, strays);
     }
 
     private async Task<List<ReplicaCopy>> ReadOwnersAsync(List<ReplicaId> owners, List<ReplicaCopy> strays, CancellationToken cancellation)
@@ -132,15 +158,8 @@ internal sealed class RangeRead
     private async Task<ChangeSearch?> SearchAsync(IEnumerable<ReplicaId> owners, List<ReplicaCopy> strays, CancellationToken cancellation)
     {
         if (Array.TrueForAll(_known, state => state.Hash == 0)) return null;
-        var strayTokens = strays.SelectMany(copy => copy.Rows).Select(row => RowKey.TokenOf(row.RowKey.Span));
-        var search = new ChangeSearch(_source.Shape, Range, _known, strayTokens);
-        var (query, replies) = (search.QueryFor(_leaves), new ConcurrentDictionary<ReplicaId, ReplicaReply?>());
-        await ReadEachAsync(owners, async owner =>
-        {
-            replies[owner] = await AskTreeAsync(owner, query, cancellation).ConfigureAwait(false);
-            return null;
-        }).ConfigureAwait(false);
-        search.Compare(replies);
+        var search = new ChangeSearch(_source.Shape, Range, _known, TokensOf(strays));
+        search.Compare(await AskTreesAsync(owners, search.QueryFor(_leaves), cancellation).ConfigureAwait(false));
         await ReadEachAsync(owners.Where(owner => !_unreadable.ContainsKey(owner)).Take(1), async owner =>
         {
             await FindRecentAsync(search, owner, cancellation).ConfigureAwait(false);
@@ -168,6 +187,19 @@ internal sealed class RangeRead
             search.Add(rows);
             if (budget < 0) return;
         }
+    }
+
+    /// <summary>Returns the response of every owner that is still readable.</summary>
+    private async Task<ConcurrentDictionary<ReplicaId, ReplicaReply?>> AskTreesAsync(
+        IEnumerable<ReplicaId> owners, TreeQuery? query, CancellationToken cancellation)
+    {
+        var replies = new ConcurrentDictionary<ReplicaId, ReplicaReply?>();
+        await ReadEachAsync(owners, async owner =>
+        {
+            replies[owner] = await AskTreeAsync(owner, query, cancellation).ConfigureAwait(false);
+            return null;
+        }).ConfigureAwait(false);
+        return replies;
     }
 
     private async Task<ReplicaReply?> AskTreeAsync(ReplicaId owner, TreeQuery? query, CancellationToken cancellation) =>

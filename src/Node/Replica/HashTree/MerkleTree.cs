@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using System.IO.Hashing;
-using System.Runtime.InteropServices;
 
 namespace AkkaKv.Node;
 
@@ -50,7 +48,7 @@ internal sealed class MerkleTree(ImmutableArray<LeafTable> stores)
         if (level < Shape.BlockLevel) return HashOfLeaves(level, node);
         Span<ulong> children = stackalloc ulong[LeafShape.FanOut];
         for (var child = 0; child < children.Length; child++) children[child] = HashOf(level - 1, node * LeafShape.FanOut + child);
-        return Combine(children);
+        return MerkleHash.Combine(children);
     }
 
     private ulong BlockHash(int block)
@@ -71,29 +69,6 @@ internal sealed class MerkleTree(ImmutableArray<LeafTable> stores)
         hashes = hashes[..(1 << (2 * level))];
         hashes.Clear();
         foreach (var store in stores) store.AddTo(node * hashes.Length, hashes);
-        return Fold(hashes);
-    }
-
-    /// <summary>Computes a tree node's hash from its leaves, which are overwritten. Their number must be a power of four.</summary>
-    public static ulong Fold(Span<ulong> hashes)
-    {
-        for (; hashes.Length > 1; hashes = hashes[..(hashes.Length / LeafShape.FanOut)])
-        {
-            for (var parent = 0; parent < hashes.Length / LeafShape.FanOut; parent++)
-                hashes[parent] = Combine(hashes.Slice(parent * LeafShape.FanOut, LeafShape.FanOut));
-        }
-
-        return hashes[0];
-    }
-
-    private static ulong Combine(Span<ulong> children)
-    {
-        if (!children.ContainsAnyExcept(0UL)) return 0;
-        if (!BitConverter.IsLittleEndian)
-        {
-            foreach (ref var child in children) child = System.Buffers.Binary.BinaryPrimitives.ReverseEndianness(child);
-        }
-
-        return XxHash3.HashToUInt64(MemoryMarshal.AsBytes(children));
+        return MerkleHash.Fold(hashes);
     }
 }

@@ -166,7 +166,7 @@ internal sealed class FakeExportSource : IExportSource
         foreach (var (rowKey, record) in _rows[member])
             leaves[Shape.LeafOf(RowKey.TokenOf(rowKey))] ^= RecordCodec.Decode(record).Hash(RowKey.KeyOf(rowKey).Span);
         var width = 1 << (2 * (int)query.Level);
-        var hashes = query.Nodes.Select(node => MerkleTree.Fold(leaves.AsSpan((int)node * width, width)));
+        var hashes = query.Nodes.Select(node => MerkleHash.Fold(leaves.AsSpan((int)node * width, width)));
         return new TreeHashes([.. hashes.SelectMany(hash => new[] { (uint)hash, (uint)(hash >> 32) })]);
     }
 }
