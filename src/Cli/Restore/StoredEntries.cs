@@ -20,6 +20,9 @@ internal sealed class StoredEntries(BackupChain chain, RestoreOptions options, R
     /// <summary>Bounds the duration of a request in which the node must read the values.</summary>
     private const int RequestBytes = 8 << 20;
 
+    /// <summary>The tokens of a Merkle tree leaf differ in this many bits. A node must read a leaf that two requests share.</summary>
+    private const int LeafTokenBits = 44;
+
     /// <summary>Every candidate in these ranges is confirmed.</summary>
     private readonly List<(ulong First, ulong Last)> _ranges = [];
     private readonly HashSet<Guid> _collections = [];
@@ -45,14 +48,18 @@ internal sealed class StoredEntries(BackupChain chain, RestoreOptions options, R
         await foreach (var entry in chain.ReadAsync(0, ends[^1] - 1, cancellation).Where(options.Selects))
         {
             if (RecordOf(entry) is not { } record) continue;
+            var isFull = batch.Count >= options.ChunkEntries || batchBytes >= RequestBytes;
+            if (batch.Count == ExportedRange.MaximumKnownStates || (isFull && (batch[^1].State.Token ^ entry.Token) >> LeafTokenBits != 0))
+            {
+                if (!await TryConfirmAsync(batch, cancellation)) return;
+                Progress = (double)entry.Token / ends[^1];
+                batch.Clear();
+                batchBytes = 0;
+            }
+
             var run = parts[ends.FindIndex(end => entry.Token < end)];
             batch.Add(Candidate.Of(entry, record, (uint)run.Id));
             batchBytes += entry.Encoded.Length;
-            if (batch.Count < options.ChunkEntries && batchBytes < RequestBytes) continue;
-            if (!await TryConfirmAsync(batch, cancellation)) return;
-            Progress = (double)entry.Token / ends[^1];
-            batch.Clear();
-            batchBytes = 0;
         }
 
         if (batch.Count > 0) await TryConfirmAsync(batch, cancellation);

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>The names of the latest backup of each chain, which the cluster stores once that backup has read all of its keys. Pure.</summary>
+/// <summary>The names of the latest backup of each chain, which the cluster stores after that backup's last read. Pure.</summary>
 /// <remarks>
 /// A cluster that still has a backup's mark has not returned to an earlier copy of its data directories, and so has reused none of the
 /// versions that the backup has seen.

@@ -87,18 +87,17 @@ public sealed class LocalBackupTests : IDisposable
     [Fact]
     public async Task Collection_that_changes_during_an_unconfirmed_backup_should_be_left_out_and_named()
     {
-        const ulong LastPartition = 15;
         await using var cluster = await InProcessCluster.StartAsync(["west", "east"], Hocon);
         await FillAsync(cluster);
         await BackUpAsync(cluster, "unconfirmed", "--local");
         await using var redis = await RedisNodes.ConnectAsync(cluster.RedisPortOf(0), "allowAdmin=true");
         await using var proxy = new RecordingProxy(cluster.Address);
         // The backup sees the list under its new name, and has read its old name before the rename.
-        var renamed = Enumerable.Range(0, 1_000).Select(number => $"renamed:{number}").First(name => PartitionOf(name) == LastPartition);
-        Assert.NotEqual(LastPartition, PartitionOf("paged:list"));
+        var latePartition = PartitionOf("paged:list") == 15 ? 11UL : 15UL;
+        var renamed = Enumerable.Range(0, 1_000).Select(number => $"renamed:{number}").First(name => PartitionOf(name) == latePartition);
         proxy.Before = async request =>
         {
-            if (request.Query["first"] != $"{LastPartition << 60}" || request.Path != "/cluster/backup:changes") return;
+            if (request.Query["first"] != $"{latePartition << 60}" || request.Path != "/cluster/backup:changes") return;
             var token = TokenOf("paged:list").Value;
             await Eventually.HoldsAsync(() => proxy.ExportedRanges.Any(range => range.First <= token && token <= range.Last), "the old name is read");
             await redis.GetDatabase().KeyRenameAsync("paged:list", renamed);
@@ -107,7 +106,7 @@ public sealed class LocalBackupTests : IDisposable
         var created = await CliRun.Of("backup", "create", _folder.Path, "--local", "--json", "--server", await proxy.StartAsync());
 
         var omitted = OmittedIn(created.Json);
-        Assert.Equal(["paged:list", renamed], omitted);
+        Assert.Equal(["redis/0/paged:list", $"redis/0/{renamed}"], omitted);
         await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
         var restored = await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(created.Json));
         Assert.Equal(omitted, OmittedIn(restored));
@@ -119,7 +118,7 @@ public sealed class LocalBackupTests : IDisposable
         await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(next), "--overwrite");
         Assert.Equal(await DescribeAsync(cluster), await DescribeAsync(target));
 
-        static Token TokenOf(string key) => Token.Of(Encoding.UTF8.GetBytes(key));
+        static Token TokenOf(string key) => Token.Of(Encoding.UTF8.GetBytes($"redis/0/{key}"));
 
         static ulong PartitionOf(string key) => TokenOf(key).Value >> 60;
 

@@ -4,16 +4,18 @@ using System.Text.Json;
 using AkkaKv.Cluster.Tests;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Http;
+using Xunit.Abstractions;
 
 namespace AkkaKv.Cli.Tests;
 
 /// <summary>Interrupts restores, and counts what the next run sends and what the nodes read for it.</summary>
 [Soak("backup")]
-public sealed class ResumedRestoreTests : IDisposable
+public sealed class ResumedRestoreTests(ITestOutputHelper log) : IDisposable
 {
     private const int Keys = 600, ValueBytes = 2_000, ChunkEntries = 20;
 
     private readonly TemporaryFolder _folder = new();
+    private int _chunkEntries = ChunkEntries;
 
     public void Dispose() => _folder.Dispose();
 
@@ -30,6 +32,7 @@ public sealed class ResumedRestoreTests : IDisposable
         var deleted = rows.Keys.MinBy(key => Token.Of(Encoding.UTF8.GetBytes(key)).Value)!;
         await cluster.SendAsync<Deleted>(new Delete(deleted));
         var readBefore = await cluster.BytesReadAsync();
+        _chunkEntries = Keys;
 
         await using var proxy = new RecordingProxy(cluster.Address);
         var report = await RestoreAsync(proxy);
@@ -38,7 +41,9 @@ public sealed class ResumedRestoreTests : IDisposable
         Assert.Equal((Keys, stored), (report.GetProperty("keys").GetInt32(), report.GetProperty("alreadyRestored").GetInt32()));
         Assert.InRange(proxy.BytesSent("chunk"), (Keys - stored) * ValueBytes, (Keys - stored) * (ValueBytes + 200));
         Assert.Equal(proxy.BytesSent("chunk"), proxy.BytesSent("compare"));
-        Assert.InRange(await cluster.BytesReadAsync() - readBefore, 0, stored * ValueBytes / 2);
+        var read = await cluster.BytesReadAsync() - readBefore;
+        log.WriteLine($"{proxy.BytesSent("chunk"):N0} bytes of entries, {proxy.BytesSent("confirm"):N0} of states, and {read:N0} read");
+        Assert.InRange(read, 0, stored * ValueBytes / 2);
         Assert.Equal(rows, await cluster.RowsAsync(Consistency.All));
     }
 
@@ -108,7 +113,7 @@ public sealed class ResumedRestoreTests : IDisposable
         using var output = new MemoryStream();
         using var stop = new StopSignals();
         var terminal = new Terminal { Input = Stream.Null, Output = output, Error = TextWriter.Null, Stop = stop };
-        var environment = BackupEnvironment.Of(terminal) with { ChunkEntries = ChunkEntries };
+        var environment = BackupEnvironment.Of(terminal) with { ChunkEntries = _chunkEntries };
         string[] args = ["backup", "restore", _folder.Path, "--json", "--server", await proxy.StartAsync(), .. options];
         var parsed = CommandLineReader.Read(new RootCommand { BackupCommand.Create(terminal, environment) }, args);
         await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });

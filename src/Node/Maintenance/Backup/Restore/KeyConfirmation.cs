@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Finds the keys of a backup that every owner already holds, so that a repeated restore need not send them. Thread-safe.</summary>
+/// <summary>Finds the keys of a backup that every owner already holds, which a repeated restore need not send. Thread-safe.</summary>
 /// <remarks>
 /// The caller describes each key with a <see cref="TokenState"/>: its size, and the digest and hash of its <see cref="RestoredValue"/>.
 /// Where the owners' Merkle trees confirm those hashes, no row is read.
@@ -11,7 +11,7 @@ namespace AkkaKv.Node;
 /// <param name="scheduler">Leaves time to clients.</param>
 internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler scheduler)
 {
-    /// <summary>If the keys lie among many others, as in the restore of a prefix, sending them again costs less than finding them.</summary>
+    /// <summary>If the keys lie among many others, as those of a prefix can, sending them again costs less than finding them.</summary>
     private const int BytesReadPerByte = 4;
 
     /// <summary>For each key, true if it is confirmed.</summary>
@@ -20,13 +20,24 @@ internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler 
     /// <exception cref="RestoreException">The owners cannot be read at the moment.</exception>
     public async Task<bool[]> RunAsync(TokenState[] expected, CancellationToken cancellation)
     {
+        if (expected.Length == 0) return [];
         var confirmed = new List<bool>(expected.Length);
         var budget = ExportedRange.LimitBytes + (BytesReadPerByte * expected.Sum(key => (long)key.KeyBytes));
         try
         {
-            if (expected.Length > 0) await scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
+            await scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
+            // A part of a leaf cannot be compared by its hash.
+            var leafMask = ulong.MaxValue >> source.Shape.LeafBits;
+            var range = new TokenRange(new Token(expected[0].Token & ~leafMask), new Token(expected[^1].Token | leafMask));
             while (confirmed.Count < expected.Length && budget > 0)
-                budget -= await ConfirmNextAsync(expected[confirmed.Count..], confirmed, cancellation).ConfigureAwait(false);
+            {
+                var remaining = expected[confirmed.Count..];
+                var partition = source.Ring.RangeOf(source.Ring.PartitionOf(new Token(remaining[0].Token)));
+                if (range.First < partition.First) range = range with { First = partition.First };
+                var (last, bytes) = await ConfirmNextAsync(range, remaining, confirmed, cancellation).ConfigureAwait(false);
+                range = range with { First = new Token(unchecked(last.Value + 1)) };
+                budget -= bytes;
+            }
         }
         catch (ExportException e)
         {
@@ -50,11 +61,11 @@ internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler 
         }
     }
 
-    /// <summary>Decides at least the first key, and returns the number of bytes that it has read.</summary>
-    private async Task<long> ConfirmNextAsync(TokenState[] expected, List<bool> confirmed, CancellationToken cancellation)
+    /// <summary>Decides the keys at the start of a range, and returns the end of that part and the bytes that it has read.</summary>
+    private async Task<(Token Last, long Bytes)> ConfirmNextAsync(
+        TokenRange range, TokenState[] expected, List<bool> confirmed, CancellationToken cancellation)
     {
         using var buffers = new ExportBuffers();
-        var range = new TokenRange(new Token(expected[0].Token), new Token(expected[^1].Token));
         var read = new RangeRead(source, range, expected, buffers, ExportedRange.LimitBytes);
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = scheduler.Begin(WorkClass.Backup);
@@ -73,6 +84,6 @@ internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler 
             confirmed.Add(read.Unchanged[index] || (isEverywhere && distinct.All(row => Matches(row, key))));
         }
 
-        return copies.Max(copy => copy.Bytes);
+        return (read.Range.Last, copies.Max(copy => copy.Bytes));
     }
 }

@@ -25,7 +25,7 @@ internal static class RestoredValue
         return sum;
     }
 
-    /// <summary>The hash that a record has once it is restored into an empty cluster; 0 for a strong key, whose ballot is unknown.</summary>
+    /// <summary>The hash of a record after its restore into an empty cluster; 0 for a strong key, whose ballot is unknown.</summary>
     public static ulong HashOf(ReadOnlySpan<byte> key, Record backup, uint restoreId)
     {
         if (backup.Versions.Any(version => version.Dot.Actor.Replica.Value == ConsensusReplica)) return 0;

@@ -37,7 +37,8 @@ internal sealed class StrongKeyWriter(Func<IProtocolMessage, Task<ClientReply>> 
 
     /// <summary>Completes once all writes are durable on a majority.</summary>
     /// <exception cref="RestoreException">Some keys may not be stored.</exception>
-    public async Task WriteAsync(IEnumerable<Put> writes, RestoreState restore, Ring ring, RestorePacer pacer, CancellationToken cancellation)
+    public async Task WriteAsync(
+        IEnumerable<Put> writes, RestoreState restore, Ring ring, RestorePacer pacer, CancellationToken cancellation)
     {
         var puts = writes.Select(put => RestoredCollections.WithNewId(put, restore.Id)).ToList();
         var anchors = puts.Where(put => put.Key.Span.StartsWith(CollectionKeys.AnchorPrefix));
