@@ -13,6 +13,9 @@ internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, 
     /// <summary>The time since the node started; null if it runs a release that exports no states.</summary>
     public TimeSpan? Uptime { get; init; }
 
+    /// <summary>The cluster's <see cref="BackupMarks"/>.</summary>
+    public IReadOnlyList<string> Marks { get; init; } = [];
+
     /// <summary>True if the cluster has several data centers, and the node supports local backups.</summary>
     public bool SpansDataCenters { get; init; }
 
@@ -47,6 +50,10 @@ internal interface IBackupSource
     /// <returns>Null if the node runs an earlier release.</returns>
     Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
+
+    /// <summary>Returns an <see cref="ExportedHashes"/> with at most that many nodes; null if the node runs an earlier release.</summary>
+    Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(
+        BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation);
 
     /// <summary>Returns the cluster's latest restore.</summary>
     Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation);
@@ -97,6 +104,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
             return new ClusterMetadata(metadata.Time, ring, RingCodec.Decode(ring), minimumToken)
             {
                 Uptime = metadata.UptimeMs is { } uptime ? TimeSpan.FromMilliseconds(uptime) : null,
+                Marks = metadata.Marks ?? [],
                 SpansDataCenters = metadata.Local is not null,
                 Local = metadata.Local is { } local && (local.IsRequired || PrefersLocal) ? ScopeOf(local, metadata.Time) : null,
             };
@@ -139,14 +147,25 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
 
     public Task<ReadOnlyMemory<byte>> ExportAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>
-        ExportAsync("export", backup, first, last, known, cancellation);
+        SendExportAsync(Post("export", RangeQueryOf(backup, first, last)), known, cancellation);
 
-    public async Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
-        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    public Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
+        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>
+        TrySendExportAsync(Post("changes", RangeQueryOf(backup, first, last)), known, cancellation);
+
+    public Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(
+        BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation) =>
+        TrySendExportAsync(Post("hashes", $"{RangeQueryOf(backup, first, last)}&nodes={nodes}"), known: default, cancellation);
+
+    private static string RangeQueryOf(BackupManifest backup, ulong first, ulong last) =>
+        string.Create(CultureInfo.InvariantCulture, $"{QueryOf(backup)}&first={first}&last={last}");
+
+    private async Task<ReadOnlyMemory<byte>?> TrySendExportAsync(
+        KvRequest request, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
         try
         {
-            return await ExportAsync("changes", backup, first, last, known, cancellation);
+            return await SendExportAsync(request, known, cancellation);
         }
         catch (CliException e) when (e.Error == "UnknownPath")
         {
@@ -154,10 +173,9 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> ExportAsync(
-        string verb, BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    private async Task<ReadOnlyMemory<byte>> SendExportAsync(KvRequest request, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
-        var request = Post(verb, string.Create(CultureInfo.InvariantCulture, $"{QueryOf(backup)}&first={first}&last={last}")) with
+        request = request with
         {
             // An aborted attempt may still be reading its body when the caller reuses the buffer.
             Body = known.ToArray(),
@@ -182,6 +200,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
                 Keys = manifest.Keys,
                 Bytes = manifest.StoredBytes,
                 IsIncremental = manifest.ParentId is not null,
+                Marks = manifest.HashEpoch is { } epoch ? [BackupMarks.Of(epoch, manifest.Id)] : null,
             }),
         },
         cancellation);

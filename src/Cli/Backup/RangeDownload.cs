@@ -24,13 +24,20 @@ internal sealed class RangeDownload(
     /// <summary>A slow or mostly unchanged range is still stored this often, which bounds the work that an interruption loses.</summary>
     private static readonly TimeSpan SegmentTime = TimeSpan.FromSeconds(10);
 
-    private readonly ArrayBufferWriter<byte> _entries = new();
-    private readonly ArrayBufferWriter<byte> _index = new();
-    private readonly ArrayBufferWriter<byte> _states = new();
+    private readonly SegmentContent _content = new();
     private readonly ArrayBufferWriter<byte> _request = new();
 
     /// <summary>The parent's states that have been read but not yet exported.</summary>
     private readonly Queue<TokenState> _known = new();
+
+    /// <summary>The ranges ahead that need no export.</summary>
+    private readonly Queue<UnchangedRange> _unchanged = new();
+
+    /// <summary>A response ends with its partition, so the states beyond that would be sent in vain.</summary>
+    private readonly int _partitionBits = 64 - BitOperations.Log2((uint)plan.Checkpoint.DecodeRing().Partitions.Length);
+
+    /// <summary>False once a node has responded that cannot export hashes.</summary>
+    private bool _hasHashes = true;
 
     /// <summary>False once a node of an earlier release has responded.</summary>
     private bool _hasStates = plan.Checkpoint.HashEpoch is not null;
@@ -51,7 +58,7 @@ internal sealed class RangeDownload(
         var (segment, revision, startedAt) = (Empty(first), 0UL, time.GetTimestamp());
         while (true)
         {
-            var range = await ExportAsync(first, await ChooseLastAsync(parent, first, last), cancellation);
+            var range = await NextAsync(parent, first, last, cancellation);
             revision = Math.Max(revision, range.HighestRevision);
             segment = segment with
             {
@@ -61,26 +68,83 @@ internal sealed class RangeDownload(
                 Digest = unchecked(segment.Digest + range.Digest),
             };
             progress.Add(first, range.Last, range.Keys, range.KeyBytes);
-            if (range.Last == last || _entries.WrittenCount + _states.WrittenCount >= SegmentBytes
-                || time.GetElapsedTime(startedAt) >= SegmentTime)
+            if (range.Last == last || _content.Bytes >= SegmentBytes || time.GetElapsedTime(startedAt) >= SegmentTime)
             {
-                await onStored(await StoreAsync(segment, cancellation), revision);
+                await onStored(await _content.StoreAsync(repository, plan.Checkpoint.Id, segment, cancellation), revision);
                 if (range.Last == last) return;
                 (segment, startedAt) = (Empty(range.Last + 1), time.GetTimestamp());
             }
 
-            var tokensPerRequest = (range.Last - first + 1.0) * RequestBytes / Math.Max(1, range.BytesRead);
-            _widthBits = Math.Min(BitOperations.Log2((ulong)Math.Min(tokensPerRequest, 1UL << 62)), _widthBits + 2);
+            // The changes between two unchanged ranges are denser than those of a whole request.
+            if (_unchanged.Count == 0) AdaptWidth(first, range);
             first = range.Last + 1;
         }
 
         static BackupSegment Empty(ulong token) => new() { First = token, Last = token, Keys = 0, KeyBytes = 0, Digest = 0 };
     }
 
+    private static void RequireWithin(ExportedRange range, ulong first, ulong last)
+    {
+        if (range.Last < first || range.Last > last) throw new InvalidDataException("it covers the wrong range");
+    }
+
+    private void AdaptWidth(ulong first, ExportedRange range)
+    {
+        var tokensPerRequest = (range.Last - first + 1.0) * RequestBytes / Math.Max(1, range.BytesRead);
+        _widthBits = Math.Min(BitOperations.Log2((ulong)Math.Min(tokensPerRequest, 1UL << 62)), _widthBits + 2);
+    }
+
+    /// <summary>Exports or skips a range that begins at a token.</summary>
+    private async Task<ExportedRange> NextAsync(
+        IAsyncEnumerator<TokenState> parent, ulong first, ulong last, CancellationToken cancellation)
+    {
+        try
+        {
+            if (_unchanged.Count == 0)
+            {
+                last = await ChooseLastAsync(parent, first, last);
+                await FindUnchangedAsync(first, last, cancellation);
+            }
+
+            if (!_unchanged.TryPeek(out var next)) return await ExportAsync(first, last, cancellation);
+            if (first < next.First) return await ExportAsync(first, next.First - 1, cancellation);
+            _unchanged.Dequeue();
+            ForgetKnownUpTo(next.Totals.Last);
+            return next.Totals;
+        }
+        catch (InvalidDataException e)
+        {
+            throw new CliException(
+                ExitCode.Failed, $"A response from the cluster was corrupted in transit: {e.Message}.",
+                "Check the network and any proxy, and run the backup again to resume it.", "BadAnswer");
+        }
+    }
+
+    private async Task FindUnchangedAsync(ulong first, ulong last, CancellationToken cancellation)
+    {
+        var known = _known.TakeWhile(state => state.Token <= last).ToList();
+        var nodes = UnchangedRange.NodesFor(known);
+        if (nodes == 0 || !_hasHashes) return;
+        if (await source.TryExportHashesAsync(plan.Checkpoint, first, last, nodes, cancellation) is not { } response)
+        {
+            _hasHashes = false;
+            return;
+        }
+
+        var hashes = ExportedHashes.Read(response.Span);
+        RequireWithin(hashes.Header, first, last);
+        foreach (var range in UnchangedRange.Find(first, known, hashes)) _unchanged.Enqueue(range);
+    }
+
+    private void ForgetKnownUpTo(ulong last)
+    {
+        while (_known.TryPeek(out var known) && known.Token <= last) _known.Dequeue();
+    }
+
     /// <summary>Chooses the end of the next request, and reads the parent's states up to it.</summary>
     private async Task<ulong> ChooseLastAsync(IAsyncEnumerator<TokenState> parent, ulong first, ulong last)
     {
-        last = Math.Min(last, first | ((1UL << _widthBits) - 1));
+        last = Math.Min(last, first | ((1UL << Math.Min(_widthBits, _partitionBits)) - 1));
         try
         {
             for (var lastRead = _known.LastOrDefault().Token; lastRead <= last; lastRead = parent.Current.Token)
@@ -102,19 +166,10 @@ internal sealed class RangeDownload(
     private async Task<ExportedRange> ExportAsync(ulong first, ulong last, CancellationToken cancellation)
     {
         var response = await RequestAsync(first, last, cancellation);
-        try
-        {
-            var range = ExportedRange.Read(response.Span);
-            if (range.Last < first || range.Last > last) throw new InvalidDataException("it covers the wrong range");
-            Append(response[ExportedRange.Bytes..], first, range);
-            return range;
-        }
-        catch (InvalidDataException e)
-        {
-            throw new CliException(
-                ExitCode.Failed, $"A response from the cluster was corrupted in transit: {e.Message}.",
-                "Check the network and any proxy, and run the backup again to resume it.", "BadAnswer");
-        }
+        var range = ExportedRange.Read(response.Span);
+        RequireWithin(range, first, last);
+        Append(response[ExportedRange.Bytes..], first, range);
+        return range;
     }
 
     private async Task<ReadOnlyMemory<byte>> RequestAsync(ulong first, ulong last, CancellationToken cancellation)
@@ -128,7 +183,7 @@ internal sealed class RangeDownload(
                 return response;
             // A segment's states must cover all of its entries. Without any, the next backup uses its index.
             _hasStates = false;
-            _states.ResetWrittenCount();
+            _content.DiscardStates();
         }
 
         _request.ResetWrittenCount();
@@ -139,19 +194,15 @@ internal sealed class RangeDownload(
     /// <summary>Appends the changed entries and states, and checks each of the two lists against the node's digest.</summary>
     private void Append(ReadOnlyMemory<byte> entries, ulong first, ExportedRange range)
     {
-        var (states, digests) = (_hasStates ? TokenState.ReadTrailer(ref entries) : null, new List<EntryDigest>());
-        for (var rest = entries; !rest.IsEmpty;)
-        {
-            var entry = BackupEntry.Read(ref rest);
-            digests.Add(new EntryDigest(entry.Token, entry.Digest));
-        }
+        var states = _hasStates ? TokenState.ReadTrailer(ref entries) : null;
+        List<BackupEntry> changed = [];
+        while (!entries.IsEmpty) changed.Add(BackupEntry.Read(ref entries));
 
-        CheckSum(digests, first, range);
+        CheckSum(changed.Select(entry => new EntryDigest(entry.Token, entry.Digest)), first, range);
         if (states is not null) CheckSum(states.Select(state => new EntryDigest(state.Token, state.Digest)), first, range);
-        while (_known.TryPeek(out var known) && known.Token <= range.Last) _known.Dequeue();
-        _entries.Write(entries.Span);
-        foreach (var digest in digests) digest.WriteTo(_index);
-        foreach (var state in states ?? []) state.WriteTo(_states);
+        ForgetKnownUpTo(range.Last);
+        foreach (var entry in changed) _content.Add(entry);
+        _content.Add(states ?? []);
     }
 
     /// <summary>Checks that the changes and the parent's other entries add up to the node's digest.</summary>
@@ -170,23 +221,5 @@ internal sealed class RangeDownload(
 
         for (; hasKnown && known.Current.Token <= range.Last; hasKnown = known.MoveNext()) sum = unchecked(sum + known.Current.Digest);
         if (sum != range.Digest) throw new InvalidDataException("its entries do not match its checksum");
-    }
-
-    private async Task<BackupSegment> StoreAsync(BackupSegment segment, CancellationToken cancellation)
-    {
-        return segment with
-        {
-            Data = await WriteAsync(_entries, SegmentFile.EncodeData),
-            Index = await WriteAsync(_index, SegmentFile.EncodeIndex),
-            States = await WriteAsync(_states, SegmentFile.EncodeStates),
-        };
-
-        async Task<StoredFile?> WriteAsync(ArrayBufferWriter<byte> content, Func<ReadOnlySpan<byte>, ReadOnlyMemory<byte>> encode)
-        {
-            if (content.WrittenCount == 0) return null;
-            var file = await repository.WriteFileAsync(plan.Checkpoint.Id, encode(content.WrittenSpan), cancellation);
-            content.ResetWrittenCount();
-            return file;
-        }
     }
 }

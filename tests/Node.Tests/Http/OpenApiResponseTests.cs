@@ -110,6 +110,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(409, $"POST /cluster/backup:metadata?cluster={Guid.Empty}");
         await CheckAsync(200, $"POST /cluster/backup:export?first=0&last=1&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:changes?first=0&last=1&snapshot={snapshot}");
+        await CheckAsync(200, $"POST /cluster/backup:hashes?first=0&last={ulong.MaxValue}&nodes=16&snapshot={snapshot}");
+        await CheckAsync(400, $"POST /cluster/backup:hashes?first=0&last=1&nodes=0&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:end?snapshot={snapshot}");
         Assert.True((await CheckAsync(200, "POST /cluster/backup:hold?id=1")).Json.GetProperty("held").GetBoolean());
         Assert.False((await CheckAsync(200, "POST /cluster/backup:release?id=1")).Json.GetProperty("held").GetBoolean());
@@ -142,6 +144,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         var id = (await CheckAsync(200, "POST /cluster/restore:begin", body)).Json.GetProperty("id").GetInt64();
         await CheckAsync(200, $"POST /cluster/restore:chunk?id={id}");
         await CheckAsync(200, $"POST /cluster/restore:checkpoint?id={id}&position=ff");
+        Assert.Equal(1, (await CheckAsync(200, "POST /cluster/restore:check", body)).Json.GetProperty("parts").GetArrayLength());
+        await CheckAsync(200, "POST /cluster/restore:confirm");
         await CheckAsync(200, $"POST /cluster/restore:finish?id={id}", body);
         await CheckAsync(200, "POST /cluster/restore:compare");
         await CheckAsync(200, "POST /cluster/restore:abort");

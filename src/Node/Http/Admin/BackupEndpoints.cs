@@ -12,6 +12,9 @@ internal static class BackupEndpoints
 
     private const int RecordLimitBytes = 1024;
 
+    /// <summary>An owner that does not respond must not delay a backup. The other owners have the marks too.</summary>
+    private static readonly TimeSpan MarksTimeout = TimeSpan.FromSeconds(1);
+
     public static ApiParameter ClusterId => new("cluster", "The expected cluster ID. Other clusters respond with 409.");
 
     private static ApiParameter Snapshot =>
@@ -40,6 +43,7 @@ internal static class BackupEndpoints
                 "exportRange", "Export the keys of a token range for a backup", "digests")) with { IsTransfer = true },
             Step("changes", (http, node) => ExportAsync(http, node, slots, hasStates: true), () => DescribeExport(
                 "exportChanges", "Export a token range for a backup, without reading unchanged keys", "states")) with { IsTransfer = true },
+            Step("hashes", (http, node) => HashesAsync(http, node, slots), DescribeHashes) with { IsTransfer = true },
             Step("record", (http, node) => RecordAsync(http, node.Backups, node.Context.Time), () => ApiOperation.Returning<LastBackupInfo>(
                 "recordBackup", "Record a successful backup for the status and metrics", ClusterId)
                 with { Body = ApiContent.Json<LastBackupInfo>() }),
@@ -58,6 +62,16 @@ internal static class BackupEndpoints
         Details = $"The body lists the {listed} of the previous backup, and is empty for a full backup.",
         Body = ApiContent.Binary,
     };
+
+    private static ApiOperation DescribeHashes() => new(
+        "exportHashes", "Get the Merkle tree nodes of a token range, to find the parts that a backup need not export",
+        [
+            Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."),
+            Required("nodes", "The most tree nodes to return.", ApiType.Integer), RequiredSnapshot, ClusterId,
+            LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
+        ],
+        new(200, "A header and the hashes. The response may end before the last token.", ApiContent.Binary),
+        ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."));
 
     private static HttpRoute Step(string verb, NodeHandler handler, Func<ApiOperation> describe) =>
         new($"POST /cluster/backup:{verb}", RouteRule.Admin, (http, node) => HandleAsync(http, node, handler), describe);
@@ -116,12 +130,14 @@ internal static class BackupEndpoints
             ring = ring with { Generation = (int)(id >> 34) | (1 << 30) };
         }
 
+        await node.Backups.LastBackup.RefreshAsync().WaitAsync(MarksTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await HttpDoor.OkAsync(http, new BackupMetadataResponse
         {
             Time = time,
             Ring = Convert.ToBase64String(RingCodec.Encode(WithoutSecret(ring))),
             MinimumFencingToken = node.Context.Settings.MinimumFencingToken.ToString(CultureInfo.InvariantCulture),
             UptimeMs = (long)node.Context.Uptime.TotalMilliseconds,
+            Marks = node.Backups.LastBackup.Marks,
             Local = LocalBackups.Describe(node),
         }).ConfigureAwait(false);
     }
@@ -167,7 +183,17 @@ internal static class BackupEndpoints
 
     private static RingDocument WithoutSecret(RingDocument ring) => ring with { ContextKey = [.. new byte[ring.ContextKey.Length]] };
 
-    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots, bool hasStates)
+    private static Task HashesAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
+    {
+        // Without a snapshot, the range would count as exported under the node's implicit one.
+        _ = RequiredSnapshotOf(http);
+        return int.TryParse(http.Request.Query["nodes"].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var nodes)
+            && nodes is > 0 and <= TreeNodes.Limit
+            ? ExportAsync(http, node, slots, hasStates: false, nodes)
+            : throw new BadHttpInput($"'nodes' must be from 1 to {TreeNodes.Limit}.");
+    }
+
+    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots, bool hasStates, int? hashedNodes = null)
     {
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
@@ -179,7 +205,7 @@ internal static class BackupEndpoints
         {
             var known = await ReadKnownAsync(http, range, hasStates).ConfigureAwait(false);
             var snapshot = SnapshotOf(http) ?? await CheckAsync(http, node, snapshot: null).ConfigureAwait(false);
-            var request = new ExportRequest(range, snapshot, known) { WantsStates = hasStates, Local = local };
+            var request = new ExportRequest(range, snapshot, known) { WantsStates = hasStates, HashedNodes = hashedNodes, Local = local };
             await node.Backups.Export!.RunAsync(request, async body =>
             {
                 if (local is { ReadsLocalOwnersOnly: true }) LocalBackups.CheckIsolation(http, node, local);
@@ -233,6 +259,8 @@ internal static class BackupEndpoints
         if (reply is not RequestFailure)
         {
             var context = (reply as Found)?.Context ?? default;
+            var earlier = reply is Found found ? found.Versions.SelectMany(version => LastBackup.MarksIn(version.Value)) : [];
+            backup = backup with { Marks = BackupMarks.Latest([.. earlier, .. backup.Marks ?? []]) };
             var put = new Put(LastBackup.Key, ApiJson.Serialize(backup)) { IsFromNode = true, Context = context };
             reply = await HttpDoor.AskAsync(http, put, null).ConfigureAwait(false);
         }
@@ -249,6 +277,8 @@ internal static class BackupEndpoints
             var backup = ApiJson.Deserialize<LastBackupInfo>(body);
             if (backup is not { Keys: >= 0, Bytes: >= 0 } || !BackupIdText.IsValid(backup.Id))
                 throw new BadHttpInput("'id' must be 1 to 64 letters, digits and hyphens, and 'keys' and 'bytes' must not be negative.");
+            if (backup.Marks?.All(BackupIdText.IsValid) == false)
+                throw new BadHttpInput("Each of the 'marks' must be 1 to 64 letters, digits and hyphens.");
             // A time in the future would silence the alert.
             return backup.StartedAt > DateTimeOffset.UnixEpoch && backup.StartedAt <= now.AddMinutes(1)
                 ? backup with { AgeSeconds = 0 }

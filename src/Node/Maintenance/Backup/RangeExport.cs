@@ -46,6 +46,12 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
     {
         await Scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
         var read = new RangeRead(source, request.Range, request.Known, buffers, limitBytes) { Local = request.Local };
+        if (request.HashedNodes is { } nodes)
+        {
+            var agreed = await read.ReadHashesAsync(nodes, cancellation).ConfigureAwait(false);
+            return new ExportedHashes(HeaderOf(read, highestRevision: 0), source.Shape.LeafBits, agreed).Encode();
+        }
+
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = Scheduler.Begin(WorkClass.Backup);
         var converted = new SnapshotRows(read.Ring, request.Snapshot);
@@ -63,28 +69,15 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
             for (var i = 0; i < batch.Length; i++) rows[batch[i]] = converted.FromRead(rows[batch[i]], chosen[i]);
         }
 
-        if (request.Local is { OmitsPagedCollections: true })
-        {
-            var kept = Enumerable.Range(0, rows.Count).Where(index => !IsOfPagedCollection(rows[index], read.Ring)).ToList();
-            hashes = hashes is { } all ? kept.ConvertAll(index => all[index]) : null;
-            rows = kept.ConvertAll(index => rows[index]);
-        }
-
-        var header = new ExportedRange
-        {
-            Last = read.Range.Last.Value,
-            HighestRevision = Math.Max(Math.Max(read.FloorRevision, converted.HighestRevision), (ulong)read.Ring.Document.RevisionFloor),
-            BytesRead = copies.Max(copy => copy.Bytes),
-        };
+        var header = HeaderOf(read, converted.HighestRevision) with { BytesRead = copies.Max(copy => copy.Bytes) };
         return new ExportEncoder(header, rows, hashes).Encode(request.Known, read.Unchanged, buffers);
     }
 
-    private static bool IsOfPagedCollection(ReplicaRow row, Ring ring)
+    private static ExportedRange HeaderOf(RangeRead read, ulong highestRevision) => new()
     {
-        var key = RowKey.KeyOf(row.RowKey).Span;
-        return CollectionKeys.Contains(key)
-            || (ring.Conflicts.IsStrong(key) && RecordCodec.Decode(row.Record).Versions.Any(RestoredCollections.HasPages));
-    }
+        Last = read.Range.Last.Value,
+        HighestRevision = Math.Max(Math.Max(read.FloorRevision, highestRevision), (ulong)read.Ring.Document.RevisionFloor),
+    };
 
     /// <summary>Copies the key, because the coordinator may keep it after the pooled buffer has been returned.</summary>
     private Task<Register> ReadChosenAsync(ReplicaRow row, Ring ring, CancellationToken cancellation) =>
