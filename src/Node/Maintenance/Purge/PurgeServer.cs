@@ -162,10 +162,12 @@ internal sealed class PurgeServer(
     }
 
     /// <summary>Returns the decoded record if a purge could prune it; otherwise null.</summary>
-    private static Record? ToPrune(ReadOnlyMemory<byte> row, in RecordOutline outline)
+    private Record? ToPrune(ReadOnlyMemory<byte> row, in RecordOutline outline)
     {
         if (outline.IsRegister || (outline.VectorEntries < Pruning.PruneFrom && !outline.HasSupersededRetries)) return null;
         var record = RecordCodec.Decode(row);
+        // A live key needs no such guard, because a late attempt finds its newer version.
+        if (record.IsGone(expiredBy: null) && RetryMarks.GuardsAgainstLateAttempt(record, AttemptsEndedBy())) return null;
         return Pruning.IsToPrune(record) ? record : null;
     }
 
