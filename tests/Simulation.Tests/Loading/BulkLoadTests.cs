@@ -54,6 +54,24 @@ public sealed class BulkLoadTests : IDisposable
         Assert.Equal(RefusalReason.Unreadable, chunk.Rejection?.Reason);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_new_owner_should_ingest_registers_and_omit_the_promises_of_later_prepares(bool isArrival)
+    {
+        var accepted = RegisterRecord.Proposed(new Ballot(3, 1), new Register { Revision = 1, IsDeleted = false, Value = new byte[10] });
+        var prepared = accepted with { Promised = new Ballot(9, 5) };
+        using var load = _process.CreateLoader(AnySize).Begin(TokenRange.All, arrivalEpoch: isArrival ? 0 : null);
+        load.Add(Keys[0], RegisterCodec.Encode(accepted), 0);
+        load.Add(Keys[1], RegisterCodec.Encode(prepared), 0);
+        var chunk = _process.Await(load.CommitAsync(default));
+
+        Assert.Equal(isArrival ? 1 : 0, Tables);
+        Assert.Equal([accepted.Promised, prepared.Promised], chunk.StrongRows.Select(row => row.Promised));
+        Assert.Equal(2, _process.Index.Read(new ReplicaKeyScan(default, default, 10, 1_000))!.Keys.Count);
+        if (isArrival) Assert.All(Keys[..2], key => Assert.Equal(RegisterCodec.Encode(accepted), _process.Store.Get(key)!.Value.ToArray()));
+    }
+
     [Fact]
     public void Tombstones_should_be_ingested_but_not_indexed()
     {

@@ -86,12 +86,15 @@ public sealed class WanTrafficScenarios(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData("key")]
-    [InlineData("strong")]
-    public void Partitions_should_cross_the_wan_once_when_a_data_center_is_added(string prefix)
+    [InlineData("key", false)]
+    [InlineData("strong", false)]
+    [InlineData("strong", true)]
+    public void Partitions_should_cross_the_wan_once_when_a_data_center_is_added(string prefix, bool areKeysBelowFloor)
     {
         Start(new SiteLayout(3) { HasSpareSite = true });
         Fill(prefix);
+        foreach (var node in _simulation.Members.Where(_ => areKeysBelowFloor))
+            Assert.True(node.Replica.Purges.TryPromise(TokenRange.All, 1_000));
 
         SiteLayout.AddSpareSite(_simulation);
         _simulation.Settle();

@@ -51,7 +51,8 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
         output, "strong", DefaultSeeds, (seed, trace) => StrongRun.Run(seed, trace: trace),
         "Found", "NotFound", "Written", "Deleted", "Added", "UnfitValue", "Acquired", "LeaseHeld", "PreconditionFailed", "NotEnoughReplicas",
         "NoValue", "sent again", "given up", "partition pulled", "partition dropped", "purged", "disk lost", "disk restored", "recovered", "asked by an older ring",
-        "new key written without a prepare", "evicted key written without a prepare", "chosen register sent to the local replica");
+        "new key written without a prepare", "evicted key written without a prepare", "chosen register sent to the local replica",
+        "ballots compared");
 
     [Theory]
     [MemberData(nameof(Bugs))]

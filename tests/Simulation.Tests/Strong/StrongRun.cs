@@ -206,7 +206,8 @@ internal sealed class StrongRun
         faults.End();
         Simulation.Settle();
         Simulation.RunUntil(() => _disks.AreWhole, "a lost disk was rebuilt");
-        foreach (var what in (string[])["partition dropped", "ring changed", "partition pulled", "asked by an older ring"])
+        string[] ofMoves = ["partition dropped", "ring changed", "partition pulled", "asked by an older ring", "ballots compared"];
+        foreach (var what in ofMoves)
             _coverage[what] = Simulation.Checker.Coverage.GetValueOrDefault(what);
         foreach (var key in Keys)
         {

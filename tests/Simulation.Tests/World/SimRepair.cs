@@ -60,13 +60,16 @@ internal sealed class SimRepair : IPartitionExchange, IReplicaRows, IRecordWrite
     }
 
     /// <summary>Why this node cannot serve the records of a partition; null if it can.</summary>
-    public ReplicaRefusal? RefusalOf(RepairRange range, long? fenceEpoch)
+    public ReplicaRefusal? RefusalOf(RepairRange range, long? fenceEpoch) =>
+        RefusalOf(new RowStreamRequest(range) { FenceEpoch = fenceEpoch });
+
+    public ReplicaRefusal? RefusalOf(RowStreamRequest request)
     {
         var appliedEpoch = Simulation.Bug == PlantedBug.MovePulledBeforeFence ? long.MaxValue : _node.Replica.TakenEpoch;
-        if (OwnerCheck.RefusalOf(_node.Id, _node.Ring, appliedEpoch, range, fenceEpoch) is { } refusal) return refusal;
+        if (OwnerCheck.RefusalOf(_node.Id, _node.Ring, appliedEpoch, request.Partition, request.FenceEpoch) is { } refusal) return refusal;
         return Simulation.Bug == PlantedBug.ImporterServesUnfinishedPull
             ? null
-            : LocalCopy.RefusalOf(_node.Id, _node.Ring, range, fenceEpoch, _transfers);
+            : LocalCopy.RefusalOf(_node.Id, _node.Ring, request, _transfers);
     }
 
     public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)

@@ -12,21 +12,25 @@ internal sealed class SimRowSource(SimNode node) : IRowSource
     public async IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var (simulation, move) = (node.Simulation, (source, request.Partition, request.FenceEpoch));
-        if (simulation.Bug == PlantedBug.PullResumesAfterReceivedRow && _received.TryGetValue(move, out var last)) request = request with { After = last };
+        var isComparison = request is { WantsOnlyBallots: true, Until.IsEmpty: false };
+        if (simulation.Bug == PlantedBug.PullResumesAfterReceivedRow && !isComparison && _received.TryGetValue(move, out var last))
+            request = request with { After = last };
         if (!request.After.IsEmpty) simulation.Checker.Cover("pull resumed");
         node.Mover.Repair.UpdateTree();
         var other = simulation.NodeOf(source);
         var process = other.Mover.Repair;
-        using var frames = FrameScan.CheckedFrames(process, process.Server.Purges, request, Check).GetEnumerator();
+        using var frames = FrameScan.CheckedFrames(process, process.Server.Purges, request, process.RefusalOf).GetEnumerator();
         while (true)
         {
-            var reply = await simulation.Network.CallAsync(node, other, "next frame", () => Task.FromResult(Next()));
+            var reply = other == node
+                ? Next()
+                : await simulation.Network.CallAsync(node, other, "next frame", () => Task.FromResult(Next()));
             var frame = reply as ReplicaRows ?? throw new RefusalException((ReplicaRefusal)reply);
-            if (!frame.Rows.IsEmpty) _received[move] = frame.Rows[^1].RowKey.ToArray();
+            if (!frame.Rows.IsEmpty && !isComparison) _received[move] = frame.Rows[^1].RowKey.ToArray();
+            // The local listing is the last one of a comparison.
+            if (isComparison && other == node && frame.IsEnd) simulation.Checker.Cover("ballots compared");
             yield return frame;
         }
-
-        ReplicaRefusal? Check(RowStreamRequest served) => process.RefusalOf(served.Partition, served.FenceEpoch);
 
         ReplicaReply Next()
         {

@@ -36,6 +36,10 @@ internal static class LocalCopy
             ring.Members[other].IsPresent && RingMoves.SourcesOf(ring, partition, other).SequenceEqual(sources);
     }
 
+    /// <summary>The same check for a stream. A listing of ballots is served, because a new owner votes while it receives.</summary>
+    public static ReplicaRefusal? RefusalOf(ReplicaId self, Ring ring, RowStreamRequest request, TransferLog log) =>
+        request.WantsOnlyBallots ? null : RefusalOf(self, ring, request.Partition, request.FenceEpoch, log);
+
     /// <summary>The rejection for a transfer from this node while it is still receiving the partition; otherwise null.</summary>
     /// <param name="self">This node.</param>
     /// <param name="ring">Its ring, in which it has passed the <see cref="OwnerCheck"/>.</param>

@@ -26,12 +26,16 @@ internal sealed class MoveWorker(
     private async Task<MoveResult> PullAsync(PullStep step, CancellationToken cancellation)
     {
         var range = shape.RepairRangeOf(LeavesOf(step.Ring, step.Partition));
+        var partition = step.Ring.PartitionAt(step.Partition);
+        var isOwner = step.Ring.OwnerIdsOf(step.Partition).Contains(self);
         var pull = new PartitionPull(log.Of(step.Partition, step.Move.Epoch), copy, settler, range, log.Keep)
         {
             Work = step.Work,
-            IsOwner = step.Ring.OwnerIdsOf(step.Partition).Contains(self),
+            IsOwner = isOwner,
+            IsArrival = !isOwner && partition is { Phase: MovePhase.Pending, Survivors.IsEmpty: true },
+            Ballots = new BallotComparison(self, step.Ring, step.Partition, copy),
             HasStrongKeys = step.Ring.Conflicts.HasStrong || step.Ring.Conflicts.HasBecoming,
-            DefersSettling = step.IsLocalCopy || LocalRebuild.IsCopying(step.Ring.Document, step.Ring.PartitionAt(step.Partition)),
+            DefersSettling = step.IsLocalCopy || LocalRebuild.IsCopying(step.Ring.Document, partition),
         };
         try
         {

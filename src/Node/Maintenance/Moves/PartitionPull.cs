@@ -60,6 +60,12 @@ internal sealed class PartitionPull(
     /// <summary>True if another pull settles the strong keys (<see cref="LocalRebuild"/>, <see cref="LocalCopy"/>).</summary>
     public bool DefersSettling { get; init; }
 
+    /// <summary>True if this node is a new owner in the pending phase of a move that is not a recovery.</summary>
+    public bool IsArrival { get; init; }
+
+    /// <summary>Finds the strong keys that need no settler; null to settle all of them one by one.</summary>
+    public BallotComparison? Ballots { get; init; }
+
     /// <summary>The source that is being read, or that was being read when the transfer failed.</summary>
     public ReplicaId Source { get; private set; }
 
@@ -110,13 +116,15 @@ internal sealed class PartitionPull(
         await StreamAsync(request, cancellation).ConfigureAwait(false);
     }
 
-    private Task StreamAsync(RowStreamRequest request, CancellationToken cancellation) =>
-        copy.StreamAsync(Source, request, store: null, (chunk, isLast) => AdvanceAsync(chunk, isLast, cancellation), cancellation);
+    private Task StreamAsync(RowStreamRequest request, CancellationToken cancellation) => copy.StreamAsync(
+        Source, request, store: null, IsArrival, (chunk, isLast) => AdvanceAsync(request, chunk, isLast, cancellation), cancellation);
 
     /// <summary>Settles the strong keys of a durable chunk, and moves the cursor past it.</summary>
-    private async Task AdvanceAsync(LoadedChunk chunk, bool isLast, CancellationToken cancellation)
+    private async Task AdvanceAsync(RowStreamRequest request, LoadedChunk chunk, bool isLast, CancellationToken cancellation)
     {
         var unsettled = DefersSettling ? [] : chunk.StrongRows;
+        if (unsettled.Count > 0 && Ballots is not null)
+            unsettled = await Ballots.FindUnsettledAsync(Source, request, chunk, cancellation).ConfigureAwait(false);
         foreach (var batch in unsettled.Select(row => row.RowKey).Chunk(SettleBatch))
         {
             using var slice = await copy.Scheduler.BeginAsync(Work, cancellation).ConfigureAwait(false);

@@ -29,19 +29,23 @@ internal sealed class RangeCopy(
     /// <param name="source">The source.</param>
     /// <param name="request">The rows to read.</param>
     /// <param name="store">The only store to load; null for all.</param>
+    /// <param name="isArrival">True if this node is receiving the partition as a new owner, in the move that fences the request.</param>
     /// <param name="onCommitted">Called with each chunk once it is durable, and with true if the stream has ended.</param>
     /// <param name="cancellation">Cancels the stream.</param>
     /// <exception cref="RefusalException">The source or the local store failed.</exception>
     public async Task StreamAsync(
-        ReplicaId source, RowStreamRequest request, int? store, Func<LoadedChunk, bool, Task> onCommitted, CancellationToken cancellation)
+        ReplicaId source, RowStreamRequest request, int? store, bool isArrival, Func<LoadedChunk, bool, Task> onCommitted,
+        CancellationToken cancellation)
     {
         request = request with { PurgeNumber = local.PurgeOf(request.Partition).Number, FrameBytes = FrameBytes };
         var range = TokenRange.Of(request.Partition);
-        using var load = request.WantsOnlyBallots ? new StrongKeyListing(range) : loader.Begin(range, store);
+        var arrivalEpoch = isArrival ? request.FenceEpoch : null;
+        using var load = request.WantsOnlyBallots ? new StrongKeyListing(range) : loader.Begin(range, store, arrivalEpoch);
         var frames = rows.ReadAsync(source, request, cancellation).GetAsyncEnumerator(cancellation);
         await using var closing = frames.ConfigureAwait(false);
         var (committedAt, uncommitted) = (time.GetTimestamp(), 0);
         var floor = default(RegisterFloor);
+        var scannedBytes = 0L;
         for (var isEnd = false; !isEnd;)
         {
             try
@@ -64,6 +68,7 @@ internal sealed class RangeCopy(
             }
 
             (isEnd, uncommitted) = (frame.IsEnd, uncommitted + frame.Rows.Length);
+            if (!isEnd) scannedBytes += FrameBytes;
             await rateLimiter.SpendAsync(StreamCodec.BytesOf(frame), cancellation).ConfigureAwait(false);
             if (uncommitted == 0 || !(isEnd || load.IsFull || time.GetElapsedTime(committedAt) >= CommitInterval)) continue;
             await CommitAsync(isEnd).ConfigureAwait(false);
@@ -74,8 +79,16 @@ internal sealed class RangeCopy(
         {
             LoadedChunk chunk;
             using (Scheduler.Begin(request.Work)) chunk = await load.CommitAsync(cancellation).ConfigureAwait(false);
-            await onCommitted(chunk, isEnd).ConfigureAwait(false);
+            await onCommitted(chunk with { ScannedBytes = scannedBytes }, isEnd).ConfigureAwait(false);
+            scannedBytes = 0;
         }
+    }
+
+    /// <summary>Reads a listing (<see cref="RowStreamRequest.WantsOnlyBallots"/>) from an owner, which may be this node.</summary>
+    public IAsyncEnumerable<ReplicaRows> ListAsync(ReplicaId owner, RowStreamRequest request, CancellationToken cancellation)
+    {
+        var listing = request with { Filter = RowFilter.Registers, WantsOnlyBallots = true, FrameBytes = FrameBytes };
+        return rows.ReadAsync(owner, listing, cancellation);
     }
 
     /// <summary>Compares a partition's Merkle trees with a source, and fetches the records that differ.</summary>

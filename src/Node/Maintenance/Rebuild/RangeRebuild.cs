@@ -211,7 +211,7 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
             && await copy.TryExchangeAsync(other, partition, cancellation).ConfigureAwait(false);
         if (isCompared) return;
         var request = new RowStreamRequest(partition) { From = part.From, Until = part.Until, After = after, Work = WorkClass.Recovery };
-        await copy.StreamAsync(other, request, store, OnCommitted, cancellation).ConfigureAwait(false);
+        await copy.StreamAsync(other, request, store, isArrival: false, OnCommitted, cancellation).ConfigureAwait(false);
 
         // A promise may have prevented storing a strong key's record. StrongRebuild settles those keys later.
         Task OnCommitted(LoadedChunk chunk, bool isLast)

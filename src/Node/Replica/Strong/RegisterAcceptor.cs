@@ -74,6 +74,26 @@ internal static class RegisterAcceptor
     }
 
     /// <summary>
+    /// The row that a partition's new owner stores for a streamed record, if it has no row for the key. The floor does not apply, because
+    /// the new owner has only copied it (see <c>docs/design/strong-keys.md</c>). Returns null if the record needs <see cref="Repair"/>.
+    /// </summary>
+    public static ReadOnlyMemory<byte>? FirstCopyOf(ReadOnlyMemory<byte> record)
+    {
+        try
+        {
+            if (!PlainRegisterCodec.TryRead(record, out _, out _, out var transaction) || !transaction.IsEmpty) return null;
+            var sent = RegisterCodec.Decode(record);
+            if (!sent.HasAccepted) return null;
+            return sent.HasSuccessorPromise ? record : RegisterCodec.Encode(sent.AsCopy);
+        }
+        catch (InvalidDataException)
+        {
+            // The ordinary write path reports the corrupt record.
+            return null;
+        }
+    }
+
+    /// <summary>
     /// Stores a chosen register even below the replica's promise, which stays in force. This is safe because every proposal with a higher
     /// ballot already builds on that register. Returns the new row, or null if nothing changes.
     /// </summary>

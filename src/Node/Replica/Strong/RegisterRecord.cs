@@ -23,8 +23,7 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     public bool HasFloorPromise => Promised.Proposer == RegisterFloor.Proposer;
 
     /// <summary>True if the promise is the one that came with the accepted register, and not that of a later prepare.</summary>
-    public bool HasSuccessorPromise => HasAccepted && Promised.Round == Accepted.Round + 1
-        && (Promised.Proposer == Accepted.Proposer || (IsCreation(Accepted) && ProposerIds.IsCreating(Promised.Proposer)));
+    public bool HasSuccessorPromise => IsSuccessor(Promised, Accepted);
 
     /// <summary>The record for a replica that copies this one's register. It omits the promises of later prepares.</summary>
     public RegisterRecord AsCopy => HasSuccessorPromise ? this : Proposed(Accepted, Register);
@@ -65,6 +64,10 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     /// <summary>True for the ballot of a floor, with which the holder of a partition promise creates keys.</summary>
     public static bool IsCreation(Ballot ballot) => ballot.Proposer == RegisterFloor.Proposer;
 
+    /// <summary>True if a replica with these ballots has promised a prepare, but has not accepted its proposal or a later one.</summary>
+    public static bool HasOpenPrepare(Ballot promised, Ballot accepted) =>
+        promised > accepted && !IsSuccessor(promised, accepted) && promised.Proposer != RegisterFloor.Proposer;
+
     public static Ballot Higher(Ballot one, Ballot other) => one > other ? one : other;
 
     /// <summary>Returns the record after a promise, or null if the replica rejects the ballot.</summary>
@@ -83,4 +86,7 @@ internal sealed record RegisterRecord(Ballot Promised, Ballot Accepted, Register
     /// <summary>True if a replica with these ballots can accept the proposed ballot, or has already accepted it.</summary>
     public static bool Accepts(Ballot promised, Ballot accepted, Ballot proposed) =>
         proposed == accepted || (proposed >= promised && proposed > accepted);
+
+    private static bool IsSuccessor(Ballot promised, Ballot accepted) => accepted != default && promised.Round == accepted.Round + 1
+        && (promised.Proposer == accepted.Proposer || (IsCreation(accepted) && ProposerIds.IsCreating(promised.Proposer)));
 }

@@ -120,8 +120,8 @@ internal sealed class RegisterTally
     /// made no further promise. A floor's promise serves only keys that a majority lacks.
     /// </summary>
     public bool IsSettled => IsAgreed
-        && _records.TrueForAll(record => record.Promised <= record.Accepted || record.HasSuccessorPromise
-            || (record.HasFloorPromise && RegisterInheritance.NewestOf(Records).Accepted != default));
+        && _records.TrueForAll(record => !RegisterRecord.HasOpenPrepare(record.Promised, record.Accepted))
+        && (RegisterInheritance.NewestOf(Records).Accepted != default || !_records.Exists(record => record.HasFloorPromise));
 
     /// <summary>The records that the replicas have returned.</summary>
     public ReadOnlySpan<RegisterRecord> Records => CollectionsMarshal.AsSpan(_records);

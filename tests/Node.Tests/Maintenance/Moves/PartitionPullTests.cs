@@ -139,7 +139,7 @@ public sealed class PartitionPullTests
 
         public long Bytes { get; set; }
 
-        public IBulkLoad Begin(TokenRange range, int? store = null) => new Load(this);
+        public IBulkLoad Begin(TokenRange range, int? store = null, long? arrivalEpoch = null) => new Load(this);
 
         public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) =>
             throw new InvalidOperationException("The sources have no Merkle trees.");

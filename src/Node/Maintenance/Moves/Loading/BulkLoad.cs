@@ -21,6 +21,9 @@ internal sealed class BulkLoad(
     private int _rows;
     private long _bytes;
 
+    /// <inheritdoc cref="IBulkLoader.Begin" path="/param[@name='arrivalEpoch']"/>
+    public long? ArrivalEpoch { get; init; }
+
     /// <inheritdoc/>
     public bool IsFull =>
         merges.Bytes >= limits.MergeBytes || _bytes >= limits.TableBytes * stores || Array.Exists(_tables, table => table?.IsFull == true);
@@ -42,7 +45,12 @@ internal sealed class BulkLoad(
             // A node that receives a partition adopts its purge number with the first rows.
             purges.Adopt(token, purgeNumber);
             if (TableOf(store)?.TryAdd(rowKey, record.Span, purgeNumber) == true) return;
-            if (StrongRow.Of(rowKey, record) is { } strong) _strongRows.Add(strong);
+            if (StrongRow.Of(rowKey, record) is { } strong)
+            {
+                _strongRows.Add(strong);
+                if (ArrivalEpoch is not null && TableOf(store)?.TryAddRegister(rowKey, record, purgeNumber) == true) return;
+            }
+
             merges.Add(rowKey.ToArray(), record.ToArray(), purgeNumber);
         }
         catch (Exception e) when (IsDiskFailure(e))
@@ -86,8 +94,11 @@ internal sealed class BulkLoad(
         if (error is not null) throw new RefusalException(new ReplicaRefusal(RefusalReason.Unreadable, error));
     }
 
-    private TableLoad? TableOf(int store) =>
-        targets.IsEmpty ? null : _tables[store] ??= new TableLoad(targets[store], range, limits, merges);
+    private TableLoad? TableOf(int store)
+    {
+        if (targets.IsEmpty) return null;
+        return _tables[store] ??= new TableLoad(targets[store], range, ArrivalEpoch ?? targets[store].RingEpoch(), limits, merges);
+    }
 
     private void DisposeTables()
     {

@@ -8,7 +8,10 @@ internal interface IBulkLoader
     /// <summary>Begins a load. Loads of different partitions may run concurrently.</summary>
     /// <param name="range">The tokens of one partition, or of a part of one.</param>
     /// <param name="store">The only store to load, when one store is being rebuilt; null for all. Other rows are ignored.</param>
-    IBulkLoad Begin(TokenRange range, int? store = null);
+    /// <param name="arrivalEpoch">
+    /// If this node is receiving the partition as a new owner, the ring epoch in which the move began. Only then are strong keys ingested.
+    /// </param>
+    IBulkLoad Begin(TokenRange range, int? store = null, long? arrivalEpoch = null);
 }
 
 /// <summary>
@@ -42,4 +45,8 @@ internal interface IBulkLoad : IDisposable
 /// </param>
 /// <param name="Rejection">The first rejection of a row because of its content, such as too many siblings. Such rows are skipped.</param>
 internal sealed record LoadedChunk(
-    ReadOnlyMemory<byte> LastRowKey, int Rows, long Bytes, IReadOnlyList<StrongRow> StrongRows, ReplicaRefusal? Rejection);
+    ReadOnlyMemory<byte> LastRowKey, int Rows, long Bytes, IReadOnlyList<StrongRow> StrongRows, ReplicaRefusal? Rejection)
+{
+    /// <summary>About how much the source has read for the chunk, including the rows and values that it did not send.</summary>
+    public long ScannedBytes { get; init; }
+}

@@ -21,11 +21,12 @@ namespace AkkaKv.Node;
 /// </remarks>
 /// <param name="target">The store.</param>
 /// <param name="range">The tokens of the load.</param>
+/// <param name="ringEpoch">The store rejects the table if the partition has changed since this ring.</param>
 /// <param name="limits">The table's size limits.</param>
 /// <param name="merges">Receives the rows that must be merged after all.</param>
-internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLimits limits, MergeQueue merges) : IDisposable
+internal sealed class TableLoad(IngestionTarget target, TokenRange range, long ringEpoch, LoadLimits limits, MergeQueue merges)
+    : IDisposable
 {
-    private readonly long _ringEpoch = target.RingEpoch();
     private readonly TokenMap<PurgeState> _purgesAtStart = target.Merge.Purges.Current;
     private readonly List<(byte[] RowKey, byte[] Record, ulong Hash, KeyLifetime Lifetime)> _buffered = [];
 
@@ -46,23 +47,18 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
     /// <summary>Accepts a row whose record is plain, which a strong key's never is. Returns false if the caller must merge it.</summary>
     public bool TryAdd(ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> record, ulong purgeNumber)
     {
-        var token = RowKey.TokenOf(rowKey);
         var entries = default(PlainRecord.EntryBuffer);
         if (_isUnavailable || !PlainRecord.TryRead(record, entries, out var plain)) return false;
-        if (!target.Merge.IsOverwrite(token, stored: [], plain)) return false;
+        if (!target.Merge.IsOverwrite(RowKey.TokenOf(rowKey), stored: [], plain)) return false;
+        return TryAdd(rowKey, record, plain.Hash(rowKey[RowKey.TokenBytes..]), KeyLifetime.Of(plain), purgeNumber);
+    }
 
-        var hash = plain.Hash(rowKey[RowKey.TokenBytes..]);
-        _tokens = new TokenRange(_rows++ == 0 ? token : _tokens.First, token);
-        _purgeNumber = Math.Min(_purgeNumber, purgeNumber);
-        _bytes += rowKey.Length + record.Length;
-        if (_ingestion is not null) return TryIngest(rowKey, record, hash, KeyLifetime.Of(plain));
-
-        _buffered.Add((rowKey.ToArray(), record.ToArray(), hash, KeyLifetime.Of(plain)));
-        if (_bytes < limits.MinimumTableBytes) return true;
-        _ingestion = target.TryBegin(_buffered[0].RowKey, RowKey.EndOf(range.Last));
-        _isUnavailable = _ingestion is null;
-        DrainBuffer();
-        return true;
+    /// <summary>Accepts a strong key's row for a new owner of the partition. Returns false if the caller must merge it.</summary>
+    public bool TryAddRegister(ReadOnlySpan<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber)
+    {
+        if (_isUnavailable || RegisterAcceptor.FirstCopyOf(record) is not { } copy) return false;
+        var hash = RecordHashReader.Hash(copy, rowKey[RowKey.TokenBytes..]);
+        return TryAdd(rowKey, copy.Span, hash, KeyLifetime.Of(RecordOutline.Of(copy.Span)), purgeNumber);
     }
 
     /// <summary>Ingests the table. The chunk is durable once the merge queue has been flushed too.</summary>
@@ -82,6 +78,22 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
     }
 
     public void Dispose() => _ingestion?.Dispose();
+
+    private bool TryAdd(ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> record, ulong hash, KeyLifetime lifetime, ulong purgeNumber)
+    {
+        var token = RowKey.TokenOf(rowKey);
+        _tokens = new TokenRange(_rows++ == 0 ? token : _tokens.First, token);
+        _purgeNumber = Math.Min(_purgeNumber, purgeNumber);
+        _bytes += rowKey.Length + record.Length;
+        if (_ingestion is not null) return TryIngest(rowKey, record, hash, lifetime);
+
+        _buffered.Add((rowKey.ToArray(), record.ToArray(), hash, lifetime));
+        if (_bytes < limits.MinimumTableBytes) return true;
+        _ingestion = target.TryBegin(_buffered[0].RowKey, RowKey.EndOf(range.Last));
+        _isUnavailable = _ingestion is null;
+        DrainBuffer();
+        return true;
+    }
 
     private void DrainBuffer()
     {
@@ -133,7 +145,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, LoadLi
 
     private async Task SendAsync(ReplicaRequest request, CancellationToken cancellation)
     {
-        if (await target.Send(request, _ringEpoch, cancellation).ConfigureAwait(false) is ReplicaRefusal refusal)
+        if (await target.Send(request, ringEpoch, cancellation).ConfigureAwait(false) is ReplicaRefusal refusal)
             throw new RefusalException(refusal);
     }
 

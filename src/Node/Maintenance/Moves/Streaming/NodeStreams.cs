@@ -61,6 +61,7 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
     /// <inheritdoc/>
     public IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation)
     {
+        if (source == _node.Self) return Server.ReadLocallyAsync(request, cancellation);
         // Until the lane is open, the source's features and lane port may be unknown. The client then fails without choosing a slow path.
         var isOpen = _peers.States.TryGetValue(source, out var state) && state.IsOpen;
         var canStream = _peers.Features.Knows(source, NodeFeature.RowStreams) && _peers.Sessions.Outbound.ContainsKey(source);
@@ -101,10 +102,9 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
             return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {_disk.Identity.WaitingFor}");
         if (request.FenceEpoch is { } epoch && _disk.Gate.WhyUnverified(new TransferQuery(request.Partition, default, 0, epoch)) is { } why)
             return why;
-        return _node.Ring is { } ring
-            ? OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Partition, request.FenceEpoch)
-                ?? LocalCopy.RefusalOf(_node.Self, ring, request.Partition, request.FenceEpoch, _transfers)
-            : new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
+        if (_node.Ring is not { } ring) return new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
+        return OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Partition, request.FenceEpoch)
+            ?? LocalCopy.RefusalOf(_node.Self, ring, request, _transfers);
     }
 
     /// <summary>Counts bytes before it limits them.</summary>

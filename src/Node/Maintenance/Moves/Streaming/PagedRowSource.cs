@@ -16,6 +16,8 @@ internal sealed class PagedRowSource(SendToReplica send) : IRowSource
     public async IAsyncEnumerable<ReplicaRows> ReadAsync(
         ReplicaId source, RowStreamRequest request, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        if (request is { WantsOnlyBallots: true, Until.IsEmpty: false })
+            throw new RefusalException(new ReplicaRefusal(RefusalReason.NotComparable, "only a stream can list a part of a partition"));
         var next = send(source, QueryFor(request), cancellation);
         while (true)
         {
