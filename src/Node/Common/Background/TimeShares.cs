@@ -41,8 +41,7 @@ internal sealed class TimeShares
     /// <summary>The share that a class keeps however much it slows requests down. Recoveries and sweeps must not fall behind.</summary>
     public static double LowestYieldOf(WorkClass work) => work switch
     {
-        WorkClass.Backup or WorkClass.Repair => YieldLimit.Lowest,
-        WorkClass.Move => 1.0 / 6,
+        WorkClass.Move or WorkClass.Backup or WorkClass.Repair => YieldLimit.Lowest,
         _ => 1,
     };
 

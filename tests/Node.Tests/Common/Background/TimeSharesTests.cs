@@ -30,7 +30,7 @@ public sealed class TimeSharesTests
 
     [Theory]
     [InlineData(nameof(WorkClass.Backup), 1.0 / 16)]
-    [InlineData(nameof(WorkClass.Move), 1.0 / 6)]
+    [InlineData(nameof(WorkClass.Move), 1.0 / 16)]
     [InlineData(nameof(WorkClass.Recovery), 1)]
     public void Work_should_yield_down_to_the_share_that_its_class_keeps(string name, double expected)
     {
