@@ -56,7 +56,7 @@ public sealed class KubernetesTests
         (string, int)[] ports =
             [("akka", settings.RemotePort), ("lanes", settings.LanePort), ("http", settings.HttpPort), ("metrics", settings.Telemetry.PrometheusPort)];
         Assert.Equal(ports, Container.Ports.Select(port => (port.Name, port.ContainerPort)));
-        Assert.Equal(("0.0.0.0", "0.0.0.0"), (settings.RemoteHost, settings.HttpHost));
+        Assert.Equal(("*", "*"), (settings.RemoteHost, settings.HttpHost));
         foreach (var service in Manifests.Base.All.OfType<V1Service>())
         {
             Assert.All(service.Spec.Ports, port => Assert.Equal(

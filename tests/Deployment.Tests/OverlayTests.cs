@@ -77,7 +77,7 @@ public sealed partial class OverlayTests : IDisposable
 
         Assert.Null(Settings(Manifests.Base).Redis);
         var port = made.Container.Ports.Single(port => port.Name == "redis").ContainerPort;
-        Assert.Equal(("0.0.0.0", port), (settings.Redis!.Host, settings.Redis.Port));
+        Assert.Equal(("*", port), (settings.Redis!.Host, settings.Redis.Port));
         Assert.Equal(usesTls, settings.Security.OpenDoors.Count == 0);
         var service = made.All.OfType<V1Service>().Single(service => service.Name() == "akkakv");
         Assert.Equal(port, service.Spec.Ports.Single(each => each.TargetPort.Value == "redis").Port);

@@ -153,7 +153,8 @@ public static class AkkaKvHosting
         var settings = node.Context.Settings;
         // If the operating system chose the port, reuse it after an actor system restart, because the ring advertises it to peers.
         var port = settings.RemotePort != 0 || settings.PublicPort != 0 ? settings.RemotePort : node.Lifecycle.PublicPort;
-        var remote = new RemoteOptions { HostName = settings.RemoteHost, Port = port, PublicHostName = settings.PublicHost };
+        var host = HostText.ToBind(settings.RemoteHost);
+        var remote = new RemoteOptions { HostName = host, Port = port, PublicHostName = settings.PublicHost };
         if (settings.PublicPort != 0) remote.PublicPort = settings.PublicPort;
         if (node.Certificates.Remote is { } certificate)
         {

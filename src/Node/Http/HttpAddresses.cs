@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>Resolves <c>akkakv.http.host</c> to the addresses on which the HTTP server listens.</summary>
 internal static class HttpAddresses
 {
-    /// <summary>Selects all local addresses. <c>0.0.0.0</c> and <c>::</c> each select only one address family.</summary>
+    /// <summary>Selects all local addresses. <c>0.0.0.0</c> selects only those of IPv4.</summary>
     public const string Any = "*";
 
     /// <summary>The addresses to listen on; an empty list for <see cref="Any"/>.</summary>

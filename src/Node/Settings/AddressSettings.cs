@@ -54,6 +54,8 @@ internal sealed record AddressSettings(
     {
         const string Key = "akkakv.remote.public-host";
         var isOwn = read.Text(Key).Length > 0;
+        // Akka connects to the wildcard 0.0.0.0 through loopback, so a single node needs no public host.
+        if (!isOwn && remoteHost == "*") return "0.0.0.0";
         var host = isOwn ? read.Host(Key) : remoteHost;
         if (HostText.HasZone(host))
         {

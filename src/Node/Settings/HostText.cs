@@ -45,6 +45,13 @@ internal static partial class HostText
     public static bool IsAny(string host) => host == "*"
         || (IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)));
 
+    /// <summary>The host to bind. For <c>*</c>, that is the IPv6 wildcard, which includes IPv4, unless the machine has no IPv6.</summary>
+    public static string ToBind(string host)
+    {
+        if (host != "*") return host;
+        return Socket.OSSupportsIPv6 ? "[::]" : "0.0.0.0";
+    }
+
     /// <summary>True if only this machine can reach the host.</summary>
     public static bool IsLoopback(string host) =>
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase)

@@ -115,12 +115,12 @@ public sealed class ConfigurationTests
         var path = ConfigFile.Example("docker.conf");
         var environment = new Dictionary<string, string> { ["AKKAKV__NODE__NAME"] = "n1", ["AKKAKV__CLUSTER__SEED_NODES"] = "n1:4053,n2:4053,n3:4053" };
         var refused = Assert.Throws<SettingsException>(() => NodeSettings.FromFile(path, environment: environment));
-        Assert.Contains("akkakv.remote.host is 0.0.0.0, which is reachable from other machines", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("akkakv.http.host is 0.0.0.0, which is reachable from other machines", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("akkakv.remote.host is *, which is reachable from other machines", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("akkakv.http.host is *, which is reachable from other machines", refused.Message, StringComparison.Ordinal);
 
         environment["AKKAKV__SECURITY__ALLOW_PLAINTEXT"] = "on";
         var settings = NodeSettings.FromFile(path, environment: environment);
-        Assert.Equal(["akkakv.remote.host is 0.0.0.0", "akkakv.http.host is 0.0.0.0"], settings.Security.OpenDoors);
+        Assert.Equal(["akkakv.remote.host is *", "akkakv.http.host is *"], settings.Security.OpenDoors);
         Assert.True(settings.Telemetry.LogsJson);
         Assert.Contains("akkakv.node.name is ''", Assert.Throws<SettingsException>(() => NodeSettings.FromFile(path, environment: NoVariables)).Message, StringComparison.Ordinal);
     }

@@ -54,7 +54,7 @@ internal sealed class LaneListener : IDisposable
     {
         (_security, _path, _clients, _streams, _log, _descriptors, _loop) = (security, path, clients, streams, log, descriptors, loop);
         _access = access;
-        var address = IPAddress.TryParse(host, out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
+        var address = IPAddress.TryParse(HostText.ToBind(host), out var parsed) ? parsed : Dns.GetHostAddresses(host)[0];
         try
         {
             _listener = Listen(address, port != 0 ? port : PreferredPort(self));
@@ -88,6 +88,7 @@ internal sealed class LaneListener : IDisposable
         var listener = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            if (address.Equals(IPAddress.IPv6Any)) listener.DualMode = true;
             listener.Bind(new IPEndPoint(address, port));
             listener.Listen();
             return listener;

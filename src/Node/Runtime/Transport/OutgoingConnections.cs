@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
@@ -131,7 +132,8 @@ internal sealed class OutgoingConnections(ExtendedActorSystem system) : IExtensi
 
         public override async Task<AssociationHandle> Associate(Address remoteAddress)
         {
-            var connection = await transport.Associate(remoteAddress).ConfigureAwait(false);
+            var connection = await DualStackConnector.AssociateAsync(transport, remoteAddress, Dns.GetHostAddressesAsync)
+                .ConfigureAwait(false);
             connections.Add(remoteAddress, connection);
             // Check after connecting, to catch a connection that was being opened when the link was cut.
             if (!connections.IsCut(remoteAddress)) return connection;
