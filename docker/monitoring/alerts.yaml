@@ -117,6 +117,14 @@ groups:
           summary: "The clock on {{ $labels.instance }} is {{ $value }} ms off the peer median"
           description: Above 1,000 ms of skew, the node rejects some writes. Synchronize the clock with NTP.
 
+      - alert: AkkaKvAutoscalerBlocked
+        expr: max by (job) (akkakv_autoscale_blocked) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The autoscaler cannot resize the cluster
+          description: Run `akkakv status` to see the cause and the next step.
+
       - alert: AkkaKvDamagedTable
         expr: max by (job, instance) (akkakv_storage_compaction_stuck_tables) > 0
         for: 5m

@@ -47,6 +47,7 @@ internal static class RingChangeCommands
         Simple(
             terminal, "resume-replacement", "Resume replacing members that stay down.",
             HttpMethod.Post, "/cluster/replacement:resume", "Replacement is no longer suspended."),
+        Autoscale(terminal),
         Recover(terminal),
         AffectedKeysCommand.Create(terminal),
         SalvageCommand.Create(terminal),
@@ -115,6 +116,19 @@ internal static class RingChangeCommands
             $"/cluster/plan:move?node={Uri.EscapeDataString(parsed.GetRequiredValue(node))}"
             + (parsed.GetValue(rack) is { } name ? $"&rack={Uri.EscapeDataString(name)}" : "")
             + (parsed.GetValue(dataCenter) is { } place ? $"&dataCenter={Uri.EscapeDataString(place)}" : "")));
+    }
+
+    private static Command Autoscale(Terminal terminal)
+    {
+        var command = new Command("autoscale", "Change the autoscaler's minimum and maximum number of nodes, without a restart.");
+        var limits = new Argument<string>("limits") { Description = "MIN..MAX, such as 6..12, or reset to use the settings again" };
+        command.Add(limits);
+        return WithRequest(terminal, command, parsed => (HttpMethod.Post, parsed.GetRequiredValue(limits).Split("..") switch
+        {
+            ["reset"] => "/cluster/autoscale:reset",
+            [var least, var most] => $"/cluster/autoscale:limit?least={Uri.EscapeDataString(least)}&most={Uri.EscapeDataString(most)}",
+            _ => throw CliException.Usage($"'{parsed.GetRequiredValue(limits)}' is not a range MIN..MAX, such as 6..12, or 'reset'."),
+        }));
     }
 
     private static Command Recover(Terminal terminal)

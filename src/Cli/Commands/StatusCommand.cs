@@ -113,6 +113,7 @@ internal static class StatusCommand
     {
         var mode = autoscaler.IsDryRun ? " (dry run)" : "";
         console.MarkupLineInterpolated($"Autoscaler on {autoscaler.Node}{mode}: {autoscaler.Reason}");
+        if (autoscaler is { Least: { } least, Most: { } most }) console.MarkupLineInterpolated($"  Limits: {least} to {most} nodes");
         if (autoscaler is { LastAction: { } action, LastActionAt: { } time })
             console.MarkupLineInterpolated($"  Last action, at {Utc(time)}: {action}");
     }

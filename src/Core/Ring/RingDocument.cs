@@ -41,6 +41,9 @@ public sealed record RingMember(
     /// <summary>The index of the member whose share this one has taken over; null for none.</summary>
     public int? Replaces { get; init; }
 
+    /// <summary>True once the autoscaler has seen that the node of this removed member is no longer being run.</summary>
+    internal bool IsStopped { get; init; }
+
     /// <summary>Fields written by a later release, kept unchanged.</summary>
     internal ImmutableArray<byte> UnknownFields { get; init; } = [];
 
@@ -97,6 +100,9 @@ public sealed record Partition(ImmutableArray<int> Owners, long ChangedInEpoch)
 /// <param name="Replicas">The number of owners in the data center, at least 1.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record DataCenterReplicas(string Name, int Replicas);
+
+/// <summary>The minimum and maximum number of nodes that the autoscaler keeps.</summary>
+internal sealed record NodeLimits(int Least, int Most);
 
 /// <summary>
 /// The versioned, immutable document that lists the cluster's members and each partition's owners. Every node stores it on disk and loads
@@ -172,6 +178,9 @@ public sealed record RingDocument
 
     /// <summary>True while an operator has suspended the automatic replacement of members.</summary>
     internal bool SuspendsReplacement { get; init; }
+
+    /// <summary>The autoscaler's limits, if an operator has overridden the settings.</summary>
+    internal NodeLimits? NodeLimits { get; init; }
 
     /// <summary>A rule change that waits for transactions; null for none.</summary>
     internal DeferredRules? DeferredRules { get; init; }

@@ -23,6 +23,7 @@ public static class RingCodec
             PartitionsWanted = (uint)ring.PartitionsWanted,
             NeedsRegrouping = ring.NeedsRegrouping,
             SuspendsReplacement = ring.SuspendsReplacement,
+            NodeLimits = ring.NodeLimits is { } limits ? new() { Least = (uint)limits.Least, Most = (uint)limits.Most } : null,
             Access = ring.Access.IsEmpty ? null : AccessPolicyCodec.ToWire(ring.Access),
         };
         wire.Members.AddRange(ring.Members.Select(ToWire));
@@ -74,6 +75,7 @@ public static class RingCodec
                 PartitionsWanted = (int)wire.PartitionsWanted,
                 NeedsRegrouping = wire.NeedsRegrouping,
                 SuspendsReplacement = wire.SuspendsReplacement,
+                NodeLimits = wire.NodeLimits is { } limits ? new((int)limits.Least, (int)limits.Most) : null,
                 Features = [.. wire.Features.Select(feature => (NodeFeature)feature)],
                 Access = wire.Access is null ? AccessPolicy.Empty : AccessPolicyCodec.FromWire(wire.Access),
                 UnknownFields = Unknown(wire),
@@ -102,6 +104,7 @@ public static class RingCodec
             Rack = member.Rack,
             Weight = (uint)member.Weight,
             State = (uint)member.State,
+            IsStopped = member.IsStopped,
         };
         if (member.Replaces is { } index) wire.Replaces = (uint)index;
         wire.MergeFrom(member.UnknownFields.AsSpan());
@@ -113,6 +116,7 @@ public static class RingCodec
         (RingMemberState)wire.State)
     {
         Replaces = wire.HasReplaces ? (int)wire.Replaces : null,
+        IsStopped = wire.IsStopped,
         UnknownFields = Unknown(wire),
     };
 

@@ -33,13 +33,14 @@ namespace AkkaKv.Node;
 ///   load                       LoadReporterActor    reports this node's load to the autoscaler
 ///   findings                   FindingsActor        checks for conditions that need an operator's attention
 ///   replacement                ReplacementActor     replaces a member that stays down
+///   autoscaler                 AutoscalerActor      adds and removes nodes based on load, while this node is the leader
+///   bootstrap                  BootstrapActor       starts the other pods that the first ring needs
 ///   certificates               CertificateActor     reloads the TLS files when they change
 ///   disks                      DiskActor            monitors the stores: rebuilds lost rows, waits for disk space
 ///   repair-worker              RepairWorkerActor    runs exchanges and purge steps for repair jobs
 ///   reclaim                    ReclaimActor         purges accumulated tombstones, and runs forced compactions
 ///   repair-jobs                RepairStarterActor   starts this node's shard region for repair jobs
 /// /user/akkakv-claimant        FounderActor         cluster singleton: proposes the first ring
-/// /user/akkakv-autoscaler      AutoscalerActor      cluster singleton: adds and removes nodes based on load
 /// Akka's cluster daemon
 ///   ...                        DowningActor         removes dead nodes from the Akka cluster
 /// /user/akkakv-repair-budget   RepairBudgetActor    cluster singleton: limits the number of concurrent repair jobs
@@ -123,6 +124,9 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(FindingsActor.Props(parts), "findings");
         if (node.Settings.Cluster.ReplaceAfter is { } replaceAfter)
             Context.ActorOf(ReplacementActor.Props(node, parts.Replacement, replaceAfter), "replacement");
+        if (node.Settings.Autoscale.Mode != AutoscaleMode.Off) Context.ActorOf(AutoscalerActor.Props(parts), "autoscaler");
+        if (node.Settings.Autoscale.Kubernetes is { Bootstraps: true } && disk.Directory.ClusterId is null)
+            Context.ActorOf(BootstrapActor.Props(node), "bootstrap");
         if (!parts.Certificates.Reloaders.IsEmpty) Context.ActorOf(CertificateActor.Props(node, parts.Certificates), "certificates");
     }
 

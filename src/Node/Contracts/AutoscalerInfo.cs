@@ -15,12 +15,25 @@ internal sealed record AutoscalerInfo
     public DateTimeOffset DecidedAt { get; set; }
 
     [Description(
-        "steady, high, low, cooldown, grow, shrink, changing, at-maximum, hot-key, missing-reports, provider-error or unreachable.")]
+        "steady, high, low, cooldown, grow, shrink, changing, blocked, at-maximum, hot-key, missing-reports, provider-error or "
+        + "unreachable.")]
     public string State { get; set; } = "";
 
     public string Reason { get; set; } = "";
 
     public int DesiredNodes { get; set; }
+
+    [Description("The minimum number of nodes that is in effect.")]
+    public int? Least { get; set; }
+
+    [Description("The maximum number of nodes that is in effect.")]
+    public int? Most { get; set; }
+
+    [Description("What keeps the autoscaler from acting. Absent unless an operator is needed.")]
+    public string? Problem { get; set; }
+
+    [Description("How to resolve the problem.")]
+    public string? NextStep { get; set; }
 
     [Description("The estimated time to stream its data to a new node.")]
     public double MoveSeconds { get; set; }

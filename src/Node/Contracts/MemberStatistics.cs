@@ -32,6 +32,9 @@ internal sealed record MemberStatistics
     [Description("Present if the autoscaler runs on this member.")]
     public AutoscalerInfo? Autoscaler { get; set; }
 
+    [Description("This member's akkakv.autoscale.mode: off, dry-run or on.")]
+    public string? AutoscaleMode { get; set; }
+
     public IReadOnlyList<DowntimeInfo>? Down { get; set; }
 
     [Description("Present while this member decides on the replacement of another.")]

@@ -195,16 +195,6 @@ public static class AkkaKvHosting
                 new ClusterSingletonOptions { Role = Role, LogSingletonIdentificationFailure = false }, createProxyToo: true);
         }
 
-        if (settings.Autoscale.Mode != AutoscaleMode.Off)
-        {
-            builder.WithSingleton<AutoscalerActor>(
-                "akkakv-autoscaler",
-                (_, _, _) => AutoscalerActor.Props(
-                    node.Context, node.Peers, node.Lifecycle, node.RingChanges, node.Autoscaler,
-                    () => AutoscalerActor.ProviderOf(settings.Autoscale)),
-                new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
-        }
-
 #if PETABRIDGE_CMD
         PbmHosting.Add(builder, node);
 #endif

@@ -24,15 +24,24 @@ public sealed record LocalProviderSettings(string Url, string Token)
     public override string ToString() => Url;
 }
 
-/// <summary>The StatefulSet that runs the nodes.</summary>
+/// <summary>The StatefulSets that run the nodes.</summary>
 /// <param name="Namespace">The StatefulSet's namespace; empty for the pod's own namespace.</param>
-/// <param name="StatefulSet">The StatefulSet's name.</param>
+/// <param name="StatefulSet">The StatefulSet's name, or the comma-separated names of one StatefulSet for each zone.</param>
 /// <param name="Url">The API server URL; empty for the in-cluster API server.</param>
-public sealed record KubernetesProviderSettings(string Namespace, string StatefulSet, string Url);
+public sealed record KubernetesProviderSettings(string Namespace, string StatefulSet, string Url)
+{
+    internal string[] StatefulSets => StatefulSet.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>True if a new node scales the StatefulSets to the size of the first ring.</summary>
+    internal bool Bootstraps { get; init; }
+}
 
 /// <summary>The autoscaler's thresholds and provider. A high threshold of 0 disables its signal.</summary>
 public sealed record AutoscaleSettings
 {
+    /// <summary>The highest valid node limit.</summary>
+    internal const int MaximumNodes = 1000;
+
     /// <summary>The request rate thresholds that complete a configuration that sets only one of the two.</summary>
     private static readonly (long High, long Low) DefaultRequests = (20_000, 8_000);
 
@@ -93,6 +102,9 @@ public sealed record AutoscaleSettings
     /// <summary>Set if Kubernetes starts and stops the nodes.</summary>
     public KubernetesProviderSettings? Kubernetes { get; init; }
 
+    /// <summary>The limits in effect: those that an operator has stored in the ring, or else the configured ones.</summary>
+    internal NodeLimits LimitsOr(NodeLimits? stored) => stored ?? new NodeLimits(Least, Most);
+
     internal static AutoscaleSettings Read(SettingsReader read, int replicas)
     {
         const string Root = "akkakv.autoscale";
@@ -105,8 +117,8 @@ public sealed record AutoscaleSettings
             Mode = read.Choice(
                 $"{Root}.mode", ("off", AutoscaleMode.Off), ("dry-run", AutoscaleMode.DryRun), ("on", AutoscaleMode.On),
                 ("false", AutoscaleMode.Off), ("no", AutoscaleMode.Off), ("true", AutoscaleMode.On), ("yes", AutoscaleMode.On)),
-            Least = read.Number($"{Root}.least", 1, 1000),
-            Most = read.Number($"{Root}.most", 1, 1000),
+            Least = read.Number($"{Root}.least", 1, MaximumNodes),
+            Most = read.Number($"{Root}.most", 1, MaximumNodes),
             Interval = read.Duration($"{Root}.interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(5)),
             CpuHigh = read.Number($"{Root}.cpu-percent.high", 0, 100) / 100.0,
             CpuLow = read.Number($"{Root}.cpu-percent.low", 0, 100) / 100.0,
@@ -129,14 +141,23 @@ public sealed record AutoscaleSettings
                     read.Text($"{Root}.kubernetes.namespace"),
                     read.Text($"{Root}.kubernetes.stateful-set"),
                     read.Text($"{Root}.kubernetes.url"))
+                {
+                    Bootstraps = read.Switch($"{Root}.kubernetes.bootstrap"),
+                }
                 : null,
         };
+        if (settings.Kubernetes is { } kubernetes && (kubernetes.Bootstraps || settings.Mode != AutoscaleMode.Off))
+        {
+            var sets = kubernetes.StatefulSets;
+            if (sets.Length == 0) read.Fail($"{Root}.kubernetes.stateful-set", "is empty");
+            if (sets.Distinct().Count() < sets.Length) read.Fail($"{Root}.kubernetes.stateful-set", "lists a StatefulSet twice");
+        }
+
         if (settings.Mode == AutoscaleMode.Off) return settings;
         if (settings.Mode == AutoscaleMode.On && provider == "none")
             read.Fail($"{Root}.provider", "is none; it must be local or kubernetes when the mode is on");
         if (settings.Local is { } local && !Uri.IsWellFormedUriString(local.Url, UriKind.Absolute))
             read.Fail($"{Root}.local.url", $"is '{local.Url}', which is not an absolute URL");
-        if (settings.Kubernetes is { StatefulSet: "" }) read.Fail($"{Root}.kubernetes.stateful-set", "is empty");
         if (settings.Least < replicas && read.AreValid("akkakv.cluster.replicas"))
             read.Fail($"{Root}.least", $"is {settings.Least}, fewer than akkakv.cluster.replicas ({replicas})", "akkakv.cluster.replicas");
         if (settings.Most < settings.Least && read.AreValid($"{Root}.least"))

@@ -164,6 +164,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, "POST /cluster/finalize");
         await CheckAsync(200, "POST /cluster/replacement:suspend");
         await CheckAsync(200, "POST /cluster/replacement:resume");
+        await CheckAsync(200, "POST /cluster/autoscale:limit?least=3&most=6");
+        await CheckAsync(200, "POST /cluster/autoscale:reset");
         await CheckAsync(202, "POST /cluster/akka:down-unreachable");
     }
 

@@ -7,17 +7,16 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// The cluster singleton that adds and removes nodes based on the members' load. <see cref="Autoscaler"/> picks the node count,
-/// <see cref="Fleet"/> picks the next step, and an <see cref="INodeProvider"/> starts and stops the nodes.
+/// <c>/user/akkakv/autoscaler</c>: adds and removes nodes based on the members' load, while this node has the
+/// <see cref="AutoscalerLeadership"/>. It gathers a <see cref="FleetSurvey"/>, and carries out the steps of the
+/// <see cref="ScalingController"/>.
 /// </summary>
 /// <remarks>
-/// <para>A departing node hands off its data and leaves the ring before it is stopped. A new node is started before it joins the ring. Each
-/// step changes the ring the way an operator's command does, so it is safe to have two singletons, or none, for a while.</para>
 /// <code>
-/// Tick         queries the members for their load, and the provider for its node count
+/// Tick         queries the members for their load, the providers for their node counts, and waiting nodes for their disk space
 /// NodeReport   from a member
 /// LoadReport   from a member whose release has no NodeReport
-/// Counted      the provider's response; starts the next step
+/// Surveyed     the responses of the providers and the waiting nodes; starts the next step
 /// Acted        the step has finished or failed
 /// </code>
 /// </remarks>
@@ -32,292 +31,205 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     private static readonly TimeSpan MinimumReportLifetime = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
+    private readonly NodeParts _parts;
     private readonly NodeContext _node;
-    private readonly PeerTable _peers;
-    private readonly NodeLifecycle _life;
-    private readonly RingChanges _changes;
     private readonly AutoscaleSettings _settings;
-    private readonly INodeProvider? _provider;
-    private readonly Autoscaler _autoscaler;
-    private readonly AutoscalerStatus _status;
+    private readonly ImmutableArray<INodeProvider> _providers;
+    private readonly ScalingController _controller;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Dictionary<ulong, (NodeLoad Load, long At)> _reports = [];
-
-    /// <summary>The provider's target node count; null unless a decision of this actor is being carried out.</summary>
-    private int? _wanted;
-
-    /// <summary>The member count that the growth in progress will reach; null if there is none.</summary>
-    private int? _growingTo;
+    private readonly Dictionary<ReplicaId, (NodeLoad Load, long At)> _reports = [];
+    private bool _isLeader;
     private bool _isBusy;
 
     /// <summary>The last message logged, or its verdict.</summary>
     private string _lastLogged = "";
+    private string? _lastProblem;
 
-    public AutoscalerActor(
-        NodeContext node, PeerTable peers, NodeLifecycle life, RingChanges changes, AutoscalerStatus status, Func<INodeProvider?> provider)
+    public AutoscalerActor(NodeParts parts)
     {
-        _node = node;
-        _peers = peers;
-        _life = life;
-        _changes = changes;
-        _status = status;
-        _settings = node.Settings.Autoscale;
-        _provider = provider();
-        _autoscaler = new Autoscaler(_settings);
+        _parts = parts;
+        _node = parts.Context;
+        _settings = _node.Settings.Autoscale;
+        _providers = NodeProviders.Create(_settings);
+        _controller = new ScalingController(_settings);
         Receive<Tick>(_ => OnTick());
-        Receive<NodeReport>(report => OnReport(report.Replica, name => NodeLoad.Of(name, report)));
-        Receive<LoadReport>(report => OnReport(report.Replica, name => NodeLoad.Of(name, report)));
-        Receive<Counted>(OnCounted);
+        Receive<NodeReport>(report => OnReport(new ReplicaId(report.Replica), name => NodeLoad.Of(name, report)));
+        Receive<LoadReport>(report => OnReport(new ReplicaId(report.Replica), name => NodeLoad.Of(name, report)));
+        Receive<Surveyed>(OnSurveyed);
         Receive<Acted>(OnActed);
     }
 
-    private sealed record Counted(int Count, string? Failure) : INoSerializationVerificationNeeded;
+    private sealed record Surveyed(ImmutableArray<NodeGroup> Groups, ImmutableArray<SpareNode> Waiting, string? Failure = null)
+        : INoSerializationVerificationNeeded;
 
-    private sealed record Acted(string Description, string? Failure, int? Wanted) : INoSerializationVerificationNeeded;
+    private sealed record Acted(string Description, string? Failure) : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(
-        NodeContext node, PeerTable peers, NodeLifecycle life, RingChanges changes, AutoscalerStatus status,
-        Func<INodeProvider?> provider) =>
-        Akka.Actor.Props.Create(() => new AutoscalerActor(node, peers, life, changes, status, provider));
+    private bool IsDryRun => _settings.Mode == AutoscaleMode.DryRun;
 
-    /// <summary>Creates the configured provider; null if there is none, or the autoscaler is off or in dry-run mode.</summary>
-    public static INodeProvider? ProviderOf(AutoscaleSettings settings) =>
-        settings.Mode != AutoscaleMode.On ? null
-        : settings.Local is { } local ? new LocalNodeProvider(local)
-        : settings.Kubernetes is { } kubernetes ? new KubernetesNodeProvider(kubernetes)
-        : null;
+    public static Props Props(NodeParts parts) => Akka.Actor.Props.Create(() => new AutoscalerActor(parts));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
 
     /// <inheritdoc/>
-    protected override void PreStart()
-    {
-        _log.Info(
-            "The autoscaler is running on this node{0}: {1} to {2} nodes",
-            _settings.Mode == AutoscaleMode.DryRun ? " in dry-run mode" : "", _settings.Least, _settings.Most);
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _settings.Interval);
-    }
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _settings.Interval);
 
     /// <inheritdoc/>
     protected override void PostStop()
     {
         _stopping.Cancel();
-        _status.Clear();
-        _provider?.Dispose();
+        _parts.Autoscaler.Clear();
+        foreach (var provider in _providers) provider.Dispose();
     }
 
     private void OnTick()
     {
-        if (_life.ActiveRing is not { } ring) return;
+        if (_parts.Lifecycle.ActiveRing is not { } ring) return;
+        var wasLeader = _isLeader;
+        _isLeader = AutoscalerLeadership.IsLeader(ring, _node.Self, _parts.Peers.IsReachable, _parts.Reports.AutoscalerRoleOf);
+        if (!_isLeader)
+        {
+            _parts.Autoscaler.Clear();
+            _controller.StandBy(ring.IsMoving, Now);
+            return;
+        }
+
+        QueryLoad(ring);
+        if (!wasLeader)
+        {
+            // The first decision waits for the reports.
+            _log.Info("The autoscaler is running on this node{0}", IsDryRun ? " in dry-run mode" : "");
+            return;
+        }
+
+        if (_isBusy) return;
+        Call(cancellation => SurveyAsync(ring, cancellation), failure => new Surveyed([], [], failure));
+    }
+
+    private void QueryLoad(Ring ring)
+    {
         var self = Cluster.Get(Context.System).SelfAddress;
         foreach (var member in ring.Members)
         {
-            var at = _peers.Addresses.Of(member);
+            var at = _parts.Peers.Addresses.Of(member);
             var address = member.ReplicaId == _node.Self ? self : new Address(self.Protocol, self.System, at.Host, at.Port);
-            object query = _peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports)
+            object query = _parts.Peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports)
                 ? new NodeReportQuery(WithHistory: false)
                 : new LoadQuery(ring.Epoch);
             Context.ActorSelection(new RootActorPath(address) + LoadReporterActor.Path).Tell(query);
         }
-
-        if (_isBusy) return;
-        if (_provider is null)
-        {
-            Decide(ring.Document, null, 0);
-            return;
-        }
-
-        _isBusy = true;
-        Call(async cancellation =>
-        {
-            var count = await _provider.CountAsync(cancellation).ConfigureAwait(false);
-            return new Counted(count, null);
-        }, failure => new Counted(0, failure));
     }
 
-    private void OnReport(ulong replica, Func<string, NodeLoad?> read)
+    private void OnReport(ReplicaId replica, Func<string, NodeLoad?> read)
     {
-        if (read(_node.NameOf(new ReplicaId(replica))) is { } load) _reports[replica] = (load, Now);
+        if (read(_node.NameOf(replica)) is { } load) _reports[replica] = (load, Now);
     }
 
-    private void OnCounted(Counted counted)
+    /// <summary>Runs on the thread pool. A dry run needs only the names of the groups, and has no access to the providers.</summary>
+    private async Task<Surveyed> SurveyAsync(Ring ring, CancellationToken cancellation)
+    {
+        if (IsDryRun) return new Surveyed([.. _providers.Select(provider => new NodeGroup(provider.Names, 0))], []);
+        var cards = _parts.Peers.Waiting.Outside(ring).OrderBy(waiting => waiting.Since).Select(waiting => waiting.Card)
+            .Where(card => _providers.Any(provider => provider.Names.NumberOf(card.Name) is not null));
+        var responses = await Task.WhenAll(cards.Select(AskForSpaceAsync)).ConfigureAwait(false);
+        var counts = await Task.WhenAll(_providers.Select(provider => provider.CountAsync(cancellation))).ConfigureAwait(false);
+        return new Surveyed(
+            [.. _providers.Zip(counts, (provider, count) => new NodeGroup(provider.Names, count))], [.. responses.OfType<SpareNode>()]);
+    }
+
+    /// <summary>Returns null if the node does not respond.</summary>
+    private async Task<SpareNode?> AskForSpaceAsync(MemberCard card)
+    {
+        var member = new RingMember(
+            card.Name, new ReplicaId(card.Replica), card.Host, card.Port, card.DataCenter, card.Rack, card.Weight, RingMemberState.Joining);
+        var limits = await _parts.Reports.TransferLimitsAsync(member).ConfigureAwait(false);
+        return limits is null ? null : new SpareNode(card, limits.AvailableBytes);
+    }
+
+    private void OnSurveyed(Surveyed surveyed)
     {
         _isBusy = false;
-        if (_node.Ring is not { Document: var ring } || _provider is not { } provider) return;
-        if (counted.Failure is not null)
+        if (!_isLeader || _node.Ring is not { } ring) return;
+        var reports = RecentReports();
+        var survey = new FleetSurvey(
+            ring.Document, surveyed.Groups, reports,
+            [.. surveyed.Waiting.Where(waiting => ring.StateOf(new ReplicaId(waiting.Card.Replica)) is null)])
         {
-            LogOnce($"Scaling is on hold because the node provider is not responding: {counted.Failure}");
-            PublishState(ring, ScaleVerdict.ProviderError, $"the node provider is not responding: {counted.Failure}");
-            return;
-        }
-
-        var outside = _peers.Waiting.Outside(_node.Ring).Select(waiting => waiting.Card).ToList();
-        switch (Fleet.Next(ring, counted.Count, provider.NameOf, outside, _wanted))
-        {
-            case FleetStep.Stop { Name: var name }:
-                PublishState(ring, ScaleVerdict.Changing, $"{name} is being stopped");
-                _wanted = null;
-                Change(counted.Count, counted.Count - 1, $"{name} has left the ring");
-                break;
-            case FleetStep.Join { Cards: var cards }:
-                PublishState(ring, ScaleVerdict.Changing, "new nodes are joining the ring");
-                Propose($"Adding new nodes to the ring: {string.Join(", ", cards.Select(card => card.Name))}", before =>
-                {
-                    var due = cards.Where(card => before.Members.All(member => member.ReplicaId.Value != card.Replica)).ToList();
-                    return due.Count == 0 ? null : RingChange.Apply(before, [.. due.Select(card => new JoinEdit(card))]);
-                }, _wanted);
-                break;
-            case FleetStep.Wait { Reason: var reason }:
-                Decide(ring, reason, counted.Count);
-                break;
-            default:
-                _wanted = null;
-                Decide(ring, null, counted.Count);
-                break;
-        }
+            MoveTime = MoveTimeOf([.. reports.Values]),
+        };
+        var outcome = surveyed.Failure is { } failure
+            ? _controller.OnProviderError(ring.Document, failure, Now)
+            : _controller.Check(survey, Now);
+        var decision = outcome.Decision;
+        if (outcome.Step is not null && decision.Verdict != ScaleVerdict.Changing) _parts.Autoscaler.RecordAction(decision.Reason);
+        _parts.Autoscaler.Publish(outcome, survey.MoveTime, _settings.LimitsOr(ring.Document.NodeLimits));
+        Log(outcome);
+        if (outcome.Step is not { } step) return;
+        Call(cancellation => ActAsync(step, survey.Groups, cancellation), error => new Acted(step.Description, error));
     }
 
-    private void Decide(RingDocument ring, string? change, int count)
+    private Dictionary<ReplicaId, NodeLoad> RecentReports()
     {
-        var isMoving = change is null && ring.Partitions.Any(partition => partition.Phase != MovePhase.None);
-        var newestNode = count > 0 ? _provider?.NameOf(count - 1) : null;
-        var load = LoadOf(ring, isMoving ? "partitions are moving" : change) with { NewestNode = newestNode };
-        var decision = _autoscaler.Decide(load, Now);
-        Publish(decision, load);
-        if (_provider is not { } provider)
-        {
-            var isChange = decision.Verdict is ScaleVerdict.Grow or ScaleVerdict.Shrink;
-            var action = isChange ? $"Would scale to {decision.Nodes} nodes" : decision.Verdict.ToString();
-            LogOnce($"{action}: {decision.Reason}", decision.Verdict);
-            return;
-        }
-
-        switch (decision.Verdict)
-        {
-            case ScaleVerdict.Grow:
-                _status.RecordAction(decision.Reason);
-                Change(count, count + decision.Nodes - ring.Members.Count(member => member.TakesShare), decision.Reason);
-                break;
-            case ScaleVerdict.Shrink when count == 0:
-                LogOnce("Cannot scale in, because the provider manages none of the ring's nodes");
-                break;
-            case ScaleVerdict.Shrink:
-                _status.RecordAction(decision.Reason);
-                var name = provider.NameOf(count - 1);
-                Propose(
-                    $"Removing {name} from the ring: {decision.Reason}",
-                    before => Fleet.LatestOf(before, name) is { State: RingMemberState.Member }
-                        ? RingChange.Apply(before, [new LeaveEdit(name)])
-                        : null,
-                    count - 1);
-                break;
-            default:
-                LogOnce($"{decision.Verdict}: {decision.Reason}", decision.Verdict);
-                break;
-        }
-    }
-
-    private ClusterLoad LoadOf(RingDocument ring, string? change)
-    {
-        var members = ring.Members.Where(member => member.TakesShare).ToList();
         var since = Now - (long)Math.Max(ReportsKept * _settings.Interval.TotalMilliseconds, MinimumReportLifetime.TotalMilliseconds);
         foreach (var (replica, _) in _reports.Where(report => report.Value.At < since).ToList()) _reports.Remove(replica);
-        var reported = members.ToLookup(member => _reports.ContainsKey(member.ReplicaId.Value));
-        ImmutableArray<NodeLoad> loads = [.. reported[true].Select(member => _reports[member.ReplicaId.Value].Load)];
-        return new ClusterLoad(members.Count, ring.Replicas, loads, [.. reported[false].Select(member => member.Name)], change)
-        {
-            MoveTime = MoveTimeOf(loads),
-        };
+        return _reports.ToDictionary(report => report.Key, report => report.Value.Load);
     }
 
     /// <summary>Estimates how long one more node takes to receive its share of the data under load.</summary>
     private TimeSpan MoveTimeOf(ImmutableArray<NodeLoad> loads) =>
         MoveEstimate.UnderLoad(loads.Sum(load => (double)load.DataBytes) / (loads.Length + 1), _node.Settings.Transfers.BytesPerSecond);
 
-    /// <summary>Publishes a state in which the load is not evaluated.</summary>
-    private void PublishState(RingDocument ring, ScaleVerdict verdict, string reason)
+    /// <summary>Runs on the thread pool.</summary>
+    private async Task<Acted> ActAsync(ScalingStep step, ImmutableArray<NodeGroup> groups, CancellationToken cancellation)
     {
-        var load = LoadOf(ring, null);
-        Publish(new ScaleDecision(verdict, load.Nodes, reason), load);
-    }
-
-    private void Publish(ScaleDecision decision, ClusterLoad load)
-    {
-        // The ring does not include nodes that are still starting, so a change keeps the node count that began it.
-        _growingTo = decision.Verdict switch
-        {
-            ScaleVerdict.Grow when _provider is not null => decision.Nodes,
-            ScaleVerdict.Changing or ScaleVerdict.ProviderError => _growingTo,
-            ScaleVerdict.MissingReports when load.Change is not null => _growingTo,
-            _ => null,
-        };
-        _status.Publish(decision with { Nodes = _growingTo ?? decision.Nodes }, load.MoveTime);
-    }
-
-    /// <summary>Tells the provider to change the node count.</summary>
-    private void Change(int from, int to, string reason)
-    {
-        var provider = _provider!;
-        var description = FormattableString.Invariant($"Scaling from {from} to {to} nodes: {reason}");
-        Begin(description, async cancellation =>
-        {
-            await provider.ChangeAsync(from, to, reason, cancellation).ConfigureAwait(false);
-            return new Acted(description, null, to > from ? to : null);
-        });
-    }
-
-    /// <summary>Proposes a ring change.</summary>
-    /// <param name="description">A description for the log.</param>
-    /// <param name="change">The change.</param>
-    /// <param name="wanted">The provider's target node count once the change is decided; null to leave it unchanged.</param>
-    private void Propose(string description, RingUpdate change, int? wanted)
-    {
-        Begin(description, async cancellation =>
-        {
-            await _changes.ProposeAsync(change, cancellation).ConfigureAwait(false);
-            return new Acted(description, null, wanted);
-        });
-    }
-
-    private void Begin(string description, Func<CancellationToken, Task<Acted>> act)
-    {
-        LogOnce(description);
-        _isBusy = true;
-        Call(act, failure => new Acted(description, failure, null));
+        if (step.RingUpdate is { } update) await _parts.RingChanges.ProposeAsync(update, cancellation).ConfigureAwait(false);
+        await Task.WhenAll(step.Counts.Select((count, index) => count == groups[index].Count
+            ? Task.CompletedTask
+            : _providers[index].ChangeAsync(groups[index].Count, count, step.Reason, cancellation))).ConfigureAwait(false);
+        return new Acted(step.Description, null);
     }
 
     private void OnActed(Acted acted)
     {
         _isBusy = false;
-        if (acted.Wanted is { } wanted) _wanted = wanted;
-        if (acted.Failure is null) return;
-        _log.Warning("Autoscaler: a step failed and will be retried ({0}): {1}", acted.Description, acted.Failure);
-        _status.RecordAction($"a step failed and will be retried ({acted.Description}): {acted.Failure}");
-        _autoscaler.RestartCooldown(Now);
+        if (acted.Failure is null)
+        {
+            _controller.OnStepSucceeded();
+            return;
+        }
+
+        var message = $"a step failed and will be retried ({acted.Description}): {acted.Failure.TrimEnd('.')}";
+        _log.Warning("Autoscaler: {0}", message);
+        _parts.Autoscaler.RecordAction(message);
+        _controller.OnStepFailed(message, Now);
     }
 
-    /// <summary>Logs a message, unless it repeats the last one.</summary>
-    /// <param name="description">The message.</param>
-    /// <param name="verdict">If set, a message with the same verdict counts as a duplicate even if its numbers differ.</param>
-    private void LogOnce(string description, object? verdict = null)
+    /// <summary>Logs each step, and each change of the verdict or the problem.</summary>
+    private void Log(ScalingOutcome outcome)
     {
-        var key = verdict?.ToString() ?? description;
+        var (decision, step, problem) = outcome;
+        if (problem is not null && problem.Key != _lastProblem) _log.Warning("Autoscaler: {0}. {1}", problem.What, problem.NextStep);
+        _lastProblem = problem?.Key;
+
+        var key = step?.Description ?? decision.Verdict.ToString();
         if (key == _lastLogged) return;
         _lastLogged = key;
-        _log.Info("Autoscaler: {0}", description);
+        var wouldScale = IsDryRun && (decision.Verdict is ScaleVerdict.Grow or ScaleVerdict.Shrink);
+        var state = wouldScale ? $"Would scale to {decision.Nodes} nodes" : decision.Verdict.ToString();
+        _log.Info("Autoscaler: {0}", step?.Description ?? $"{state}: {decision.Reason}");
     }
 
     /// <summary>Runs a call on the thread pool, for at most <see cref="CallTimeout"/>, and sends this actor the outcome.</summary>
     private void Call<T>(Func<CancellationToken, Task<T>> call, Func<string, T> failed)
         where T : notnull
     {
+        _isBusy = true;
         var (self, stopping) = (Self, _stopping.Token);
         Task.Run(async () =>
         {

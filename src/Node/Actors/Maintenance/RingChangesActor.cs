@@ -315,9 +315,10 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         _peers.Waiting.Note(card);
         if (!MayPropose) return;
         if (_node.Ring is not { } ring || ring.StateOf(new ReplicaId(card.Replica)) is not null || _waiting.Count > 0) return;
+        var joinsAtOnce = _node.Settings.Cluster.AutoCommit && !ring.HasLeft(card.Name)
+            && !NodeProviders.AdmitsNode(_node.Settings.Autoscale, card.Name);
         // A node that has lost its disk replaces its old replica without an operator.
-        var edit = (RingEdit?)Successor.EditFor(ring, card, IsConnected)
-            ?? (_node.Settings.Cluster.AutoCommit && !ring.HasLeft(card.Name) ? new JoinEdit(card) : null);
+        var edit = (RingEdit?)Successor.EditFor(ring, card, IsConnected) ?? (joinsAtOnce ? new JoinEdit(card) : null);
         if (edit is null) return;
         _log.Info("Join request from the node at {0}:{1}: {2}", card.Host, card.Port, edit.Text);
         var decided = new TaskCompletionSource<RingDocument>(TaskCreationOptions.RunContinuationsAsynchronously);

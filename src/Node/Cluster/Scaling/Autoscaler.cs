@@ -7,12 +7,12 @@ namespace AkkaKv.Node;
 /// <summary>Decides the cluster size from each <see cref="ScalingSignal"/>. The caller supplies the load and the time.</summary>
 /// <remarks>
 /// <para>The cluster grows if any signal is above its high threshold, or will be by the time a new node has its data. Load that more nodes
-/// would not share does not count. It shrinks by one node if every signal is known and would stay below its low threshold without that
-/// node. The settings keep the two thresholds far enough apart to prevent flapping.</para>
-/// <para>Invariants: no decision is made while a change is in progress or a member's load is unknown. A threshold must be crossed
-/// continuously for <c>grow-after</c> or <c>shrink-after</c>. Every change is followed by <c>cool-down</c>, which also applies after the
-/// autoscaler moves to another node and loses its history. Below the minimum size, or if a replacement needs a spare, the cluster grows
-/// immediately unless a change is in progress.</para>
+/// would not share does not count. It shrinks by one node in each zone if every signal is known and would stay below its low threshold
+/// without them. The settings keep the two thresholds far enough apart to prevent flapping.</para>
+/// <para>Invariants: no decision is made while a change is in progress. While a member's load is unknown, the cluster never shrinks, and
+/// grows only if every partition has its quorums. A threshold must be crossed continuously for <c>grow-after</c> or <c>shrink-after</c>.
+/// Every change is followed by <c>cool-down</c>. Below the minimum size, or if a replacement needs a spare, the cluster grows immediately
+/// unless a change is in progress.</para>
 /// </remarks>
 /// <param name="settings">Thresholds, limits and durations.</param>
 internal sealed class Autoscaler(AutoscaleSettings settings)
@@ -21,7 +21,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
     private const double MoveTimeMargin = 1.5;
 
     /// <summary>The time allowed for the provider to start a node.</summary>
-    private static readonly TimeSpan StartTime = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan StartTime = TimeSpan.FromMinutes(2);
 
     private readonly SignalTracker[] _trackers = [.. ScalingSignal.Of(settings).Select(signal => new SignalTracker(signal))];
     private long? _settledAt;
@@ -31,6 +31,13 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
     public void RestartCooldown(long now)
     {
         _settledAt = now;
+        (_highSince, _lowSince) = (null, null);
+    }
+
+    /// <summary>Notes that the load is not being observed. The cooldown continues.</summary>
+    public void Pause(long now)
+    {
+        _settledAt ??= now;
         (_highSince, _lowSince) = (null, null);
     }
 
@@ -45,45 +52,62 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
             // The load is not recorded either, because a move inflates both utilization and disk usage.
             RestartCooldown(now);
 
-            // Moves to a new node that has died never finish. Once its spare is started, it is no longer the newest node.
-            if (load.Missing is [var down] && down == load.NewestNode && RequestSpare(load) is { } replacement) return replacement;
+            // Moves to a new node that has died never finish. Once its spare is started, it is no longer the last node.
+            if (load.Missing is [var down] && load.LastNodes.Contains(down) && RequestSpare(load) is { } replacement) return replacement;
             return load.Missing.IsEmpty
                 ? Stay(load, ScaleVerdict.Changing, change)
                 : Stay(load, ScaleVerdict.MissingReports, $"{change}, but there is {MissingReports(load)}");
         }
 
-        if (load.Nodes < settings.Least)
+        var (least, most) = LimitsOf(load);
+        if (load.Nodes < least)
         {
             return new ScaleDecision(
-                ScaleVerdict.Grow, settings.Least, Text($"the node count ({load.Nodes}) is below the minimum of {settings.Least}"));
+                ScaleVerdict.Grow, Math.Min(load.BalancedSize(least), most),
+                Text($"the node count ({load.Nodes}) is below the minimum of {least}"));
         }
 
         if (RequestSpare(load) is { } growth) return growth;
 
-        if (!load.Missing.IsEmpty)
+        if (!load.Missing.IsEmpty && !load.HasQuorums)
         {
-            (_highSince, _lowSince) = (null, null);
+            Pause(now);
             return Stay(load, ScaleVerdict.MissingReports, MissingReports(load));
         }
 
-        Invariant.Assert(load.Reports.Length == load.Nodes);
-        var hotShare = load.HottestKeyShare();
-        ImmutableArray<SignalForecast> signals = [.. _trackers.Select(tracker => tracker.Observe(load, hotShare, LeadTime(load), now))];
-        var excess = signals.Where(each => each.Expected > each.Signal.High).MaxBy(each => each.NodesNeeded(load.Nodes));
-        var spare = excess is null ? ReasonToShrink(load, signals) : null;
+        Invariant.Assert(load.Reports.Length + load.Missing.Length == load.Nodes);
+        var serving = load with { Nodes = load.Reports.Length };
+        var hotShare = serving.HottestKeyShare();
+        ImmutableArray<SignalForecast> signals = [.. _trackers.Select(tracker => tracker.Observe(serving, hotShare, LeadTime(load), now))];
+        var excess = signals.Where(each => each.Expected > each.Signal.High).MaxBy(each => each.NodesNeeded(serving.Nodes));
+        var spare = excess is null && load.Missing.IsEmpty ? ReasonToShrink(load, signals) : null;
         _highSince = excess is null ? null : _highSince ?? now;
         _lowSince = spare is null ? null : _lowSince ?? now;
-        var decision = excess is not null ? Grow(load, excess, now)
-            : spare is not null ? Shrink(load, spare, now)
-            : ExplainNoChange(load, signals, hotShare);
-        return decision with { Signals = signals };
+        return Conclude() with { Signals = signals };
+
+        ScaleDecision Conclude()
+        {
+            if (excess is not null) return Grow(load, excess, now);
+            if (!load.Missing.IsEmpty) return Stay(load, ScaleVerdict.MissingReports, MissingReports(load));
+            if (spare is not null) return Shrink(load, spare, now);
+            return BalanceZones(load, now) ?? ExplainNoChange(load, signals, hotShare);
+        }
     }
+
+    private NodeLimits LimitsOf(ClusterLoad load) => settings.LimitsOr(load.Limits);
 
     /// <summary>Adds a node if a replacement lacks one. The member that is down does not count toward the maximum.</summary>
     private ScaleDecision? RequestSpare(ClusterLoad load) =>
-        load is { Missing: [var down] } && load.Nodes <= settings.Most && load.Reports.Any(report => report.NeedsSpareFor == down)
-            ? new ScaleDecision(ScaleVerdict.Grow, load.Nodes + 1, $"{down} has stayed down, and must be replaced by a new node")
+        load is { Missing: [var down] } && load.Nodes <= LimitsOf(load).Most && load.Reports.Any(report => report.NeedsSpareFor == down)
+            ? new(ScaleVerdict.Grow, load.Nodes + 1, $"{down} has stayed down, and must be replaced by a new node") { SpareFor = down }
             : null;
+
+    /// <summary>The nodes of a smaller zone have more load and data than the averages show.</summary>
+    private ScaleDecision? BalanceZones(ClusterLoad load, long now)
+    {
+        var nodes = load.BalancedSize(load.Nodes);
+        return nodes > load.Nodes && nodes <= LimitsOf(load).Most ? Resize(load, nodes, "the zones differ in size", null, now) : null;
+    }
 
     /// <summary>The time from crossing a threshold until a new node has its data.</summary>
     private TimeSpan LeadTime(ClusterLoad load) => settings.GrowAfter + StartTime + (MoveTimeMargin * load.MoveTime);
@@ -96,8 +120,11 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
             : $"{signal.Description} is {signal.Format(excess.Current)} and is expected to exceed {signal.Format(signal.High)} "
                 + Text($"within the {minutes:0} minutes that adding a node can take");
         // At most double the cluster in one step, because a burst is usually over by the time the new nodes are ready.
-        var nodes = Math.Min(Math.Min(excess.NodesNeeded(load.Nodes), 2 * load.Nodes), settings.Most);
-        if (nodes <= load.Nodes) return Stay(load, ScaleVerdict.AtMaximum, Text($"{reason}, but the maximum is {settings.Most} nodes"));
+        var serving = load.Reports.Length;
+        var added = Math.Min(excess.NodesNeeded(serving) - serving, load.Nodes);
+        var most = LimitsOf(load).Most;
+        var nodes = Math.Min(load.BalancedSize(load.Nodes + added), most);
+        if (nodes <= load.Nodes) return Stay(load, ScaleVerdict.AtMaximum, Text($"{reason}, but the maximum is {most} nodes"));
         return now - _highSince < settings.GrowAfter.TotalMilliseconds
             ? Stay(load, ScaleVerdict.High, Text($"{reason}, but for less than {settings.GrowAfter}"))
             : Resize(load, nodes, reason, settings.GrowAfter, now);
@@ -110,23 +137,26 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         var delay = twoMoves > settings.ShrinkAfter ? twoMoves : settings.ShrinkAfter;
         return now - _lowSince < delay.TotalMilliseconds
             ? Stay(load, ScaleVerdict.Low, Text($"{reason}, but for less than {delay}"))
-            : Resize(load, load.Nodes - 1, reason, delay, now);
+            : Resize(load, load.NextSmallerSize!.Value, reason, delay, now);
     }
 
-    private ScaleDecision Resize(ClusterLoad load, int nodes, string reason, TimeSpan sustained, long now) =>
-        now - _settledAt < settings.CoolDown.TotalMilliseconds
-            ? Stay(load, ScaleVerdict.Cooldown, Text($"{reason}, but the cooldown of {settings.CoolDown} has not elapsed"))
-            : new ScaleDecision(
-                nodes > load.Nodes ? ScaleVerdict.Grow : ScaleVerdict.Shrink, nodes,
-                Text($"{reason}, sustained for {sustained}: scaling from {load.Nodes} to {nodes} nodes"));
+    private ScaleDecision Resize(ClusterLoad load, int nodes, string reason, TimeSpan? sustained, long now)
+    {
+        if (now - _settledAt < settings.CoolDown.TotalMilliseconds)
+            return Stay(load, ScaleVerdict.Cooldown, Text($"{reason}, but the cooldown of {settings.CoolDown} has not elapsed"));
+        var cause = sustained is null ? reason : Text($"{reason}, sustained for {sustained}");
+        return new ScaleDecision(
+            nodes > load.Nodes ? ScaleVerdict.Grow : ScaleVerdict.Shrink, nodes,
+            Text($"{cause}: scaling from {load.Nodes} to {nodes} nodes"));
+    }
 
-    /// <summary>Why one node can be removed, if every signal allows it; otherwise null.</summary>
+    /// <summary>Why the cluster can shrink, if every signal allows it; otherwise null.</summary>
     private string? ReasonToShrink(ClusterLoad load, ImmutableArray<SignalForecast> signals)
     {
-        var left = load.Nodes - 1;
-        if (left < Math.Max(settings.Least, load.Replicas)) return null;
-        if (load.Nodes > settings.Most) return Text($"the node count ({load.Nodes}) is above the maximum of {settings.Most}");
-        return !signals.IsEmpty && signals.All(each => each.WithoutOneOf(load.Nodes) is { } value && value <= each.Signal.Low)
+        var (least, most) = LimitsOf(load);
+        if (load.NextSmallerSize is not { } left || left < Math.Max(least, load.Replicas)) return null;
+        if (load.Nodes > most) return Text($"the node count ({load.Nodes}) is above the maximum of {most}");
+        return !signals.IsEmpty && signals.All(each => each.AfterShrinking(load.Nodes, left) is { } value && value <= each.Signal.Low)
             ? Text($"the load is low enough for {left} nodes")
             : null;
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -14,18 +15,22 @@ internal sealed class AutoscalerStatus(NodeContext node)
     /// <summary>The name of a verdict in the status and in metrics.</summary>
     public static string NameOf(ScaleVerdict verdict) => JsonNamingPolicy.KebabCaseLower.ConvertName(verdict.ToString());
 
-    public void Publish(ScaleDecision decision, TimeSpan moveTime) => _latest = new AutoscalerInfo
+    public void Publish(ScalingOutcome outcome, TimeSpan moveTime, NodeLimits limits) => _latest = new AutoscalerInfo
     {
         Node = node.Settings.Name,
         IsDryRun = node.Settings.Autoscale.Mode == AutoscaleMode.DryRun,
         DecidedAt = node.Time.GetUtcNow(),
-        State = NameOf(decision.Verdict),
-        Reason = decision.Reason,
-        DesiredNodes = decision.Nodes,
+        State = NameOf(outcome.Decision.Verdict),
+        Reason = outcome.Decision.Reason,
+        DesiredNodes = outcome.Decision.Nodes,
+        Least = limits.Least,
+        Most = limits.Most,
+        Problem = outcome.Problem?.What,
+        NextStep = outcome.Problem?.NextStep,
         MoveSeconds = Math.Round(moveTime.TotalSeconds, 1),
         Signals =
         [
-            .. decision.Signals.Select(each => new ScalingSignalInfo
+            .. outcome.Decision.Signals.Select(each => new ScalingSignalInfo
             {
                 Name = each.Signal.Name,
                 Measured = each.Reading.Value is { } value ? Math.Round(value / each.Signal.High, 3) : null,

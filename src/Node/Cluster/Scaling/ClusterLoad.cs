@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -16,14 +17,45 @@ internal sealed record ClusterLoad(
     /// <summary>The estimated time to stream its data to a new node under load.</summary>
     public TimeSpan MoveTime { get; init; }
 
-    /// <summary>The name of the provider's node with the highest number, which may still be starting; null if there is none.</summary>
-    public string? NewestNode { get; init; }
+    /// <inheritdoc cref="Fleet.LastNodes"/>
+    public ImmutableArray<string> LastNodes { get; init; } = [];
+
+    /// <summary>The number of members in each of the providers' groups; empty if all members count as one group.</summary>
+    public ImmutableArray<int> GroupSizes { get; init; } = [];
+
+    /// <inheritdoc cref="RingDocument.NodeLimits"/>
+    public NodeLimits? Limits { get; init; }
+
+    /// <summary>True if every partition is known to meet W and R without the missing members.</summary>
+    public bool HasQuorums { get; init; }
+
+    /// <summary>The node count with one node fewer in each of the largest groups; null if a group would have none left.</summary>
+    public int? NextSmallerSize
+    {
+        get
+        {
+            if (GroupSizes.IsEmpty) return Nodes - 1;
+            var largest = GroupSizes.Max();
+            return largest > 1 ? Nodes - GroupSizes.Count(size => size == largest) : null;
+        }
+    }
 
     public double RequestsPerNode => Reports.Sum(node => node.RequestsPerSecond) / Nodes;
 
     /// <summary>True if the nodes have no spare time, so that clients may want more than the reports show.</summary>
     public bool IsSaturated =>
         Reports.Average(node => Math.Max(node.CpuUtilization ?? 0, node.LoopUtilization ?? 0)) >= SaturatedUtilization;
+
+    /// <summary>
+    /// The smallest node count of at least <paramref name="nodes"/> at which all groups are equal. Each zone holds a replica of every key,
+    /// so the smallest zone limits the cluster.
+    /// </summary>
+    public int BalancedSize(int nodes)
+    {
+        var size = Nodes + GroupSizes.Sum(each => GroupSizes.Max() - each);
+        while (size < nodes) size += Math.Max(1, GroupSizes.Length);
+        return size;
+    }
 
     /// <summary>The fraction of all requests that go to one key. N replicas serve that key in a cluster of any size.</summary>
     public double HottestKeyShare()

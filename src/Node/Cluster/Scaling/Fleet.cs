@@ -3,69 +3,94 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>
-/// The next step in reconciling the provider's nodes with the ring. The autoscaler makes no new decision until they match.
-/// </summary>
-internal abstract record FleetStep
+/// <summary>A node that a provider is told to run, but that is not in the ring.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Former">The latest member with that name; null if there was none.</param>
+/// <param name="IsLast">True if it has the highest number in its group, so that the provider can stop it.</param>
+/// <param name="PrecedesMember">True if a higher-numbered node of its group stays in the ring.</param>
+internal sealed record OutsideNode(string Name, RingMember? Former, bool IsLast, bool PrecedesMember)
 {
-    /// <summary>Nothing to do: ring and provider agree, and no partition is moving.</summary>
-    internal sealed record Ready : FleetStep;
+    /// <summary>True if it was started in order to join. Otherwise it has left or was lost, and has not been stopped since.</summary>
+    public bool IsNew => Former is null or { IsStopped: true };
 
-    /// <summary>Wait for a change that completes by itself.</summary>
-    /// <param name="Reason">A clause that describes what is pending.</param>
-    internal sealed record Wait(string Reason) : FleetStep;
+    /// <summary>A node that has left is restarted until the provider stops it. It joins again only if it cannot be stopped.</summary>
+    public bool MayJoin => IsNew || PrecedesMember || Former is { State: RingMemberState.Lost };
 
-    /// <summary>Add started nodes that are waiting to join the ring.</summary>
-    internal sealed record Join(ImmutableArray<MemberCard> Cards) : FleetStep;
-
-    /// <summary>Stop the node with the highest number, which has left the ring.</summary>
-    internal sealed record Stop(string Name) : FleetStep;
+    public bool MustStop => IsLast && Former is { State: RingMemberState.Removed, IsStopped: false };
 }
 
-/// <summary>
-/// Compares the ring with the nodes that a provider runs. The next step depends only on their current state, so an autoscaler that starts
-/// on another node continues where the previous one stopped.
-/// </summary>
+/// <summary>Compares the ring with the nodes that the providers run. Pure.</summary>
 /// <remarks>
-/// That state does not show whether a node whose name was removed from the ring has just left or was started to rejoin. The autoscaler
-/// remembers this. If it does not know, it assumes that the node has left and stops it. At worst, the node is started again.
+/// The ring records whether a removed member's node has been stopped (<see cref="RingMember.IsStopped"/>). That tells a node that has just
+/// left from one that was started again, by any autoscaler or by an operator.
 /// </remarks>
-internal static class Fleet
+internal sealed class Fleet(RingDocument ring, ImmutableArray<NodeGroup> groups)
 {
-    /// <summary>The next step.</summary>
-    /// <param name="ring">The ring.</param>
-    /// <param name="count">How many nodes the provider is told to run.</param>
-    /// <param name="nameOf">The names of the provider's nodes, by number.</param>
-    /// <param name="outside">Nodes that run and are not in the ring.</param>
-    /// <param name="wanted">How many nodes this autoscaler has decided on; null if that decision has been carried out.</param>
-    public static FleetStep Next(
-        RingDocument ring, int count, Func<int, string> nameOf, IReadOnlyCollection<MemberCard> outside, int? wanted)
-    {
-        var last = count > 0 ? nameOf(count - 1) : "";
-        if (count > 0 && count > (wanted ?? 0) && LatestOf(ring, last) is { State: RingMemberState.Removed })
-            return new FleetStep.Stop(last);
+    public ImmutableArray<OutsideNode> Outside { get; } = [.. groups.SelectMany(group => OutsideOf(ring, group))];
 
-        var absent = Enumerable.Range(0, count).Where(number => LatestOf(ring, nameOf(number)) is not { IsPresent: true }).ToList();
-        // A provider cannot stop a lost node that has a member after it. The node may never return, so nothing waits for it.
-        var lastMember = Enumerable.Range(0, count).Except(absent).DefaultIfEmpty().Max();
-        var gaps = absent.FindAll(number => number < lastMember && LatestOf(ring, nameOf(number)) is not null);
-        var joiners = absent
-            .Where(number => number < wanted || gaps.Contains(number) || LatestOf(ring, nameOf(number)) is null)
-            .Select(number => outside.LastOrDefault(card => card.Name == nameOf(number)))
-            .OfType<MemberCard>().ToImmutableArray();
-        if (joiners.Length > 0) return new FleetStep.Join(joiners);
-        absent.RemoveAll(gaps.Contains);
-        var names = string.Join(", ", absent.Select(nameOf));
-        if (absent.Count > 0) return new FleetStep.Wait($"{names} {(absent.Count == 1 ? "is" : "are")} not in the ring yet");
+    /// <summary>The number of members in each group, without those that are leaving.</summary>
+    public ImmutableArray<int> Sizes { get; } = [.. groups.Select(group => MembersOf(ring, group).Count())];
 
-        var settling = ring.Members.FirstOrDefault(
-            member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
-        if (settling is not null) return new FleetStep.Wait($"{settling.Name} is {settling.State.ToString().ToLowerInvariant()}");
-        return ring.Partitions.Any(partition => partition.Phase != MovePhase.None)
-            ? new FleetStep.Wait("partitions are moving")
-            : new FleetStep.Ready();
-    }
+    /// <summary>The name of the highest-numbered node in each group.</summary>
+    public ImmutableArray<string> LastNodes =>
+        [.. groups.Where(group => group.Count > 0).Select(group => group.Names.Of(group.Count - 1))];
+
+    /// <summary>The members whose nodes the providers no longer run.</summary>
+    public IEnumerable<RingMember> StoppedMembers => ring.Members.Where(member => member.IsPresent && IsBeyondCount(member.Name));
+
+    /// <summary>The former members whose nodes have been stopped, and which the ring does not yet mark as such.</summary>
+    public IEnumerable<RingMember> UnrecordedStops => ring.Members.Where(member =>
+        member is { State: RingMemberState.Removed, IsStopped: false } && IsBeyondCount(member.Name));
 
     /// <summary>The latest member with a name. Earlier ones have left the ring.</summary>
     public static RingMember? LatestOf(RingDocument ring, string name) => ring.Members.LastOrDefault(member => member.Name == name);
+
+    /// <summary>The node counts after new nodes have been added to the groups with the fewest members.</summary>
+    public ImmutableArray<int> CountsAfterAdding(int nodes)
+    {
+        var added = new int[groups.Length];
+        for (var node = 0; node < nodes; node++)
+            added[Enumerable.Range(0, groups.Length).MinBy(index => Sizes[index] + added[index])]++;
+        return [.. groups.Select((group, index) => group.Count + added[index])];
+    }
+
+    /// <summary>The node counts after a spare has been added to a member's group, which is also its rack.</summary>
+    public ImmutableArray<int> CountsWithSpareFor(string member) => groups.Any(group => group.Names.NumberOf(member) is not null)
+        ? [.. groups.Select(group => group.Names.NumberOf(member) is null ? group.Count : group.Count + 1)]
+        : CountsAfterAdding(1);
+
+    /// <summary>The node counts after the highest-numbered nodes have been stopped, for as long as they are among the given ones.</summary>
+    public ImmutableArray<int> CountsWithout(IReadOnlyCollection<string> names) =>
+    [
+        .. groups.Select(group =>
+        {
+            var count = group.Count;
+            while (count > 0 && names.Contains(group.Names.Of(count - 1))) count--;
+            return count;
+        }),
+    ];
+
+    /// <summary>The members that leave when the cluster shrinks: the highest-numbered one of each of the largest groups.</summary>
+    public ImmutableArray<string> NextToLeave() =>
+    [
+        .. groups.Where((_, index) => Sizes[index] > 0 && Sizes[index] == Sizes.Max())
+            .Select(group => group.Names.Of(MembersOf(ring, group).Max())),
+    ];
+
+    private static IEnumerable<int> MembersOf(RingDocument ring, NodeGroup group) =>
+        ring.Members.Where(member => member.TakesShare).Select(member => group.Names.NumberOf(member.Name)).OfType<int>();
+
+    private static IEnumerable<OutsideNode> OutsideOf(RingDocument ring, NodeGroup group)
+    {
+        var lastMember = MembersOf(ring, group).DefaultIfEmpty(-1).Max();
+        for (var number = 0; number < group.Count; number++)
+        {
+            var name = group.Names.Of(number);
+            var latest = LatestOf(ring, name);
+            if (latest is { IsPresent: true }) continue;
+            yield return new OutsideNode(name, latest, number == group.Count - 1, number < lastMember);
+        }
+    }
+
+    private bool IsBeyondCount(string name) => groups.Any(group => group.Names.NumberOf(name) >= group.Count);
 }

@@ -7,8 +7,8 @@ namespace AkkaKv.Node;
 /// <remarks>A provider is unaware of the ring. The caller must remove a node from the ring before stopping it.</remarks>
 internal interface INodeProvider : IDisposable
 {
-    /// <summary>The name under which a node joins the ring.</summary>
-    string NameOf(int number);
+    /// <summary>The names under which the nodes join the ring.</summary>
+    NodeNames Names { get; }
 
     /// <summary>The desired node count, which may differ from the number currently running.</summary>
     Task<int> CountAsync(CancellationToken cancellation);

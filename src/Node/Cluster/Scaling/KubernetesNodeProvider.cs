@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using k8s;
 using k8s.Autorest;
@@ -9,50 +8,54 @@ namespace AkkaKv.Node;
 /// Scales a StatefulSet by setting its replica count. Kubernetes stops the highest-numbered pod first, and each node is named after its pod
 /// (docker/kubernetes).
 /// </summary>
-internal sealed class KubernetesNodeProvider : INodeProvider
+/// <param name="settings">Names one StatefulSet.</param>
+internal sealed class KubernetesNodeProvider(KubernetesProviderSettings settings) : INodeProvider
 {
-    private readonly Kubernetes _client;
-    private readonly string _namespace;
-    private readonly string _set;
+    private readonly string _set = settings.StatefulSet;
 
-    /// <summary>Connects to the configured API server URL, or uses the in-cluster configuration if none is set.</summary>
-    public KubernetesNodeProvider(KubernetesProviderSettings settings)
-    {
-        var configuration = settings.Url.Length > 0
-            ? new KubernetesClientConfiguration { Host = settings.Url }
-            : KubernetesClientConfiguration.InClusterConfig();
-        _client = new Kubernetes(configuration);
-        _namespace = settings.Namespace.Length > 0 ? settings.Namespace : configuration.Namespace ?? "default";
-        _set = settings.StatefulSet;
-    }
+    /// <summary>Created on first use, so that a missing token is reported and retried like any other error.</summary>
+    private readonly Lazy<(Kubernetes Client, string Namespace)> _api = new(() => Connect(settings), LazyThreadSafetyMode.PublicationOnly);
 
     /// <inheritdoc/>
-    public string NameOf(int number) => string.Create(CultureInfo.InvariantCulture, $"{_set}-{number}");
+    public NodeNames Names { get; } = NodeNames.OfStatefulSet(settings.StatefulSet);
+
+    private IAppsV1Operations Apps => _api.Value.Client.AppsV1;
+
+    private string Namespace => _api.Value.Namespace;
 
     /// <inheritdoc/>
     public Task<int> CountAsync(CancellationToken cancellation) => CallAsync(async () =>
     {
-        var scale = await _client.AppsV1.ReadNamespacedStatefulSetScaleAsync(_set, _namespace, cancellationToken: cancellation)
-            .ConfigureAwait(false);
+        var scale = await Apps.ReadNamespacedStatefulSetScaleAsync(_set, Namespace, cancellationToken: cancellation).ConfigureAwait(false);
         return scale.Spec.Replicas ?? 0;
     });
 
     /// <inheritdoc/>
     public Task ChangeAsync(int from, int to, string reason, CancellationToken cancellation) => CallAsync(async () =>
     {
-        var scale = await _client.AppsV1.ReadNamespacedStatefulSetScaleAsync(_set, _namespace, cancellationToken: cancellation)
-            .ConfigureAwait(false);
-        if (scale.Spec.Replicas != from)
-            throw new NodeProviderException($"StatefulSet '{_set}' now has {scale.Spec.Replicas} replicas instead of {from}");
+        var scale = await Apps.ReadNamespacedStatefulSetScaleAsync(_set, Namespace, cancellationToken: cancellation).ConfigureAwait(false);
+        var current = scale.Spec.Replicas ?? 0;
+        if (current != from) throw new NodeProviderException($"StatefulSet '{_set}' now has {current} replicas instead of {from}");
         // The update carries the resource version that was read, so a concurrent change wins.
         scale.Spec.Replicas = to;
-        await _client.AppsV1.ReplaceNamespacedStatefulSetScaleAsync(scale, _set, _namespace, cancellationToken: cancellation)
-            .ConfigureAwait(false);
+        await Apps.ReplaceNamespacedStatefulSetScaleAsync(scale, _set, Namespace, cancellationToken: cancellation).ConfigureAwait(false);
         return to;
     });
 
     /// <inheritdoc/>
-    public void Dispose() => _client.Dispose();
+    public void Dispose()
+    {
+        if (_api.IsValueCreated) _api.Value.Client.Dispose();
+    }
+
+    /// <summary>Connects to the configured API server URL, or uses the in-cluster configuration if none is set.</summary>
+    private static (Kubernetes Client, string Namespace) Connect(KubernetesProviderSettings settings)
+    {
+        var configuration = settings.Url.Length > 0
+            ? new KubernetesClientConfiguration { Host = settings.Url }
+            : KubernetesClientConfiguration.InClusterConfig();
+        return (new Kubernetes(configuration), settings.Namespace.Length > 0 ? settings.Namespace : configuration.Namespace ?? "default");
+    }
 
     private async Task<int> CallAsync(Func<Task<int>> call)
     {
@@ -64,7 +67,7 @@ internal sealed class KubernetesNodeProvider : INodeProvider
         {
             throw new NodeProviderException(error.Response.StatusCode switch
             {
-                HttpStatusCode.NotFound => $"there is no StatefulSet '{_set}' in namespace '{_namespace}' (akkakv.autoscale.kubernetes)",
+                HttpStatusCode.NotFound => $"there is no StatefulSet '{_set}' in namespace '{Namespace}' (akkakv.autoscale.kubernetes)",
                 HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized =>
                     $"the API server denied access: {error.Response.Content} (see docker/kubernetes/base/rbac.yaml)",
                 HttpStatusCode.Conflict => $"StatefulSet '{_set}' was changed by another client at the same time",

@@ -24,7 +24,7 @@ internal sealed class LocalNodeProvider : INodeProvider
     }
 
     /// <inheritdoc/>
-    public string NameOf(int number) => string.Create(CultureInfo.InvariantCulture, $"n{number + 1}");
+    public NodeNames Names { get; } = new("n", FirstSuffix: 1);
 
     /// <inheritdoc/>
     public async Task<int> CountAsync(CancellationToken cancellation)

@@ -21,6 +21,9 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
     /// <summary>The key with the most requests; null if no key stands out.</summary>
     public HotKeyInfo? HottestKey { get; init; }
 
+    /// <summary>The disk space for data that moves to it; null if unknown.</summary>
+    public long? AvailableBytes { get; init; }
+
     /// <summary>The member whose replacement is due, but lacks a new node; usually null.</summary>
     public string? NeedsSpareFor { get; init; }
 
@@ -45,6 +48,7 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
             {
                 CpuUtilization = statistics.Process?.CpuCores / cpus,
                 NeedsSpareFor = statistics.Replacement is { NeedsSpare: true, SecondsLeft: 0 } due ? due.Member : null,
+                AvailableBytes = statistics.TransferLimits?.AvailableBytes,
                 CpuCount = cpus,
                 LoopUtilization = statistics.Process?.LoopUtilization,
                 HottestKey = load.HotKeys is [var hottest, ..] ? hottest : null,

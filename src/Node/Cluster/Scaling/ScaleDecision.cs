@@ -32,10 +32,13 @@ internal enum ScaleVerdict
     /// <summary>The node provider does not respond.</summary>
     ProviderError,
 
+    /// <summary>A change is due, but new nodes do not join or a disk is too small.</summary>
+    Blocked,
+
     /// <summary>Add nodes.</summary>
     Grow,
 
-    /// <summary>Remove one node.</summary>
+    /// <summary>Remove one node, or one in each zone.</summary>
     Shrink,
 }
 
@@ -47,4 +50,7 @@ internal sealed record ScaleDecision(ScaleVerdict Verdict, int Nodes, string Rea
 {
     /// <summary>The enabled signals; empty if the load was not evaluated.</summary>
     public ImmutableArray<SignalForecast> Signals { get; init; } = [];
+
+    /// <summary>The member that the new node is to replace; null for any other decision.</summary>
+    public string? SpareFor { get; init; }
 }

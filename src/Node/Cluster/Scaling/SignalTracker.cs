@@ -17,9 +17,9 @@ internal sealed record SignalForecast(ScalingSignal Signal, SignalReading Readin
         ? nodes + 1
         : (int)Math.Clamp(Math.Ceiling((nodes * (Current + (2 * Rise)) / Signal.High) - 1e-9), nodes + 1, int.MaxValue);
 
-    /// <summary>The expected value after one node has left; null if it is unknown.</summary>
-    public double? WithoutOneOf(int nodes) =>
-        Signal.Kind == SignalKind.Latency ? Reading.Value : (Reading.Value + Rise) * nodes / (nodes - 1);
+    /// <summary>The expected value after the cluster has shrunk; null if it is unknown.</summary>
+    public double? AfterShrinking(int from, int to) =>
+        Signal.Kind == SignalKind.Latency ? Reading.Value : (Reading.Value + Rise) * from / to;
 }
 
 /// <summary>Keeps the history of one signal, and forecasts the part of it that more nodes would share.</summary>

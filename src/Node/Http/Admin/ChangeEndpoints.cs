@@ -49,6 +49,11 @@ internal static class ChangeEndpoints
             "suspendReplacement", "Stop replacing members that stay down", () => []),
         Change("POST /cluster/replacement:resume", (http, node, _) => SuspendReplacementAsync(http, node, isSuspended: false),
             "resumeReplacement", "Resume replacing members that stay down", () => []),
+        Change("POST /cluster/autoscale:limit", (http, node, ring) => StoreLimitsAsync(http, node, Limits(http.Request, ring)),
+            "limitAutoscaler", "Override the autoscaler's minimum and maximum number of nodes", () =>
+            [Required("least", "The minimum.", ApiType.Integer), Required("most", "The maximum.", ApiType.Integer)]),
+        Change("POST /cluster/autoscale:reset", (http, node, _) => StoreLimitsAsync(http, node, null),
+            "resetAutoscaler", "Return to the autoscaler's configured limits", () => []),
         Change("POST /cluster/recover", (http, node, ring) => Task.FromResult(Recover(http, node, ring)),
             "recover", "Force a new ring after losing a majority or restoring a backup", () =>
             [
@@ -130,6 +135,19 @@ internal static class ChangeEndpoints
     /// <summary>It always holds a vote, because this node's ring may be outdated.</summary>
     private static Task<RingDocument> SuspendReplacementAsync(HttpContext http, NodeParts node, bool isSuspended) =>
         node.RingChanges.ProposeAsync(ring => ring with { Epoch = ring.Epoch + 1, SuspendsReplacement = isSuspended }, http.RequestAborted);
+
+    private static Task<RingDocument> StoreLimitsAsync(HttpContext http, NodeParts node, NodeLimits? limits) =>
+        node.RingChanges.ProposeAsync(ring => ring with { Epoch = ring.Epoch + 1, NodeLimits = limits }, http.RequestAborted);
+
+    private static NodeLimits Limits(HttpRequest request, Ring ring)
+    {
+        var (least, most) = (Number(request, "least"), Number(request, "most"));
+        var replicas = ring.Document.Replicas;
+        if (least < replicas) throw new BadHttpInput($"'least' is {least}; it must be at least the number of replicas, {replicas}.");
+        if (most < least || most > AutoscaleSettings.MaximumNodes)
+            throw new BadHttpInput($"'most' is {most}; it must be from 'least' ({least}) to {AutoscaleSettings.MaximumNodes}.");
+        return new NodeLimits(least, most);
+    }
 
     private static RingDocument? CancelMoves(RingDocument ring) =>
         ring.Partitions.Any(partition => partition.Phase == MovePhase.Pending) ? RingChange.Cancelled(ring) : null;

@@ -21,6 +21,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
     private ImmutableDictionary<ReplicaId, SecurityInfo> _security = [];
     private ImmutableDictionary<ReplicaId, SpaceInfo> _space = [];
     private ImmutableDictionary<ReplicaId, AutoscalerInfo> _autoscalers = [];
+    private ImmutableDictionary<ReplicaId, string> _autoscaleModes = [];
     private ImmutableDictionary<ReplicaId, ReplacementInfo> _replacements = [];
     private volatile RequestMemberReport _ask = (_, _) => Task.FromResult<NodeReport?>(null);
 
@@ -30,7 +31,9 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
         .Select(report => peers.IsReachable(report.Key) ? report.Value : report.Value with
         {
             State = "unreachable",
-            Reason = "the node is unreachable; another one takes over when it restarts, or after akkakv.downing.after",
+            Reason = "the node is unreachable; another one takes over if it can reach a majority of the members",
+            Problem = null,
+            NextStep = null,
             Signals = [],
         })
         .MaxBy(info => info.DecidedAt);
@@ -38,6 +41,17 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
     /// <summary>The replacement on which a reachable peer is deciding; null if none has been reported.</summary>
     public ReplacementInfo? PeerReplacement =>
         Volatile.Read(ref _replacements).FirstOrDefault(report => report.Key != node.Self && peers.IsReachable(report.Key)).Value;
+
+    /// <summary>A peer's part in autoscaling, as of its latest report.</summary>
+    public AutoscalerRole AutoscalerRoleOf(ReplicaId peer)
+    {
+        if (Volatile.Read(ref _autoscaleModes).TryGetValue(peer, out var mode))
+            return mode == "off" ? AutoscalerRole.None : AutoscalerRole.Candidate;
+        // Earlier releases do not report their mode.
+        if (Volatile.Read(ref _autoscalers).ContainsKey(peer)) return AutoscalerRole.Singleton;
+        var hasYetToReport = LastSpaceOf(peer) is null && peers.Features.Knows(peer, NodeFeature.NodeReports);
+        return hasYetToReport ? AutoscalerRole.Candidate : AutoscalerRole.None;
+    }
 
     /// <summary>Sends later queries through a new actor system.</summary>
     public void Attach(RequestMemberReport ask) => _ask = ask;
@@ -90,6 +104,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
         var reports = responses.Select(response => (response.ReplicaId, Json: response.Report is { } report ? Parsed(report.Json) : null))
             .Where(response => response.Json is not null)
             .ToImmutableDictionary(response => response.ReplicaId, response => response.Json!.Value);
+        ImmutableInterlocked.Update(ref _autoscaleModes, known => Sections("autoscaleMode", ring, reports, known));
         ImmutableInterlocked.Update(ref _security, known => Sections("security", ring, reports, known));
         ImmutableInterlocked.Update(ref _space, known => Sections("space", ring, reports, known));
         ImmutableInterlocked.Update(ref _autoscalers, known => Sections("autoscaler", ring, reports, known));

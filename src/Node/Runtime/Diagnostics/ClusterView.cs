@@ -48,6 +48,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The automatic replacement of an absent member; null if there is none.</summary>
     public ReplacementInfo? Replacement { get; init; }
 
+    /// <summary>The autoscaler's latest decision; null if there is none.</summary>
+    public AutoscalerInfo? Autoscaler { get; init; }
+
     /// <summary>The restore that is running or was interrupted; null if there is none.</summary>
     public RestoreState? UnfinishedRestore { get; init; }
 
@@ -100,6 +103,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
                 : null,
             Security = [.. SecurityOf(node, ring)],
             Replacement = node.Replacement.Latest ?? node.Reports.PeerReplacement,
+            Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
             UnfinishedRestore = node.Backups.LastRestore.Unfinished,
             Now = context.Time.GetUtcNow(),
             Moves = node.Moves.Statistics,

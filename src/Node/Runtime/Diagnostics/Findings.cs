@@ -24,7 +24,8 @@ internal static class Findings
         .. DataCenterFindings.Outages(view),
         .. Keys(view), .. Members(view), .. Disks(view), .. RestoreFindings.Of(view), .. Clocks(view), .. Failures(view),
         .. Copies(view.Ring.Document), .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view),
-        .. DataCenterFindings.Lags(view), .. ReplacementFindings.Of(view), .. Waiting(view), .. KeyIndexes(view),
+        .. DataCenterFindings.Lags(view), .. ReplacementFindings.Of(view), .. ScalingFindings.Of(view), .. Waiting(view),
+        .. KeyIndexes(view),
     ];
 
     /// <summary>Reports data centers that have fewer replicas than configured.</summary>

@@ -16,6 +16,9 @@ internal static class ScalingGauges
         meter.CreateObservableGauge(
             "akkakv.autoscale.state", () => States(status.Latest), "{state}", "1 for the autoscaler's current state, 0 for the others");
         meter.CreateObservableGauge(
+            "akkakv.autoscale.blocked", () => IfKnown(status.Latest is { } latest ? (latest.Problem is null ? 0 : 1) : null),
+            "{problem}", "1 while the autoscaler cannot act without an operator");
+        meter.CreateObservableGauge(
             "akkakv.autoscale.desired_nodes", () => IfKnown(status.Latest?.DesiredNodes), "{node}", "Node count of the latest decision");
         meter.CreateObservableGauge(
             "akkakv.autoscale.move_time", () => IfKnown(status.Latest?.MoveSeconds), "s", "Estimated time to fill a new node");

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.Json;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -20,6 +21,7 @@ internal static class SelfReport
         report.Process = Process(node);
         report.Security = Security(node);
         report.Autoscaler = node.Autoscaler.Latest;
+        report.AutoscaleMode = JsonNamingPolicy.KebabCaseLower.ConvertName(node.Context.Settings.Autoscale.Mode.ToString());
         report.Replacement = node.Replacement.Latest;
         report.Down =
         [

@@ -145,14 +145,14 @@ public sealed class AutoscalerTests
     [Fact]
     public void Spare_that_dies_during_its_rebuild_should_add_exactly_one_node()
     {
-        var load = Load(2, requests: 0) with { Nodes = 3, Missing = ["n4"], Change = "n3 is lost", NewestNode = "n4" };
+        var load = Load(2, requests: 0) with { Nodes = 3, Missing = ["n4"], Change = "n3 is lost", LastNodes = ["n4"] };
         Assert.Equal(ScaleVerdict.MissingReports, Decide(load).Verdict);
         load = load with { Reports = load.Reports.SetItem(0, load.Reports[0] with { NeedsSpareFor = "n4" }) };
 
         var decision = Decide(load);
 
         Assert.Equal((ScaleVerdict.Grow, 4), (decision.Verdict, decision.Nodes));
-        Assert.Equal(ScaleVerdict.MissingReports, Decide(load with { NewestNode = "n5" }).Verdict);
+        Assert.Equal(ScaleVerdict.MissingReports, Decide(load with { LastNodes = ["n5"] }).Verdict);
     }
 
     [Fact]
@@ -166,6 +166,15 @@ public sealed class AutoscalerTests
         var decision = Decide(partial);
         Assert.Equal((ScaleVerdict.MissingReports, "no load report from n5"), (decision.Verdict, decision.Reason));
         Assert.Equal(ScaleVerdict.Low, Decide(Load(5, requests: 0)).Verdict);
+    }
+
+    [Fact]
+    public void Missing_member_should_allow_growth_only_while_every_partition_has_its_quorums()
+    {
+        var busy = Load(4, requests: 1200) with { Nodes = 5, Missing = ["n5"] };
+
+        Assert.Equal((ScaleVerdict.Grow, 6), Lasting(busy with { HasQuorums = true }, 30));
+        Assert.Equal((ScaleVerdict.MissingReports, 5), Lasting(busy, 30));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class KubernetesNodeProviderTests
     {
         await using var server = await ApiServer.StartAsync(replicas: 3);
         using var provider = server.Provider();
-        Assert.Equal("akkakv-3", provider.NameOf(3));
+        Assert.Equal("akkakv-3", provider.Names.Of(3));
         Assert.Equal(3, await provider.CountAsync(CancellationToken.None));
         await provider.ChangeAsync(3, 4, "load", CancellationToken.None);
         Assert.Equal(4, await provider.CountAsync(CancellationToken.None));
