@@ -38,6 +38,29 @@ jobs:
           path: artifacts/release
           if-no-files-found: error
 
+  container:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - name: Build the image and the chart
+        run: |
+          version=$(dotnet msbuild src/Cli -getProperty:Version)
+          mkdir -p artifacts/container
+          docker build --file docker/Dockerfile --tag "akkakv:$version" .
+          docker run --rm "akkakv:$version" --version
+          docker save "akkakv:$version" | gzip >"artifacts/container/akkakv-$version-image-amd64.tar.gz"
+          helm package docker --version "$version" --app-version "$version" --destination artifacts/container
+          helm template akkakv "artifacts/container/akkakv-$version.tgz" --kube-version 1.34.0 | grep -F "image: akkakv:$version"
+      - uses: actions/upload-artifact@v6
+        with:
+          name: container
+          path: artifacts/container
+          if-no-files-found: error
+
   smoke:
     needs: build
     strategy:

@@ -56,6 +56,9 @@ spec:
     # The annotation names one generation, so it expires with the change that it allows.
     - name: is-not-a-repair
       expression: object.metadata.?annotations[?'akkakv/repair-generation'].orValue('') != string(oldObject.metadata.generation)
+    # A tool that changes all zones at once, such as Helm, relies on the next policy to restart them in turn.
+    - name: is-not-ordered
+      expression: object.metadata.?annotations[?'akkakv/ordered-rollout'].orValue('') != 'true'
   variables:
     - name: isOwn
       expression: params.metadata.name == oldObject.metadata.name
@@ -96,7 +99,8 @@ spec:
     parameterNotFoundAction: Allow
 ---
 # Pauses a rollout while a node is not ready. With podManagementPolicy: Parallel, the StatefulSet controller looks only at the pods that it
-# has already updated, and it ignores disruption budgets. It retries a rejected deletion, so the rollout resumes by itself.
+# has already updated, and it ignores disruption budgets. It retries a rejected deletion, so the rollout resumes by itself. Zones
+# that have changed together are updated in the order of their names.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -124,10 +128,21 @@ spec:
   variables:
     - name: isOtherCluster
       expression: params.spec.?serviceName.orValue('') != oldObject.spec.?subdomain.orValue('')
+    - name: isOwn
+      expression: oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.name == params.metadata.name)
     - name: isScaledAway
+      expression: variables.isOwn && int(oldObject.metadata.labels['apps.kubernetes.io/pod-index']) >= params.spec.replicas
+    - name: updated
+      expression: params.?status.?updatedReplicas.orValue(0)
+    # A pod that the controller has just deleted still counts as ready, but no longer as current.
+    - name: mayBeRestarting
       expression: >-
-        oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.name == params.metadata.name)
-        && int(oldObject.metadata.labels['apps.kubernetes.io/pod-index']) >= params.spec.replicas
+        params.?status.?observedGeneration.orValue(0) < params.metadata.generation
+        || params.?status.?currentReplicas.orValue(0) + variables.updated < params.spec.replicas
+    - name: goesFirst
+      expression: >-
+        variables.updated < params.spec.replicas
+        && oldObject.metadata.?ownerReferences.orValue([]).exists(owner, params.metadata.name < owner.name)
     - name: ready
       expression: params.?status.?readyReplicas.orValue(0)
   validations:
@@ -135,6 +150,8 @@ spec:
       messageExpression: >-
         'the rollout is paused, because only ' + string(variables.ready) + ' of ' + string(params.spec.replicas) + ' pods of '
         + params.metadata.name + ' are ready. It resumes when all are. To update a pod that is not ready, delete it'
+    - expression: variables.isOtherCluster || variables.isOwn || !(variables.mayBeRestarting || variables.goesFirst)
+      messageExpression: "'the rollout is paused until ' + params.metadata.name + ' has been updated'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

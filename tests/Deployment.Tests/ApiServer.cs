@@ -102,6 +102,17 @@ public sealed class ApiServer : IAsyncLifetime
         return Command.TryRunAsync(start, input);
     }
 
+    /// <summary>Runs Helm against this server.</summary>
+    public Task<(int ExitCode, string Output, string Error)> TryHelmAsync(params string[] arguments) =>
+        Command.TryRunAsync(Chart.Helm(ConfigFile, arguments));
+
+    /// <summary>Runs Helm, which must succeed.</summary>
+    public async Task HelmAsync(params string[] arguments)
+    {
+        var (exitCode, _, error) = await TryHelmAsync(arguments);
+        Assert.True(exitCode == 0, $"helm {string.Join(' ', arguments)}: {error}");
+    }
+
     /// <summary>Polls until a condition holds.</summary>
     public Task UntilAsync(string what, Func<Task<bool>> condition) => Eventually.HoldsAsync(StartLimit, () =>
     {

@@ -9,6 +9,7 @@ internal sealed class Manifests(IReadOnlyList<object> all)
     private static readonly Dictionary<string, Type> Types = new()
     {
         ["v1/Namespace"] = typeof(V1Namespace),
+        ["v1/Secret"] = typeof(V1Secret),
         ["v1/Service"] = typeof(V1Service),
         ["v1/ServiceAccount"] = typeof(V1ServiceAccount),
         ["apps/v1/StatefulSet"] = typeof(V1StatefulSet),

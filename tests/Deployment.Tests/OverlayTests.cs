@@ -123,6 +123,9 @@ public sealed partial class OverlayTests : IDisposable
         Assert.All(nodes, node => Assert.Equal(nodes[0].Cluster.SeedNodes.AsEnumerable(), node.Cluster.SeedNodes));
         Assert.Equal(nodes.Select(node => $"{node.PublicHost}:{node.RemotePort}"), nodes[0].Cluster.SeedNodes.Take(3));
         Assert.All(nodes, node => Assert.Equal(3, node.Cluster.Expect));
+        var sets = zones.Select(zone => zone.Set.Name()).ToList();
+        Assert.Equal(string.Join(',', sets), zones[0].EnvironmentOf()["AKKAKV__AUTOSCALE__KUBERNETES__STATEFUL_SET"]);
+        Assert.All(zones[0].All.OfType<V1Role>().Single().Rules, rule => Assert.Empty(sets.Except(rule.ResourceNames)));
         // No StatefulSet selects another one's pods.
         foreach (var zone in zones)
         {
@@ -147,7 +150,6 @@ public sealed partial class OverlayTests : IDisposable
 
         using var secret = new TlsSecret();
         var settings = Settings(made, secret);
-        Assert.Equal(AutoscaleMode.On, settings.Autoscale.Mode);
         Assert.NotNull(settings.Security.Remote);
         Assert.Equal("akkakv-0.akkakv-nodes.elsewhere.svc.cluster.local", settings.PublicHost);
         Assert.Contains($"{settings.PublicHost}:{settings.RemotePort}", settings.Cluster.SeedNodes);

@@ -107,12 +107,68 @@ public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IC
         Assert.Equal(Old, await ImageAsync("akkakv-zone-a-0"));
     }
 
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl", "helm")]
+    public async Task Helm_upgrade_should_restart_one_zone_after_another_and_keep_the_nodes()
+    {
+        await HelmAsync("install", "--create-namespace", "--set=zones={a,b,c}");
+        await KubectlAsync("scale", "sts/akkakv-b", "--replicas=2");
+        string[] pods = ["akkakv-a-0", "akkakv-b-1", "akkakv-b-0", "akkakv-c-0"];
+        await StartAsync("akkakv-a", pods: 1);
+        await StartAsync("akkakv-b", pods: 2);
+        await StartAsync("akkakv-c", pods: 1);
+
+        await HelmAsync("upgrade", "--set=zones={a,b,c},image.tag=new");
+
+        await UntilPausedAsync("akkakv-c-0", "the rollout is paused");
+        for (var restarted = 0; restarted < pods.Length; restarted++)
+        {
+            await UntilImageAsync(pods[restarted], New);
+            foreach (var pod in pods[(restarted + 1)..]) Assert.Equal(Old, await ImageAsync(pod));
+            await ReportAsync(pods[restarted], isReady: true);
+        }
+
+        var dropped = await _server.TryHelmAsync("-n", _space, "upgrade", "akkakv", Chart.Folder, "--set=zones={a,b,d}");
+        Assert.Contains("would delete the StatefulSet akkakv-c", dropped.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>Follows the manual's procedure for larger volumes.</summary>
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl", "helm")]
+    public async Task Recreated_set_should_keep_its_pods_and_give_new_ones_the_larger_volume()
+    {
+        const string Resize = """[{"op":"replace","path":"/spec/volumeClaimTemplates/0/spec/resources/requests/storage","value":"50Gi"}]""";
+        await HelmAsync("install", "--create-namespace");
+        await KubectlAsync("scale", "sts/akkakv", "--replicas=3");
+        await StartAsync("akkakv", pods: 3);
+        string[] identities = ["get", "pods", "akkakv-0", "akkakv-1", "akkakv-2", "-o", "jsonpath={.items[*].metadata.uid}"];
+        var before = await KubectlAsync(identities);
+
+        var resized = await KubectlAsync("patch", "sts/akkakv", "--dry-run=client", "-o", "yaml", "--type=json", "-p", Resize);
+        await KubectlAsync("delete", "sts/akkakv", "--cascade=orphan");
+        Assert.Equal(0, (await _server.TryAsync(resized, ["create", "-f", "-"])).ExitCode);
+        await HelmAsync("upgrade", "--set=storage.size=50Gi", "--force-conflicts");
+        await UntilReadyAsync("akkakv", 3);
+        await KubectlAsync("scale", "sts/akkakv", "--replicas=4");
+
+        await UntilImageAsync("akkakv-3", Old);
+        Assert.Equal("50Gi", await KubectlAsync("get", "pvc/data-akkakv-3", "-o", "jsonpath={.spec.resources.requests.storage}"));
+        Assert.Equal(before, await KubectlAsync(identities));
+    }
+
     private static string[] SetImage(string set, string image) => ["set", "image", $"sts/{set}", $"akkakv={image}"];
 
     private async Task InstallAsync(string overlay, string set, int pods)
     {
         await _server.KubectlAsync("apply", "-k", _folder[_folder.Overlay(set, $"namespace: {_space}\nresources: [../../{overlay}]\n")]);
         await KubectlAsync("scale", $"sts/{set}", $"--replicas={pods}");
+        await StartAsync(set, pods);
+    }
+
+    /// <summary>Skips the hooks, because the job that creates the users would never run.</summary>
+    private Task HelmAsync(string verb, params string[] options) =>
+        _server.HelmAsync(["-n", _space, verb, "akkakv", Chart.Folder, "--no-hooks", .. options]);
+
+    private async Task StartAsync(string set, int pods)
+    {
         foreach (var pod in Enumerable.Range(0, pods).Select(ordinal => $"{set}-{ordinal}"))
         {
             await UntilImageAsync(pod, Old);

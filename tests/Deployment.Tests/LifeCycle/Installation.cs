@@ -70,11 +70,11 @@ internal sealed class Installation(TestCluster cluster, TimeSpan timeout, TlsSec
 
     private async Task<string?> ProblemAsync(int nodes)
     {
-        var pods = cluster.Agent.Pods.Where(pod => pod.OwnerReferences()[0].Kind == "StatefulSet").ToList();
+        var pods = cluster.Agent.Pods.Where(pod => pod.GetLabel("app.kubernetes.io/name") == "akkakv").ToList();
         if (pods.Count != nodes || !pods.TrueForAll(IsReady)) return "The pods are not ready.";
-        var set = await cluster.Context.Api.AppsV1.ReadNamespacedStatefulSetAsync("akkakv", TestCluster.Namespace);
-        var isRolledOut = set.Status.ObservedGeneration == set.Generation() && set.Spec.Replicas == nodes
-            && set.Status.UpdatedReplicas == nodes && set.Status.ReadyReplicas == nodes;
+        var sets = (await cluster.Context.Api.AppsV1.ListNamespacedStatefulSetAsync(TestCluster.Namespace)).Items;
+        var isRolledOut = sets.Sum(set => set.Spec.Replicas) == nodes && sets.All(set => set.Status.ObservedGeneration == set.Generation()
+            && set.Status.UpdatedReplicas == set.Spec.Replicas && set.Status.ReadyReplicas == set.Spec.Replicas);
         if (!isRolledOut) return "The rollout is not complete.";
         try
         {

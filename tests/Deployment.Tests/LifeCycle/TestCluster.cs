@@ -60,6 +60,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <inheritdoc cref="ApiServer.KubectlAsync"/>
     public Task<string> KubectlAsync(params string[] arguments) => _server.KubectlAsync(["-n", Namespace, .. arguments]);
 
+    /// <inheritdoc cref="ApiServer.HelmAsync"/>
+    public Task HelmAsync(params string[] arguments) => _server.HelmAsync(["-n", Namespace, .. arguments]);
+
     /// <summary>Runs a command in a pod. The command must succeed.</summary>
     /// <returns>The command's output.</returns>
     public async Task<string> ExecAsync(string pod, string[] command, string input = "")

@@ -14,6 +14,9 @@ spec:
               value: "on"
             - name: AKKAKV__AUTOSCALE__PROVIDER
               value: kubernetes
+            # A new StatefulSet has one pod, which starts the other two.
+            - name: AKKAKV__AUTOSCALE__KUBERNETES__BOOTSTRAP
+              value: "on"
             - name: AKKAKV__AUTOSCALE__LEAST
               value: "3"
             - name: AKKAKV__AUTOSCALE__MOST

@@ -6,6 +6,9 @@ metadata:
   namespace: akkakv
   labels:
     app.kubernetes.io/name: akkakv-users
+  annotations:
+    # Argo CD would otherwise create the job again whenever it has been deleted.
+    argocd.argoproj.io/hook: PostSync
 spec:
   # A job's image cannot change, so the job must be gone before an upgrade is applied. The next apply creates and runs it again.
   ttlSecondsAfterFinished: 60

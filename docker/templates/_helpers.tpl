@@ -1,0 +1,95 @@
+{{/* The prefix of all object names. */}}
+{{- define "akkakv.name" -}}
+{{- .Values.fullnameOverride | default (ternary .Release.Name (printf "%s-akkakv" .Release.Name) (contains "akkakv" .Release.Name)) -}}
+{{- end -}}
+
+{{/* The names of the StatefulSets, separated by commas, in the order in which they are updated. */}}
+{{- define "akkakv.statefulSets" -}}
+{{- $names := list -}}
+{{- range .Values.zones | sortAlpha -}}
+  {{- $names = append $names (printf "%s-%s" (include "akkakv.name" $) .) -}}
+{{- end -}}
+{{- $names | join "," | default (include "akkakv.name" .) -}}
+{{- end -}}
+
+{{/*
+The text of a file in kubernetes/, with the names, the image and the domain of this release. Every selector also gets the instance label,
+so that several releases can share a namespace. Arguments: the root context and the path.
+*/}}
+{{- define "akkakv.read" -}}
+{{- $root := index . 0 -}}
+{{- $text := $root.Files.Get (printf "kubernetes/%s" (index . 1)) | required (printf "kubernetes/%s is missing" (index . 1)) -}}
+{{- /* In labels, annotations, commands and the names of the container and the image, "akkakv" is the product and stays. */ -}}
+{{- $text = regexReplaceAll `(app\.kubernetes\.io/name: |- name: |image: )akkakv` $text "${1}<product>" -}}
+{{- $text = regexReplaceAll `akkakv(-client|-akka-client|/| ready| user)` $text "<product>${1}" -}}
+{{- $text = $text | replace "akkakv" (include "akkakv.name" $root) | replace "svc.cluster.local" (printf "svc.%s" $root.Values.clusterDomain) -}}
+{{- $image := printf "%s:%s" $root.Values.image.repository ($root.Values.image.tag | default $root.Chart.AppVersion | toString) -}}
+{{- $text = $text | replace "<product>:latest" $image | replace "<product>" "akkakv" -}}
+{{- $instance := printf "${0}\n${1}app.kubernetes.io/instance: %q" (include "akkakv.name" $root) -}}
+{{- regexReplaceAll `(?m)^( *)app\.kubernetes\.io/name: .*$` $text $instance -}}
+{{- end -}}
+
+{{/*
+Changes a map as a strategic merge patch would: maps are merged, so are lists whose items have names, and null removes a key. Arguments: the
+map and the patch.
+*/}}
+{{- define "akkakv.merge" -}}
+{{- $target := index . 0 -}}
+{{- range $key, $new := deepCopy (index . 1) -}}
+  {{- $old := get $target $key -}}
+  {{- if kindIs "invalid" $new -}}
+    {{- $_ := unset $target $key -}}
+  {{- else if and (kindIs "map" $old) (kindIs "map" $new) -}}
+    {{- include "akkakv.merge" (list $old $new) -}}
+  {{- else if and (kindIs "slice" $old) (kindIs "slice" $new) (kindIs "map" (first $old)) (hasKey (first $old) "name") -}}
+    {{- range $item := $new -}}
+      {{- $isNew := true -}}
+      {{- range $old -}}
+        {{- if eq .name $item.name -}}
+          {{- $isNew = false -}}
+          {{- include "akkakv.merge" (list . $item) -}}
+        {{- end -}}
+      {{- end -}}
+      {{- if $isNew -}}{{- $old = append $old $item -}}{{- end -}}
+    {{- end -}}
+    {{- $_ := set $target $key $old -}}
+  {{- else -}}
+    {{- $_ := set $target $key $new -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Applies a patch of a Kustomize component. Arguments: the root context, the object and the patch's path in kubernetes/components. */}}
+{{- define "akkakv.component" -}}
+{{- include "akkakv.merge" (list (index . 1) (include "akkakv.read" (list (index . 0) (printf "components/%s" (index . 2))) | fromYaml)) -}}
+{{- end -}}
+
+{{/* Sets node settings in a StatefulSet's environment. Arguments: the StatefulSet and a map of settings. */}}
+{{- define "akkakv.configure" -}}
+{{- $env := list -}}
+{{- range $key, $value := index . 1 -}}
+  {{- $name := printf "AKKAKV__%s" ($key | upper | replace "." "__" | replace "-" "_") -}}
+  {{- $env = append $env (dict "name" $name "value" (ternary $value (toJson $value) (kindIs "string" $value))) -}}
+{{- end -}}
+{{- include "akkakv.merge" (list (first (index . 0).spec.template.spec.containers) (dict "env" $env)) -}}
+{{- end -}}
+
+{{/* Prints an object as a YAML document, with the namespace and the labels of this release. Arguments: the root context and the object. */}}
+{{- define "akkakv.print" -}}
+{{- $root := index . 0 -}}
+{{- $object := index . 1 -}}
+{{- $labels := dict "app.kubernetes.io/name" "akkakv" "app.kubernetes.io/instance" (include "akkakv.name" $root) -}}
+{{- $_ := set $object.metadata "labels" (merge (dict) ($object.metadata.labels | default dict) $labels) -}}
+{{- if not (hasPrefix "ValidatingAdmission" $object.kind) -}}
+  {{- $_ := set $object.metadata "namespace" $root.Release.Namespace -}}
+{{- end }}
+---
+{{ toYaml $object }}
+{{ end -}}
+
+{{/* The names in the nodes' certificate, as a YAML list. */}}
+{{- define "akkakv.dnsNames" -}}
+{{- $name := include "akkakv.name" . -}}
+{{- $domain := printf "%s.svc.%s" .Release.Namespace .Values.clusterDomain -}}
+{{- list (printf "%s.%s.svc" $name .Release.Namespace) (printf "%s.%s" $name $domain) (printf "*.%s-nodes.%s" $name $domain) "localhost" | toYaml -}}
+{{- end -}}

@@ -1,0 +1,39 @@
+{{- $name := include "akkakv.name" . }}
+{{- if .Values.monitoring.podMonitor }}
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{ toJson .Values.monitoring.labels }}
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: akkakv
+      app.kubernetes.io/instance: {{ $name | quote }}
+  podMetricsEndpoints:
+    - port: metrics
+      {{- if .Values.tls.enabled }}
+      scheme: https
+      # Pods are scraped by IP address, which is not in their certificate.
+      tlsConfig:
+        serverName: {{ $name }}.{{ .Release.Namespace }}.svc
+        ca:
+          secret: { name: {{ $name }}-tls, key: ca.crt }
+      {{- end }}
+      relabelings:
+        # The alerts and the dashboard treat each job whose name contains "akkakv" as one cluster.
+        - { action: replace, targetLabel: job, replacement: akkakv/{{ .Release.Namespace }}/{{ $name }} }
+        # Unlike its address, a node's name survives a restart.
+        - { action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name] }
+{{- end }}
+{{- if .Values.monitoring.prometheusRule }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{ toJson .Values.monitoring.labels }}
+spec: {{- .Files.Get "monitoring/alerts.yaml" | nindent 2 }}
+{{- end }}

@@ -1,0 +1,17 @@
+{{- /* The secrets are hooks, so that no rollback or uninstall changes them. Like the volumes, they outlive the release. */ -}}
+{{- if .Values.secrets.generate -}}
+{{- $name := include "akkakv.name" . -}}
+{{- $secrets := dict "admin" (dict "token" (randAlphaNum 48)) -}}
+{{- if .Values.users.enabled }}{{ $_ := set $secrets "root" (dict "password" (randAlphaNum 32)) }}{{ end -}}
+{{- if and .Values.tls.enabled (not .Values.tls.certManager.enabled) -}}
+  {{- $ca := genCA (printf "%s-ca" $name) 3650 -}}
+  {{- $certificate := genSignedCert $name nil (include "akkakv.dnsNames" . | fromYamlArray) 3650 $ca -}}
+  {{- $_ := set $secrets "tls" (dict "ca.crt" $ca.Cert "tls.crt" $certificate.Cert "tls.key" $certificate.Key) -}}
+{{- end -}}
+{{- range $suffix, $data := $secrets -}}
+  {{- $metadata := dict "name" (printf "%s-%s" $name $suffix) "annotations" (dict "helm.sh/hook" "pre-install,pre-upgrade") -}}
+  {{- if not (lookup "v1" "Secret" $.Release.Namespace $metadata.name) -}}
+    {{- include "akkakv.print" (list $ (dict "apiVersion" "v1" "kind" "Secret" "metadata" $metadata "stringData" $data)) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,22 @@
+{{- /* The objects that all zones share. */ -}}
+{{- range list "serviceaccount" "service-headless" "poddisruptionbudget" -}}
+  {{- include "akkakv.print" (list $ (include "akkakv.read" (list $ (printf "base/%s.yaml" .)) | fromYaml)) -}}
+{{- end -}}
+
+{{- $service := include "akkakv.read" (list . "base/service.yaml") | fromYaml -}}
+{{- $policy := include "akkakv.read" (list . "base/networkpolicy.yaml") | fromYaml -}}
+{{- if .Values.redis.enabled -}}
+  {{- $_ := set $service.spec "ports" (append $service.spec.ports (dict "name" "redis" "port" 6379 "targetPort" "redis")) -}}
+  {{- $clients := index $policy.spec.ingress 1 -}}
+  {{- $_ := set $clients "ports" (append $clients.ports (dict "protocol" "TCP" "port" "redis")) -}}
+{{- end -}}
+{{- include "akkakv.merge" (list $service .Values.service) -}}
+{{- include "akkakv.print" (list . $service) -}}
+{{- include "akkakv.print" (list . $policy) -}}
+
+{{- range regexSplit `(?m)^---$` (include "akkakv.read" (list . "base/rbac.yaml")) -1 -}}
+  {{- $object := fromYaml . -}}
+  {{- range $object.rules }}{{ $_ := set . "resourceNames" (include "akkakv.statefulSets" $ | splitList ",") }}{{ end -}}
+  {{- range $object.subjects }}{{ $_ := set . "namespace" $.Release.Namespace }}{{ end -}}
+  {{- include "akkakv.print" (list $ $object) -}}
+{{- end -}}

@@ -1,0 +1,45 @@
+{{- $name := include "akkakv.name" . -}}
+{{- $sets := include "akkakv.statefulSets" . -}}
+{{- $base := include "akkakv.read" (list . "base/statefulset.yaml") | fromYaml -}}
+{{- if .Values.small }}{{ include "akkakv.component" (list . $base "small/statefulset.yaml") }}{{ end -}}
+{{- if .Values.tls.enabled }}{{ include "akkakv.component" (list . $base "tls/statefulset.yaml") }}{{ end -}}
+{{- if .Values.users.enabled }}{{ include "akkakv.component" (list . $base "users/statefulset.yaml") }}{{ end -}}
+{{- if .Values.redis.enabled }}{{ include "akkakv.component" (list . $base "redis/statefulset.yaml") }}{{ end -}}
+{{- if .Values.autoscale.enabled -}}
+  {{- include "akkakv.component" (list . $base "autoscale/statefulset.yaml") -}}
+  {{- include "akkakv.configure" (list $base (dict "autoscale.least" .Values.autoscale.least "autoscale.most" .Values.autoscale.most)) -}}
+{{- end -}}
+{{- include "akkakv.configure" (list $base (dict "autoscale.kubernetes.stateful-set" $sets)) -}}
+
+{{- $claim := (first $base.spec.volumeClaimTemplates).spec -}}
+{{- with .Values.storage.size }}{{ $_ := set $claim.resources.requests "storage" . }}{{ end -}}
+{{- with .Values.storage.className }}{{ $_ := set $claim "storageClassName" . }}{{ end -}}
+{{- with .Values.imagePullSecrets }}{{ $_ := set $base.spec.template.spec "imagePullSecrets" . }}{{ end -}}
+
+{{- if .Values.zones -}}
+  {{- /* Only the first seed can form a cluster. While a set without zones exists, the zones must join its cluster. */ -}}
+  {{- $seeds := list -}}
+  {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}{{ $seeds = list (printf "%s-0.$(POD_DOMAIN):4053" $name) }}{{ end -}}
+  {{- range splitList "," $sets }}{{ $seeds = append $seeds (printf "%s-0.$(POD_DOMAIN):4053" .) }}{{ end -}}
+  {{- include "akkakv.configure" (list $base (dict "cluster.seed-nodes" (join "," $seeds))) -}}
+  {{- /* An upgrade changes all zones at once. The guard then restarts them in turn, instead of rejecting the change. */ -}}
+  {{- $_ := set $base.metadata "annotations" (dict "akkakv/ordered-rollout" "true") -}}
+{{- else -}}
+  {{- /* A new StatefulSet has one pod, which starts the other two. */ -}}
+  {{- $_ := set $base.spec.template.spec "automountServiceAccountToken" true -}}
+  {{- include "akkakv.configure" (list $base (dict "autoscale.provider" "kubernetes" "autoscale.kubernetes.bootstrap" "on")) -}}
+{{- end -}}
+{{- include "akkakv.configure" (list $base .Values.settings) -}}
+{{- include "akkakv.merge" (list $base .Values.statefulSet) -}}
+
+{{- range $zone := .Values.zones | sortAlpha -}}
+  {{- $set := deepCopy $base -}}
+  {{- $_ := set $set.metadata "name" (printf "%s-%s" $name $zone) -}}
+  {{- $_ := set $set.spec.selector.matchLabels "akkakv-zone" $zone -}}
+  {{- $_ := set $set.spec.template.metadata.labels "akkakv-zone" $zone -}}
+  {{- include "akkakv.merge" (list $set.spec.template.spec (dict "nodeSelector" (dict "topology.kubernetes.io/zone" $zone))) -}}
+  {{- include "akkakv.configure" (list $set (dict "node.rack" $zone)) -}}
+  {{- include "akkakv.print" (list $ $set) -}}
+{{- else -}}
+  {{- include "akkakv.print" (list $ $base) -}}
+{{- end -}}

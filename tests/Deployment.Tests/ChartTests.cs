@@ -1,0 +1,136 @@
+using System.Security.Cryptography.X509Certificates;
+using AkkaKv.Node;
+using AkkaKv.Testing;
+using k8s;
+using k8s.Models;
+
+namespace AkkaKv.Deployment.Tests;
+
+/// <summary>Checks the objects that the Helm chart renders. No API server is involved.</summary>
+public sealed class ChartTests : IDisposable
+{
+    private const string Plaintext = "tls.enabled=false,users.enabled=false,secrets.generate=false";
+
+    private readonly ManifestFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [ProgramFact("helm", "kustomize")]
+    public async Task Chart_should_render_the_same_objects_as_kustomize()
+    {
+        var components = "components: [../../components/redis, ../../components/autoscale, ../../components/small]\n";
+        var expected = await _folder.BuildAsync(_folder.Overlay("ours", $"resources: [../secure]\n{components}"));
+
+        var actual = await RenderAsync(
+            "akkakv", "backup.enabled=true,redis.enabled=true,autoscale.enabled=true,autoscale.withoutZones=true,small=true",
+            "secrets.generate=false,guard.enabled=false");
+
+        Assert.Equal(Describe(expected), Describe(actual));
+
+        // Ignores what only a release has, the order of variables and mounts, and the default name of the StatefulSet.
+        static List<string> Describe(Manifests made) =>
+        [
+            .. made.All.Where(one => one is not V1Namespace).Cast<IKubernetesObject<V1ObjectMeta>>()
+                .SelectMany(one => KubernetesYaml.Serialize(one).Split('\n').Select(line => $"{one.Kind}: {line.Trim(' ', '-')}"))
+                .Where(line => !line.Contains("app.kubernetes.io/instance", StringComparison.Ordinal))
+                .Where(line => !line.Contains("helm.sh/", StringComparison.Ordinal))
+                .Except(["StatefulSet: name: AKKAKV__AUTOSCALE__KUBERNETES__STATEFUL_SET", "StatefulSet: value: akkakv"])
+                .Order(StringComparer.Ordinal),
+        ];
+    }
+
+    [ProgramFact("helm")]
+    public async Task Two_releases_should_share_no_object_and_select_only_their_own_pods()
+    {
+        var shop = await RenderAsync("shop", "backup.enabled=true");
+        var mail = await RenderAsync("mail", "backup.enabled=true");
+
+        Assert.Empty(NamesOf(shop).Intersect(NamesOf(mail)));
+        var policy = shop.All.OfType<V1NetworkPolicy>().Single().Spec;
+        var selectors = shop.All.OfType<V1Service>().Select(service => service.Spec.Selector)
+            .Concat(shop.All.OfType<V1ValidatingAdmissionPolicy>().Select(guard => guard.Spec.MatchConstraints.ObjectSelector.MatchLabels))
+            .Append(shop.Set.Spec.Selector.MatchLabels)
+            .Append(shop.All.OfType<V1PodDisruptionBudget>().Single().Spec.Selector.MatchLabels)
+            .Append(policy.PodSelector.MatchLabels)
+            .Append(policy.Ingress[0].FromProperty[0].PodSelector.MatchLabels);
+        Assert.All(selectors, selector =>
+        {
+            Assert.All(selector, label => Assert.Contains(label, shop.Template.Metadata.Labels));
+            Assert.Contains(selector, label => !mail.Template.Metadata.Labels.Contains(label));
+        });
+
+        static IEnumerable<string> NamesOf(Manifests made) =>
+            made.All.Cast<IKubernetesObject<V1ObjectMeta>>().Select(one => $"{one.Kind}/{one.Name()}");
+    }
+
+    [ProgramFact("helm")]
+    public async Task Zones_should_be_racks_that_the_autoscaler_may_scale()
+    {
+        var made = await RenderAsync(
+            "shop", Plaintext, "zones={b,c,a},autoscale.enabled=true,autoscale.most=12,clusterDomain=example.test",
+            @"settings.storage\.memtable-bytes=16777216,storage.size=50Gi");
+
+        var sets = made.All.OfType<V1StatefulSet>().ToList();
+        var nodes = sets.ConvertAll(set => NodeSettings.FromFile(
+            Path.Combine(Files.Root, "hocon", "docker.conf"),
+            environment: new Manifests([set, new V1Namespace { Metadata = new() { Name = "akkakv" } }]).EnvironmentOf()));
+        string[] names = ["shop-akkakv-a", "shop-akkakv-b", "shop-akkakv-c"];
+        Assert.Equal(names, sets.Select(set => set.Name()));
+        Assert.Equal(["a", "b", "c"], nodes.Select(node => node.Rack));
+        Assert.Equal(["a", "b", "c"], sets.Select(set => set.Spec.Template.Spec.NodeSelector["topology.kubernetes.io/zone"]));
+        Assert.Equal("shop-akkakv-a-0.shop-akkakv-nodes.akkakv.svc.example.test", nodes[0].PublicHost);
+        Assert.All(nodes, node => Assert.Equal(nodes.Select(seed => $"{seed.PublicHost}:4053"), node.Cluster.SeedNodes));
+        Assert.All(nodes, node => Assert.Equal(string.Join(',', names), node.Autoscale.Kubernetes!.StatefulSet));
+        Assert.Equal(12, nodes[0].Autoscale.Most);
+        Assert.All(made.All.OfType<V1Role>().Single().Rules, rule => Assert.Equal(names, rule.ResourceNames));
+        Assert.All(sets, set => Assert.Null(set.Spec.Replicas));
+        Assert.Equal(16777216, nodes[0].MemtableBytes);
+        Assert.Equal("50Gi", sets[0].Spec.VolumeClaimTemplates[0].Spec.Resources.Requests["storage"].ToString());
+    }
+
+    [ProgramFact("helm")]
+    public async Task Generated_certificate_should_name_the_services_of_its_release()
+    {
+        var secret = (await RenderAsync("shop")).All.OfType<V1Secret>().Single(secret => secret.Name() == "shop-akkakv-tls");
+
+        using var certificate = X509Certificate2.CreateFromPem(secret.StringData["tls.crt"], secret.StringData["tls.key"]);
+
+        string[] hosts = ["shop-akkakv.akkakv.svc", "shop-akkakv-7.shop-akkakv-nodes.akkakv.svc.cluster.local", "localhost"];
+        Assert.All(hosts, host => Assert.True(certificate.MatchesHostname(host), host));
+    }
+
+    [ProgramFact("helm")]
+    public async Task Operator_objects_should_replace_the_generated_certificate_and_contain_the_alerts()
+    {
+        var (exitCode, output, error) =
+            await TemplateAsync("shop", "tls.certManager.enabled=true,monitoring.podMonitor=true,monitoring.prometheusRule=true");
+
+        Assert.True(exitCode == 0, error);
+        string[] expected = ["kind: Certificate", "secretName: shop-akkakv-tls", "kind: PodMonitor", "alert: AkkaKvAutoscalerBlocked"];
+        Assert.All(expected, text => Assert.Contains(text, output, StringComparison.Ordinal));
+        Assert.DoesNotContain("BEGIN CERTIFICATE", output, StringComparison.Ordinal);
+    }
+
+    [ProgramTheory("helm")]
+    [InlineData("autoscale.enabled=true", "Set zones, or autoscale.withoutZones=true")]
+    [InlineData("zones={a,b}", "three or more different zones")]
+    [InlineData("zones={a,b,c,c}", "three or more different zones")]
+    [InlineData("tls.enabled=false", "Users need TLS")]
+    public async Task Unsafe_values_should_be_rejected(string values, string message)
+    {
+        var (exitCode, _, error) = await TemplateAsync("shop", values);
+
+        Assert.NotEqual(0, exitCode);
+        Assert.Contains(message, error, StringComparison.Ordinal);
+    }
+
+    private Task<(int ExitCode, string Output, string Error)> TemplateAsync(string release, params string[] values) => Command.TryRunAsync(
+        Chart.Helm(_folder["no-config"], ["template", release, Chart.Folder, "-n", "akkakv", .. values.Select(each => $"--set={each}")]));
+
+    private async Task<Manifests> RenderAsync(string release, params string[] values)
+    {
+        var (exitCode, output, error) = await TemplateAsync(release, values);
+        Assert.True(exitCode == 0, error);
+        return Manifests.Parse(output);
+    }
+}
