@@ -153,7 +153,8 @@ public static class AkkaKvHosting
         var settings = node.Context.Settings;
         // If the operating system chose the port, reuse it after an actor system restart, because the ring advertises it to peers.
         var port = settings.RemotePort != 0 || settings.PublicPort != 0 ? settings.RemotePort : node.Lifecycle.PublicPort;
-        var remote = new RemoteOptions { HostName = settings.RemoteHost, Port = port, PublicHostName = settings.PublicHost };
+        var host = HostText.ToBind(settings.RemoteHost);
+        var remote = new RemoteOptions { HostName = host, Port = port, PublicHostName = settings.PublicHost };
         if (settings.PublicPort != 0) remote.PublicPort = settings.PublicPort;
         if (node.Certificates.Remote is { } certificate)
         {
@@ -192,16 +193,6 @@ public static class AkkaKvHosting
                 "akkakv-repair-budget", (_, _, _) => RepairBudgetActor.Props(node.Context),
                 // The proxy would warn at every start, and throughout a rolling upgrade. 'akkakv repair' shows jobs that wait for it.
                 new ClusterSingletonOptions { Role = Role, LogSingletonIdentificationFailure = false }, createProxyToo: true);
-        }
-
-        if (settings.Autoscale.Mode != AutoscaleMode.Off)
-        {
-            builder.WithSingleton<AutoscalerActor>(
-                "akkakv-autoscaler",
-                (_, _, _) => AutoscalerActor.Props(
-                    node.Context, node.Peers, node.Lifecycle, node.RingChanges, node.Autoscaler,
-                    () => AutoscalerActor.ProviderOf(settings.Autoscale)),
-                new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
         }
 
 #if PETABRIDGE_CMD
