@@ -8,11 +8,15 @@ internal sealed record ScaleOptions
     public const string Usage = """
         scale [--rows N] [--value-bytes N] [--only PART] [--writes PERCENT] [--release PATH] [--program PATH] [--systems A,B]
               [--set KEY=VALUE] [--warm-up N] [--limit N] [--cleanup N] [--keep DIR] [--port N] [--json FILE] [--directory DIR]
+              [--partitions N] [--keys KIND]
           --rows         Number of rows on each of the three nodes (default: 1 GB of keys and values)
           --value-bytes  Size of each random value (default 1,000)
+          --partitions   Number of partitions (default 256)
+          --keys         ordinary (the default) or strong
           --only         Run one part: idle (the CPU of a join), loaded (a join under saturating load), or one that runs only on
-                         request: faults (a join, a replacement, a leave and a rebuild under that load, each with two killed nodes) or
-                         outage (a node catches up after 30 seconds of downtime, under saturating writes)
+                         request: faults (a join, a replacement, a leave and a rebuild under that load, each with two killed nodes),
+                         outage (a node catches up after 30 seconds of downtime, under saturating writes), warm (the CPU of a move
+                         between nodes that have moved partitions before) or quarter (that move at a quarter of the peak load)
           --writes       Percentage of writes in that load (default 0)
           --release      Also measure another build (akkakv.dll or akkakv). Every run starts from a copy of the same rows
           --program      Run this akkakv.dll or akkakv, such as a ReadyToRun publish, instead of this build
@@ -30,6 +34,10 @@ internal sealed record ScaleOptions
     public int Rows { get => field > 0 ? field : 1_000_000_000 / (LargeRows.KeyBytes + ValueBytes); init; }
 
     public int ValueBytes { get; init; } = 1_000;
+
+    public int Partitions { get; init; } = 256;
+
+    public string Keys { get; init; } = "ordinary";
 
     public IReadOnlyList<string> Parts { get; init; } = ["idle", "loaded"];
 
@@ -66,7 +74,10 @@ internal sealed record ScaleOptions
             {
                 ("--rows", { } text) => options with { Rows = Number(text, 1_000) },
                 ("--value-bytes", { } text) => options with { ValueBytes = Number(text, LargeRows.MinimumValueBytes) },
-                ("--only", ("idle" or "loaded" or "faults" or "outage") and var part) => options with { Parts = [part] },
+                ("--partitions", { } text) => options with { Partitions = Number(text, 8, 65_536) },
+                ("--keys", ("ordinary" or "strong") and var keys) => options with { Keys = keys },
+                ("--only", ("idle" or "loaded" or "faults" or "outage" or "warm" or "quarter") and var part) =>
+                    options with { Parts = [part] },
                 ("--writes", { } text) => options with { WritePercent = Number(text, 0, 100) },
                 ("--release", { } path) => options with { ReleaseProgram = ExistingFile(path) },
                 ("--program", { } path) => options with { Program = ExistingFile(path) },

@@ -7,10 +7,19 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
 {
     private static readonly TimeSpan LoadLimit = TimeSpan.FromDays(1);
 
+    /// <summary>Every key begins with a hexadecimal digit.</summary>
+    private static readonly string AllKeysStrong =
+        $"cluster.consistency.strong = [{string.Join(", ", "0123456789abcdef".Select(digit => $"\"{digit}\""))}]";
+
     private readonly LargeOptions _clusterOptions =
         LargeOptions.Parse(["--limit", "verify=3"]) with { ValueBytes = options.ValueBytes };
 
-    private string Loaded => Path.Combine(options.KeptDirectory ?? root, $"rows-{options.Rows}-{options.ValueBytes}-{options.FirstPort}");
+    private string Loaded => Path.Combine(
+        options.KeptDirectory ?? root, $"{options.Keys}-{options.Rows}-{options.ValueBytes}-{options.Partitions}-{options.FirstPort}");
+
+    /// <summary>The settings of the first ring.</summary>
+    private string RingSettings =>
+        $"cluster.partitions = {options.Partitions}\n{(options.Keys == "strong" ? AllKeysStrong : "")}\n";
 
     private string Running => Path.Combine(root, "running");
 
@@ -56,7 +65,7 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
         var log = new FigureLog(report, system, options.JsonFile) { Table = part };
         using var provider = new ScaleProvider(options.FirstPort + 10);
         var program = system == "release" ? options.ReleaseProgram : options.Program;
-        await using var cluster = await StartAsync(program, (part is "faults" or "outage" ? "" : provider.Settings) + options.Settings, log);
+        await using var cluster = await StartAsync(program, (part is "idle" or "loaded" ? provider.Settings : "") + options.Settings, log);
         for (var row = 0; row < options.Rows; row++)
             cluster.Rows.EndWrite(row, version: 1);
         (cluster.Client.Count, cluster.Client.IsStrict) = (options.Rows, true);
@@ -67,16 +76,19 @@ internal sealed class ScaleSuite(ScaleOptions options, Report report, string roo
         {
             "idle" => scaleOut.RunIdleAsync(),
             "loaded" => scaleOut.RunLoadedAsync(),
+            "warm" => new WarmMove(cluster, options, log).RunIdleAsync(),
+            "quarter" => new WarmMove(cluster, options, log).RunAtQuarterLoadAsync(),
             "outage" => new OutageRecovery(cluster, options, log).RunAsync(),
             _ => new MoveFaults(cluster, options, log).RunAsync(),
         });
-        await cluster.VerifyAsync("afterward", isSettled: part == "idle");
+        await cluster.VerifyAsync("afterward", isSettled: part is "idle" or "warm");
         foreach (var wrong in cluster.Client.WrongReads)
             log.Failure("value check", wrong);
     }
 
     private Task<LargeCluster> StartAsync(string? program, string settings, FigureLog log) => LargeCluster.StartAsync(
-        new LargeSystem("", new NodeLaunch(program, settings, options.FirstPort)), Running, _clusterOptions, log, options.Rows, stop);
+        new LargeSystem("", new NodeLaunch(program, RingSettings + settings, options.FirstPort)), Running, _clusterOptions, log,
+        options.Rows, stop);
 
     private void CopyLoadedNodes()
     {
