@@ -8,7 +8,7 @@ public class LargeRowsTests
 {
     private const int Row = 7;
 
-    private readonly LargeRows _rows = new(capacity: 100, valueBytes: 100);
+    private readonly LargeRows _rows = new(capacity: 100, valueBytes: 100, spreadBytes: 0);
 
     [Fact]
     public void Keys_should_be_distinct_and_each_listed_prefix_should_match_ten()
@@ -17,6 +17,17 @@ public class LargeRowsTests
 
         Assert.Equal(keys.Count, keys.Distinct().Count());
         Assert.Equal(LargeRows.Prefixes, keys.CountBy(key => key[..^1]).Count(prefix => prefix.Value == LargeRows.KeysPerPrefix));
+    }
+
+    [Fact]
+    public void Values_should_vary_within_the_spread_and_be_recognized()
+    {
+        var rows = new LargeRows(capacity: 200, valueBytes: 100, spreadBytes: 3);
+        var values = Enumerable.Range(0, 200).Select(row => rows.Value(row, version: 1)).ToList();
+
+        Assert.Equal(Enumerable.Range(97, 7), values.Select(value => value.Length).Distinct().Order());
+        Assert.All(values.Index(), value => Assert.True(rows.IsCurrent(value.Index, acknowledged: 1, value.Item)));
+        Assert.False(rows.IsCurrent(0, acknowledged: 1, values[1]));
     }
 
     [Fact]

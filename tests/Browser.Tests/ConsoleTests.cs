@@ -241,7 +241,8 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     {
         var status = Cluster[0].Running.Parts.Autoscaler;
         status.RecordAction("scaling from 3 to 4 nodes");
-        status.Publish(new Node.ScaleDecision(Node.ScaleVerdict.Changing, 4, "n4 is joining"), TimeSpan.FromHours(5));
+        var decision = new Node.ScaleDecision(Node.ScaleVerdict.Changing, 4, "n4 is joining");
+        status.Publish(new Node.ScalingOutcome(decision), TimeSpan.FromHours(5), new Protocol.NodeLimits(3, 9));
         await using var page = await browser.OpenAsync(Cluster[1], "cluster");
         var section = page.Tab.GetByLabel("Autoscaler");
         await ConsolePage.SeesAsync(section, "Target of 4 nodes: n4 is joining.");

@@ -68,7 +68,6 @@ public sealed partial class ElasticityTests(ITestOutputHelper output)
     }
 
     [Fact]
-    [Soak("processes")]
     public async Task Node_that_is_killed_while_it_joins_should_join_and_the_first_one_leave_under_load()
     {
         await using var cluster = await StartAsync(spares: 1, bytesPerSecond: 262_144);
