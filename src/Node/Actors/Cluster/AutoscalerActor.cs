@@ -182,8 +182,13 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     }
 
     /// <summary>Estimates how long one more node takes to receive its share of the data under load.</summary>
-    private TimeSpan MoveTimeOf(ImmutableArray<NodeLoad> loads) =>
-        MoveEstimate.UnderLoad(loads.Sum(load => (double)load.DataBytes) / (loads.Length + 1), _node.Settings.Transfers.BytesPerSecond);
+    private TimeSpan MoveTimeOf(ImmutableArray<NodeLoad> loads)
+    {
+        var share = 1.0 / (loads.Length + 1);
+        var bytes = share * loads.Sum(load => (double)load.DataBytes);
+        var rows = loads.All(load => load.Keys is not null) ? share * loads.Sum(load => load.Keys) : null;
+        return MoveEstimate.UnderLoad(bytes, rows, _node.Settings.Transfers.BytesPerSecond);
+    }
 
     /// <summary>Runs on the thread pool.</summary>
     private async Task<Acted> ActAsync(ScalingStep step, ImmutableArray<NodeGroup> groups, CancellationToken cancellation)

@@ -21,6 +21,9 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
     /// <summary>The key with the most requests; null if no key stands out.</summary>
     public HotKeyInfo? HottestKey { get; init; }
 
+    /// <summary>The estimated number of live keys in its stores; null if unknown.</summary>
+    public long? Keys { get; init; }
+
     /// <summary>The disk space for data that moves to it; null if unknown.</summary>
     public long? AvailableBytes { get; init; }
 
@@ -49,6 +52,7 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
                 CpuUtilization = statistics.Process?.CpuCores / cpus,
                 NeedsSpareFor = statistics.Replacement is { NeedsSpare: true, SecondsLeft: 0 } due ? due.Member : null,
                 AvailableBytes = statistics.TransferLimits?.AvailableBytes,
+                Keys = space.LiveKeys,
                 CpuCount = cpus,
                 LoopUtilization = statistics.Process?.LoopUtilization,
                 HottestKey = load.HotKeys is [var hottest, ..] ? hottest : null,

@@ -18,10 +18,13 @@ internal static class MoveEstimate
 
     private static readonly TimeSpan Longest = TimeSpan.FromDays(3650);
 
-    /// <summary>The time in which a saturated node receives data whose row count is unknown, under a limit in bytes per second.</summary>
-    public static TimeSpan UnderLoad(double bytes, long limit)
+    /// <summary>The time in which a saturated node receives some data.</summary>
+    /// <param name="bytes">The size of the data.</param>
+    /// <param name="rows">Its number of rows; null if that is unknown.</param>
+    /// <param name="limit">The configured limit, in bytes per second.</param>
+    public static TimeSpan UnderLoad(double bytes, double? rows, long limit)
     {
-        var idleSeconds = (bytes / AssumedRowBytes * SecondsPerRow) + (bytes / IdleBytesPerSecond);
+        var idleSeconds = ((rows ?? bytes / AssumedRowBytes) * SecondsPerRow) + (bytes / IdleBytesPerSecond);
         var seconds = Math.Max(idleSeconds / TimeShares.BusyShareOf(WorkClass.Move), bytes / limit);
         return TimeSpan.FromSeconds(Math.Min(seconds, Longest.TotalSeconds));
     }

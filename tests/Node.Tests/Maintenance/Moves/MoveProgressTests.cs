@@ -96,6 +96,18 @@ public sealed class MoveProgressTests
     }
 
     [Theory]
+    [InlineData(1_000, long.MaxValue, 37)]
+    [InlineData(8_000, long.MaxValue, 61)]
+    [InlineData(null, long.MaxValue, 16)]
+    [InlineData(8_000, 5_000_000L, 5)]
+    public void Estimate_under_load_should_depend_on_the_row_size_and_the_limit(int? rowBytes, long limit, double megabytesPerSecond)
+    {
+        var time = MoveEstimate.UnderLoad(bytes: 1e9, rows: 1e9 / rowBytes, limit);
+
+        Assert.Equal(megabytesPerSecond, Math.Round(1_000 / time.TotalSeconds));
+    }
+
+    [Theory]
     [InlineData(160)]
     [InlineData(32_000)]
     public void Sample_should_estimate_the_mean_partition(int rows)
