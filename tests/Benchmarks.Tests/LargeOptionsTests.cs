@@ -10,7 +10,7 @@ public class LargeOptionsTests
         var options = LargeOptions.Parse([]);
 
         Assert.Equal(["40k x 1000 B", "400k x 1000 B", "4M x 1000 B"], options.Sizes.Select(size => size.Name));
-        Assert.Equal(11, options.Phases.Count);
+        Assert.Equal(14, options.Phases.Count);
         Assert.Equal(new NodeLaunch(null, ""), Assert.Single(options.Systems).Launch);
     }
 
