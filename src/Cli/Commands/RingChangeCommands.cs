@@ -120,7 +120,7 @@ internal static class RingChangeCommands
 
     private static Command Autoscale(Terminal terminal)
     {
-        var command = new Command("autoscale", "Change the autoscaler's minimum and maximum number of nodes.");
+        var command = new Command("autoscale", "Set the minimum and maximum number of nodes.");
         var limits = new Argument<string>("limits") { Description = "MIN..MAX, such as 6..12, or reset to use the settings again" };
         command.Add(limits);
         return WithRequest(terminal, command, parsed => (HttpMethod.Post, parsed.GetRequiredValue(limits).Split("..") switch
