@@ -7,27 +7,26 @@ internal static class RegisterWire
     {
         writer.Bytes(Wire.RegisterRequest.KeyFieldNumber, request.Key.Span);
         if (request is RegisterPrepare prepare) Write(ref writer, Wire.RegisterRequest.BallotFieldNumber, prepare.Ballot);
-        if (request is RegisterQuery query && query.KnownBallot != default)
-            Write(ref writer, Wire.RegisterRequest.BallotFieldNumber, query.KnownBallot);
         if (request is RegisterAccept accept) writer.Bytes(Wire.RegisterRequest.RecordFieldNumber, accept.Record.Span);
+        writer.Number(Wire.RegisterRequest.RegisterLimitBytesFieldNumber, (ulong)request.RegisterLimitBytes);
     }
 
     public static RegisterPrepare ReadPrepare(WireReader reader)
     {
-        var (key, ballot, _) = ReadRequest(reader);
-        return new RegisterPrepare(key, ballot);
+        var (key, ballot, _, limit) = ReadRequest(reader);
+        return new RegisterPrepare(key, ballot) { RegisterLimitBytes = limit };
     }
 
     public static RegisterQuery ReadQuery(WireReader reader)
     {
-        var (key, ballot, _) = ReadRequest(reader);
-        return new RegisterQuery(key) { KnownBallot = ballot };
+        var (key, _, _, limit) = ReadRequest(reader);
+        return new RegisterQuery(key) { RegisterLimitBytes = limit };
     }
 
     public static RegisterAccept ReadAccept(WireReader reader)
     {
-        var (key, _, record) = ReadRequest(reader);
-        return new RegisterAccept(key, record);
+        var (key, _, record, limit) = ReadRequest(reader);
+        return new RegisterAccept(key, record) { RegisterLimitBytes = limit };
     }
 
     public static void Write(ref WireWriter writer, RegisterVote vote)
@@ -36,13 +35,13 @@ internal static class RegisterWire
         Write(ref writer, Wire.RegisterVote.PromisedFieldNumber, vote.Promised);
         writer.Bytes(Wire.RegisterVote.RecordFieldNumber, vote.Record.Span);
         writer.Flag(Wire.RegisterVote.IsNewKeyFieldNumber, vote.IsNewKey);
-        writer.Flag(Wire.RegisterVote.HasKnownBallotFieldNumber, vote.HasKnownBallot);
+        if (vote.Accepted != default) Write(ref writer, Wire.RegisterVote.AcceptedFieldNumber, vote.Accepted);
     }
 
     public static RegisterVote ReadVote(WireReader reader)
     {
         var (isGranted, promised, isNewKey) = (false, default(Ballot), false);
-        var hasKnownBallot = false;
+        var accepted = default(Ballot);
         ReadOnlyMemory<byte> record = default;
         while (reader.Next())
         {
@@ -60,8 +59,8 @@ internal static class RegisterWire
                 case (Wire.RegisterVote.IsNewKeyFieldNumber, WireType.Varint):
                     isNewKey = reader.Flag();
                     break;
-                case (Wire.RegisterVote.HasKnownBallotFieldNumber, WireType.Varint):
-                    hasKnownBallot = reader.Flag();
+                case (Wire.RegisterVote.AcceptedFieldNumber, WireType.Bytes):
+                    accepted = ReadBallot(reader.Part(), accepted);
                     break;
                 default:
                     reader.Skip();
@@ -69,7 +68,7 @@ internal static class RegisterWire
             }
         }
 
-        return new RegisterVote(isGranted, promised) { Record = record, IsNewKey = isNewKey, HasKnownBallot = hasKnownBallot };
+        return new RegisterVote(isGranted, promised) { Record = record, IsNewKey = isNewKey, Accepted = accepted };
     }
 
     /// <summary>Writes a ballot as a field of a message, even the default one.</summary>
@@ -103,10 +102,11 @@ internal static class RegisterWire
         writer.Fixed64(Wire.Ballot.ProposerFieldNumber, ballot.Proposer);
     }
 
-    private static (ReadOnlyMemory<byte> Key, Ballot Ballot, ReadOnlyMemory<byte> Record) ReadRequest(WireReader reader)
+    private static (ReadOnlyMemory<byte> Key, Ballot Ballot, ReadOnlyMemory<byte> Record, int LimitBytes) ReadRequest(WireReader reader)
     {
         ReadOnlyMemory<byte> key = default, record = default;
         var ballot = default(Ballot);
+        var limitBytes = 0;
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -120,12 +120,15 @@ internal static class RegisterWire
                 case (Wire.RegisterRequest.RecordFieldNumber, WireType.Bytes):
                     record = reader.Bytes();
                     break;
+                case (Wire.RegisterRequest.RegisterLimitBytesFieldNumber, WireType.Varint):
+                    limitBytes = (int)reader.Varint();
+                    break;
                 default:
                     reader.Skip();
                     break;
             }
         }
 
-        return (key, ballot, record);
+        return (key, ballot, record, limitBytes);
     }
 }

@@ -9,6 +9,7 @@ internal static class ReplicaWire
     {
         writer.Bytes(Wire.ReplicaRead.KeyFieldNumber, read.Key.Span);
         writer.Fixed64(Wire.ReplicaRead.KnownHashFieldNumber, read.KnownHash);
+        writer.Number(Wire.ReplicaRead.RegisterLimitBytesFieldNumber, (ulong)read.RegisterLimitBytes);
         writer.Number(Wire.ReplicaRead.PurgeNumberFieldNumber, read.PurgeNumber);
     }
 
@@ -16,6 +17,7 @@ internal static class ReplicaWire
     {
         ReadOnlyMemory<byte> key = default;
         var (knownHash, purgeNumber) = (0UL, 0UL);
+        var registerLimitBytes = 0;
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -26,6 +28,9 @@ internal static class ReplicaWire
                 case (Wire.ReplicaRead.KnownHashFieldNumber, WireType.Fixed64):
                     knownHash = reader.Fixed64();
                     break;
+                case (Wire.ReplicaRead.RegisterLimitBytesFieldNumber, WireType.Varint):
+                    registerLimitBytes = (int)reader.Varint();
+                    break;
                 case (Wire.ReplicaRead.PurgeNumberFieldNumber, WireType.Varint):
                     purgeNumber = reader.Varint();
                     break;
@@ -35,7 +40,7 @@ internal static class ReplicaWire
             }
         }
 
-        return new ReplicaRead(key, knownHash) { PurgeNumber = purgeNumber };
+        return new ReplicaRead(key, knownHash) { PurgeNumber = purgeNumber, RegisterLimitBytes = registerLimitBytes };
     }
 
     public static void Write(ref WireWriter writer, ReplicaStore store)
@@ -46,6 +51,7 @@ internal static class ReplicaWire
         writer.Number(Wire.ReplicaStore.PurgeNumberFieldNumber, store.PurgeNumber);
         writer.Flag(Wire.ReplicaStore.AsksForUnseenFieldNumber, store.AsksForUnseen);
         writer.Flag(Wire.ReplicaStore.OmitsValuesFieldNumber, store.OmitsValues);
+        writer.Number(Wire.ReplicaStore.ReplacedExpiryFieldNumber, (ulong)store.ReplacedExpiry);
     }
 
     public static ReplicaStore ReadStore(WireReader reader)
@@ -55,6 +61,7 @@ internal static class ReplicaWire
         var purgeNumber = 0UL;
         var asksForUnseen = false;
         var omitsValues = false;
+        var replacedExpiry = 0L;
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -77,6 +84,9 @@ internal static class ReplicaWire
                 case (Wire.ReplicaStore.OmitsValuesFieldNumber, WireType.Varint):
                     omitsValues = reader.Varint() != 0;
                     break;
+                case (Wire.ReplicaStore.ReplacedExpiryFieldNumber, WireType.Varint):
+                    replacedExpiry = (long)reader.Varint();
+                    break;
                 default:
                     reader.Skip();
                     break;
@@ -89,6 +99,7 @@ internal static class ReplicaWire
             PurgeNumber = purgeNumber,
             AsksForUnseen = asksForUnseen,
             OmitsValues = omitsValues,
+            ReplacedExpiry = replacedExpiry,
         };
     }
 

@@ -50,9 +50,9 @@ internal static class GeneratedLanes
     public static Wire.LaneAck ToWire(LaneAck ack) => new() { Session = ack.Session, Through = ack.Through, PrefersOthers = ack.PrefersOthers };
 
     public static LaneAck FromWire(Wire.LaneAck wire) => new(wire.Session, wire.Through) { PrefersOthers = wire.PrefersOthers };
-    public static Wire.ReplicaRead ToWire(ReplicaRead read) => new() { Key = Wrap(read.Key), KnownHash = read.KnownHash, PurgeNumber = read.PurgeNumber };
+    public static Wire.ReplicaRead ToWire(ReplicaRead read) => new() { Key = Wrap(read.Key), KnownHash = read.KnownHash, PurgeNumber = read.PurgeNumber, RegisterLimitBytes = read.RegisterLimitBytes };
 
-    public static ReplicaRead FromWire(Wire.ReplicaRead wire) => new(wire.Key.Memory, wire.KnownHash) { PurgeNumber = wire.PurgeNumber };
+    public static ReplicaRead FromWire(Wire.ReplicaRead wire) => new(wire.Key.Memory, wire.KnownHash) { PurgeNumber = wire.PurgeNumber, RegisterLimitBytes = wire.RegisterLimitBytes };
 
     public static Wire.ReplicaStore ToWire(ReplicaStore store) => new()
     {
@@ -61,6 +61,7 @@ internal static class GeneratedLanes
         HintFor = store.HintFor.Value,
         PurgeNumber = store.PurgeNumber,
         AsksForUnseen = store.AsksForUnseen,
+        ReplacedExpiry = store.ReplacedExpiry,
     };
 
     public static ReplicaStore FromWire(Wire.ReplicaStore wire) => new(wire.Key.Memory, wire.Record.Memory)
@@ -68,6 +69,7 @@ internal static class GeneratedLanes
         HintFor = new ReplicaId(wire.HintFor),
         PurgeNumber = wire.PurgeNumber,
         AsksForUnseen = wire.AsksForUnseen,
+        ReplacedExpiry = wire.ReplacedExpiry,
     };
 
     public static Wire.ReplicaStored ToWire(ReplicaStored stored) => new() { Unseen = Wrap(stored.Unseen), PurgeNumber = stored.PurgeNumber };
@@ -204,30 +206,31 @@ internal static class GeneratedRegisters
 {
     public static Wire.RegisterRequest ToWire(RegisterRequest request)
     {
-        var wire = new Wire.RegisterRequest { Key = UnsafeByteOperations.UnsafeWrap(request.Key) };
+        var wire = new Wire.RegisterRequest { Key = UnsafeByteOperations.UnsafeWrap(request.Key), RegisterLimitBytes = request.RegisterLimitBytes };
         if (request is RegisterPrepare prepare) wire.Ballot = ToWire(prepare.Ballot);
-        if (request is RegisterQuery query && query.KnownBallot != default) wire.Ballot = ToWire(query.KnownBallot);
         if (request is RegisterAccept accept) wire.Record = UnsafeByteOperations.UnsafeWrap(accept.Record);
         return wire;
     }
 
-    public static RegisterPrepare PrepareOf(Wire.RegisterRequest wire) => new(wire.Key.Memory, FromWire(wire.Ballot));
+    public static RegisterPrepare PrepareOf(Wire.RegisterRequest wire) =>
+        new(wire.Key.Memory, FromWire(wire.Ballot)) { RegisterLimitBytes = wire.RegisterLimitBytes };
 
-    public static RegisterQuery QueryOf(Wire.RegisterRequest wire) => new(wire.Key.Memory) { KnownBallot = FromWire(wire.Ballot) };
+    public static RegisterQuery QueryOf(Wire.RegisterRequest wire) => new(wire.Key.Memory) { RegisterLimitBytes = wire.RegisterLimitBytes };
 
-    public static RegisterAccept AcceptOf(Wire.RegisterRequest wire) => new(wire.Key.Memory, wire.Record.Memory);
+    public static RegisterAccept AcceptOf(Wire.RegisterRequest wire) =>
+        new(wire.Key.Memory, wire.Record.Memory) { RegisterLimitBytes = wire.RegisterLimitBytes };
 
     public static Wire.RegisterVote ToWire(RegisterVote vote) => new()
     {
         IsNewKey = vote.IsNewKey,
-        HasKnownBallot = vote.HasKnownBallot,
+        Accepted = vote.Accepted == default ? null : ToWire(vote.Accepted),
         IsGranted = vote.IsGranted,
         Promised = ToWire(vote.Promised),
         Record = UnsafeByteOperations.UnsafeWrap(vote.Record),
     };
 
     public static RegisterVote FromWire(Wire.RegisterVote wire) =>
-        new(wire.IsGranted, FromWire(wire.Promised)) { Record = wire.Record.Memory, IsNewKey = wire.IsNewKey, HasKnownBallot = wire.HasKnownBallot };
+        new(wire.IsGranted, FromWire(wire.Promised)) { Record = wire.Record.Memory, IsNewKey = wire.IsNewKey, Accepted = FromWire(wire.Accepted) };
 
     public static Wire.RegisterVectorQuery ToWire(RegisterVectorQuery query) => new()
     {

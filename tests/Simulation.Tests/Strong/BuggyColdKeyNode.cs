@@ -37,7 +37,7 @@ internal sealed class BuggyColdKeyNode(SimNode node, StrongDisks disks, StrongRu
 
     protected override void Answered(ulong number, ReplicaRequest request, ReplicaReply reply)
     {
-        if (request is RegisterQuery && reply is RegisterVote { HasKnownBallot: false } vote)
+        if (request is RegisterQuery && reply is RegisterVote { Record.IsEmpty: false } vote)
         {
             var record = Misread(request.RowToken!.Value, RegisterCodec.Decode(vote.Record));
             var isNewKey = bug == StrongBug.PromisedKeyCountsAsNew ? !record.HasAccepted : vote.IsNewKey;

@@ -34,6 +34,9 @@ internal sealed class ScriptedRegisters : IRegisterPort
     /// <summary>The types of the pending requests.</summary>
     public string Asked => string.Join(' ', _asks.Select(ask => ask.Request.GetType().Name).Distinct());
 
+    /// <summary>The senders of the responses that contained a value of at least 1,000 bytes, in order.</summary>
+    public List<ReplicaId> RecordSenders { get; } = [];
+
     void IRegisterPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) =>
         _asks.Add((replica, number, request, ringEpoch));
 
@@ -77,7 +80,9 @@ internal sealed class ScriptedRegisters : IRegisterPort
         {
             var (owner, number, request, ringEpoch) = _asks[place];
             _asks.RemoveAt(place);
-            Coordinator.OnResponse(number, ringEpoch < _owners.RingEpoch ? new ReplicaRefusal(RefusalReason.StaleRing, "the ring is void") : Handle(owner, request));
+            var reply = ringEpoch < _owners.RingEpoch ? new ReplicaRefusal(RefusalReason.StaleRing, "the ring is void") : Handle(owner, request);
+            if (reply is ReplicaRecord { Record.Length: >= 1_000 } or RegisterVote { Record.Length: >= 1_000 }) RecordSenders.Add(owner);
+            Coordinator.OnResponse(number, reply);
         }
     }
 

@@ -52,7 +52,7 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
         "Found", "NotFound", "Written", "Deleted", "Added", "UnfitValue", "Acquired", "LeaseHeld", "PreconditionFailed", "NotEnoughReplicas",
         "NoValue", "sent again", "given up", "partition pulled", "partition dropped", "purged", "disk lost", "disk restored", "recovered", "asked by an older ring",
         "new key written without a prepare", "evicted key written without a prepare", "chosen register sent to the local replica",
-        "ballots compared");
+        "ballots compared", "vote with only ballots");
 
     [Theory]
     [MemberData(nameof(Bugs))]

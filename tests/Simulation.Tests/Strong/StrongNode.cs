@@ -35,6 +35,8 @@ internal class StrongNode(SimNode node, StrongDisks disks, StrongRun run) : IReg
                 {
                     ResendMilliseconds = Simulation.Chance.OneOf([10, 50, 400]),
                     HedgeAfterMilliseconds = seed % 2 == 0 ? 5 : null,
+                    // The simulation's records are small. Planted bugs change whole records.
+                    RegisterLimitBytes = seed % 3 != 0 && run.Bug == StrongBug.None ? 1 : 0,
                     PromisedBytesLimit = Simulation.Chance.OneOf([0, 1_000_000]),
                     PurgeOf = token => node.Replica.Purges.Current.ValueOf(token),
                     PartitionPromises = isReleased ? null : new PartitionPromises(),
@@ -143,6 +145,7 @@ internal class StrongNode(SimNode node, StrongDisks disks, StrongRun run) : IReg
 
         void Take(ReplicaReply reply)
         {
+            if (reply is RegisterVote vote && vote.Accepted != default) run.Cover("vote with only ballots");
             if (node.Incarnation == incarnation) Answered(number, request, reply);
         }
     }

@@ -9,6 +9,12 @@ namespace AkkaKv.Protocol;
 /// <param name="Key">The key.</param>
 internal abstract record RegisterRequest(ReadOnlyMemory<byte> Key) : ReplicaRequest
 {
+    /// <summary>
+    /// An owner whose accepted record is larger responds with <see cref="RegisterVote.Accepted"/> instead; 0 for no limit. Earlier releases
+    /// ignore the limit.
+    /// </summary>
+    public int RegisterLimitBytes { get; init; }
+
     /// <inheritdoc/>
     internal override Token? RowToken => Token.Of(Key.Span);
 }
@@ -20,11 +26,7 @@ internal sealed record RegisterPrepare(ReadOnlyMemory<byte> Key, Ballot Ballot) 
 
 /// <summary>Requests the record, including promises that are not yet durable, which a <see cref="ReplicaRead"/> omits.</summary>
 /// <param name="Key">The key.</param>
-internal sealed record RegisterQuery(ReadOnlyMemory<byte> Key) : RegisterRequest(Key)
-{
-    /// <summary>The sender has the register of this ballot, so an owner that has accepted it omits its record. Optional.</summary>
-    public Ballot KnownBallot { get; init; }
-}
+internal sealed record RegisterQuery(ReadOnlyMemory<byte> Key) : RegisterRequest(Key);
 
 /// <summary>Paxos phase 2: asks the owner to accept a register.</summary>
 /// <param name="Key">The key.</param>
@@ -57,6 +59,6 @@ internal sealed record RegisterVote(bool IsGranted, Ballot Promised) : ReplicaRe
     /// <summary>True if a queried key has no row, not even a promise. Earlier releases never set this.</summary>
     public bool IsNewKey { get; init; }
 
-    /// <summary>True if the record is omitted, because its accepted ballot is the <see cref="RegisterQuery.KnownBallot"/>.</summary>
-    public bool HasKnownBallot { get; init; }
+    /// <summary>The ballot of a record that exceeds <see cref="RegisterRequest.RegisterLimitBytes"/>; otherwise the default.</summary>
+    public Ballot Accepted { get; init; }
 }

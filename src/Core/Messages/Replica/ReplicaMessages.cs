@@ -26,6 +26,9 @@ public sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0) 
     /// </summary>
     public ulong PurgeNumber { get; init; }
 
+    /// <inheritdoc cref="RegisterRequest.RegisterLimitBytes"/>
+    internal int RegisterLimitBytes { get; init; }
+
     internal override Token? RowToken => Token.Of(Key.Span);
 }
 
@@ -60,6 +63,12 @@ public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>
     /// <see cref="RefusalReason.MissingValues"/>. Requires <see cref="NodeFeature.Version040"/>.
     /// </summary>
     internal bool OmitsValues { get; init; }
+
+    /// <summary>
+    /// When the version that the write replaced expires, in Unix milliseconds; 0 for never or unknown. It lets the receiver derive that
+    /// version's hash. A wrong value only causes a disk read.
+    /// </summary>
+    internal long ReplacedExpiry { get; init; }
 
     internal override Token? RowToken => Token.Of(Key.Span);
 }

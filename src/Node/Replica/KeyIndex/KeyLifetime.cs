@@ -27,10 +27,10 @@ internal readonly record struct KeyLifetime(uint Seconds)
         return record.HasTransactionState || record.Siblings == 0 ? Forever : Until(record.LatestExpiry);
     }
 
+    public static KeyLifetime Until(long unixMilliseconds) => new((uint)Math.Clamp((unixMilliseconds / 1000) + 1, 1, uint.MaxValue));
+
     public static KeyLifetime Longer(KeyLifetime one, KeyLifetime other) => one.Seconds > other.Seconds ? one : other;
 
     /// <summary>False if the time is unknown.</summary>
     public bool HasEndedBy(long? unixMilliseconds) => Expires && Seconds * 1000L <= unixMilliseconds;
-
-    private static KeyLifetime Until(long unixMilliseconds) => new((uint)Math.Clamp((unixMilliseconds / 1000) + 1, 1, uint.MaxValue));
 }

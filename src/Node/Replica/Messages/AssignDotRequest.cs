@@ -139,6 +139,9 @@ internal sealed record DotAssigned(ReadOnlyMemory<byte> Encoded) : ReplicaReply
     /// <summary>The purge number of the key's partition when the dot was assigned.</summary>
     public ulong PurgeNumber { get; init; }
 
+    /// <inheritdoc cref="ReplicaStore.ReplacedExpiry"/>
+    public long ReplacedExpiry { get; init; }
+
     /// <summary>The number of siblings that the write superseded.</summary>
     public int Superseded { get; init; }
 

@@ -115,8 +115,11 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
         return new RowLookup(lookup, record, isStable);
     }
 
-    private static ReplicaRecord RecordFor(ReplicaRead read, ulong hash, ReadOnlyMemory<byte> record, ulong purgeNumber) =>
-        new(hash, hash == read.KnownHash ? ReadOnlyMemory<byte>.Empty : record) { PurgeNumber = purgeNumber };
+    private static ReplicaReply RecordFor(ReplicaRead read, ulong hash, ReadOnlyMemory<byte> record, ulong purgeNumber)
+    {
+        if (RegisterAcceptor.BallotsIfLarger(record, read.RegisterLimitBytes) is { } ballots) return ballots;
+        return new ReplicaRecord(hash, hash == read.KnownHash ? ReadOnlyMemory<byte>.Empty : record) { PurgeNumber = purgeNumber };
+    }
 
     private bool Holds(RowId row, ulong hash)
     {

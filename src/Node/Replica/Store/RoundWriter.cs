@@ -112,7 +112,7 @@ internal sealed class RoundWriter(
             ref var next = ref group[_toLookUp[i]];
             if (round.TryLoad(next.Row, cache)) continue;
             if (next.Write.Work.Request is ReplicaStore { OmitsValues: false } store && store.HintFor == default)
-                next.Predecessor = StoredDigests.ConfirmPredecessor(engine, next.Row.Key.Span, store.Record.Span);
+                next.Predecessor = StoredDigests.ConfirmPredecessor(engine, next.Row.Key.Span, store);
             if (next.Predecessor is null) _toLookUp[missed++] = _toLookUp[i];
         }
 
@@ -244,12 +244,13 @@ internal sealed class RoundWriter(
         if (ParkIfClosingEpochs(write)) return;
         // Read the purge number before the record: a stale number only causes a retry, but a newer one could resurrect a deleted key.
         var purgeNumber = merge.Purges.NumberOf(row.Id.Token);
+        var replacedExpiry = StoredDigests.ExpiryOf(row.Span);
         if (dotRequest.HintsFor.Count == 0 && merge.AssignDotToPlain(row.Id.Token, row.Span, dotRequest) is { } plain)
         {
             if (RejectIfNoSpace(write, row, dotRequest, plain)) return;
             Observer?.Applied(write, DecodeCopy(row), RecordCodec.Decode(plain));
             round.Replace(row, plain);
-            ReplyNow(write, new DotAssigned(plain) { PurgeNumber = purgeNumber });
+            ReplyNow(write, new DotAssigned(plain) { PurgeNumber = purgeNumber, ReplacedExpiry = replacedExpiry });
             round.ReplyAfterCommit(write, Stored);
             return;
         }
@@ -277,6 +278,7 @@ internal sealed class RoundWriter(
             ReplyNow(write, new DotAssigned(outcome.Record!, encoded)
             {
                 PurgeNumber = purgeNumber,
+                ReplacedExpiry = replacedExpiry,
                 Superseded = outcome.Superseded,
                 IsRepeat = outcome.IsRepeat,
             });

@@ -32,14 +32,19 @@ internal static class StoredDigests
         }
     }
 
-    /// <summary>
-    /// Returns the digest of the stored record if that is the direct predecessor of an incoming one, and has no TTL. Null proves nothing.
-    /// </summary>
+    /// <summary>The <see cref="ReplicaStore.ReplacedExpiry"/> of a write that replaces a row.</summary>
+    public static long ExpiryOf(ReadOnlySpan<byte> row)
+    {
+        var entries = default(PlainRecord.EntryBuffer);
+        return PlainRecord.TryRead(row, entries, out var record) ? record.ExpiresAtUnixMilliseconds ?? 0 : 0;
+    }
+
+    /// <summary>Returns the digest of the stored record if it is the direct predecessor of an incoming one. Null proves nothing.</summary>
     /// <remarks>The predecessor's vector lacks only the incoming dot. Any actor in that vector may have written its version.</remarks>
-    public static RowDigest? ConfirmPredecessor(IStorageEngine engine, ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> incoming)
+    public static RowDigest? ConfirmPredecessor(IStorageEngine engine, ReadOnlySpan<byte> rowKey, ReplicaStore incoming)
     {
         var (entries, earlierEntries) = (default(PlainRecord.EntryBuffer), default(PlainRecord.EntryBuffer));
-        if (!PlainRecord.TryRead(incoming, entries, out var next)) return null;
+        if (!PlainRecord.TryRead(incoming.Record.Span, entries, out var next)) return null;
 
         Span<VectorEntry> vector = earlierEntries;
         var count = 0;
@@ -49,10 +54,11 @@ internal static class StoredDigests
             if (earlierCounter > 0) vector[count++] = new VectorEntry(actor, earlierCounter);
         }
 
+        long? expiresAt = incoming.ReplacedExpiry == 0 ? null : incoming.ReplacedExpiry;
         foreach (var (actor, counter) in vector[..count])
         {
-            var hash = PlainRecord.HashOf(rowKey[RowKey.TokenBytes..], vector[..count], new Dot(actor, counter), expiresAt: null);
-            if (Confirms(engine, rowKey, hash)) return new RowDigest(hash, KeyLifetime.Forever);
+            var hash = PlainRecord.HashOf(rowKey[RowKey.TokenBytes..], vector[..count], new Dot(actor, counter), expiresAt);
+            if (Confirms(engine, rowKey, hash)) return new RowDigest(hash, KeyLifetime.Until(expiresAt ?? long.MaxValue));
         }
 
         return null;

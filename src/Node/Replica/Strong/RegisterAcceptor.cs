@@ -36,12 +36,22 @@ internal static class RegisterAcceptor
             case RegisterPrepare prepare when held.Promise(prepare.Ballot) is { } promising:
                 Debug.Assert(promising.Promised >= held.Promised, "A promise must never decrease.");
                 var record = RegisterCodec.Encode(promising);
-                return (new RegisterVote(true, promising.Promised) { Record = record }, record);
+                var brief = BallotsIfLarger(record, prepare.RegisterLimitBytes);
+                return (brief ?? new RegisterVote(true, promising.Promised) { Record = record }, record);
             case RegisterQuery:
                 return (new RegisterVote(true, held.Promised) { Record = RegisterCodec.Encode(held), IsNewKey = row is null }, null);
             default:
                 return (new RegisterVote(false, held.Promised), null);
         }
+    }
+
+    /// <summary>The vote for an accepted record that exceeds a <see cref="RegisterRequest.RegisterLimitBytes"/>; otherwise null.</summary>
+    /// <exception cref="InvalidDataException">The record is invalid.</exception>
+    public static RegisterVote? BallotsIfLarger(ReadOnlyMemory<byte> record, int limitBytes)
+    {
+        if (limitBytes <= 0 || record.Length <= limitBytes) return null;
+        var (promised, accepted) = RegisterCodec.BallotsOf(record);
+        return accepted == default ? null : new RegisterVote(true, promised) { Accepted = accepted };
     }
 
     /// <summary>
@@ -131,9 +141,7 @@ internal static class RegisterAcceptor
     {
         var (promised, accepted) = RegisterCodec.BallotsOf(row);
         if (accepted == default) return null;
-        return accepted == query.KnownBallot
-            ? new RegisterVote(true, promised) { HasKnownBallot = true }
-            : new RegisterVote(true, promised) { Record = row.ToArray() };
+        return BallotsIfLarger(row, query.RegisterLimitBytes) ?? new RegisterVote(true, promised) { Record = row.ToArray() };
     }
 
     private static RegisterRecord HeldOf(ReadOnlyMemory<byte>? row, RegisterFloor floor) =>

@@ -51,8 +51,8 @@ internal sealed class RegisterBroadcast
     /// <summary>True while some replicas have not been sent the request.</summary>
     public bool CanHedge => Attempts.Count == FirstAttempts;
 
-    /// <summary>True while a query has been sent only to the local replica.</summary>
-    public bool AwaitsLocalRecord { get; set; }
+    /// <summary>The last replica that was asked for a record of which it had returned only the ballots; null for none.</summary>
+    public ReplicaId? AskedForRecord { get; set; }
 
     /// <summary>How long to wait after the next send. Doubles with each send.</summary>
     public long IntervalMilliseconds { get; set; }
@@ -75,18 +75,17 @@ internal sealed class RegisterBroadcast
         Tally.Begin(quorum);
     }
 
-    /// <summary>Ends the wait for the local replica. If it has returned a register, the others need not return the same one.</summary>
-    public void UseLocalRecord()
+    /// <summary>The request for the replicas that need not return a record above a size.</summary>
+    public ReplicaRequest RequestWithLimit(int limitBytes) => Request switch
     {
-        AwaitsLocalRecord = false;
-        if (Tally.Records is not [{ HasAccepted: true } local]) return;
-        Tally.Known = local;
-        _request = (RegisterQuery)Request with { KnownBallot = local.Accepted };
-    }
+        ReplicaRead read => read with { RegisterLimitBytes = limitBytes },
+        RegisterRequest request and not RegisterAccept => request with { RegisterLimitBytes = limitBytes },
+        var other => other,
+    };
 
     public void Clear()
     {
-        AwaitsLocalRecord = false;
+        AskedForRecord = null;
         (_request, _listener, FirstAttempts) = (null, null, 0);
         Attempts.Clear();
         Tally.Clear();

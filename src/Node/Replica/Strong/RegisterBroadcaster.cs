@@ -4,7 +4,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Sends requests to the replicas of strong keys, and resends them until a majority responds or the deadline passes.</summary>
-/// <remarks>Not thread-safe. Memory is bounded by the in-flight requests, which the caller limits.</remarks>
+/// <remarks>
+/// <para>At first, only one replica is asked for a large record, and the others for its ballots. Later attempts ask for the record.</para>
+/// <para>Not thread-safe. Memory is bounded by the in-flight requests, which the caller limits.</para>
+/// </remarks>
 internal sealed class RegisterBroadcaster
 {
     private const int IdleLimit = 1_024;
@@ -69,7 +72,7 @@ internal sealed class RegisterBroadcaster
     public void SendToAll(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
     {
         var broadcast = Begin(ring, partition, request, deadline, listener);
-        SendToOwners(broadcast, ring, partition);
+        SendFirst(broadcast, broadcast.Owners.AsSpan(), BeginInterval(broadcast));
     }
 
     /// <summary>Sends a request that succeeds only if each of the given replicas grants it.</summary>
@@ -96,12 +99,13 @@ internal sealed class RegisterBroadcaster
                 broadcast.FirstAttempts = chosen.Length;
                 broadcast.SentAt = now;
                 broadcast.HedgeAt = now + Math.Min(delay, (deadline - now) / 2);
-                Send(broadcast, chosen, Math.Min(broadcast.HedgeAt, _hedging.HasBudget ? now + _hedging.DelayMilliseconds : deadline));
+                var dueAt = _hedging.HasBudget ? now + _hedging.DelayMilliseconds : deadline;
+                SendFirst(broadcast, chosen, Math.Min(broadcast.HedgeAt, dueAt));
                 return;
             }
         }
 
-        SendToOwners(broadcast, _ring, partition);
+        SendFirst(broadcast, broadcast.Owners.AsSpan(), BeginInterval(broadcast));
     }
 
     /// <summary>Handles a replica's response, or a locally generated rejection, for a correlation ID.</summary>
@@ -132,9 +136,10 @@ internal sealed class RegisterBroadcaster
         {
             End(broadcast, hasMajority: false);
         }
-        else if (broadcast.AwaitsLocalRecord && !tally.IsImpossible)
+        else if (tally.MissingRecordOwner is { } holder && !(broadcast.AskedForRecord is { } asked && tally.IsUnmatched(asked)))
         {
-            SendToOthers(broadcast);
+            broadcast.AskedForRecord = holder;
+            Send(broadcast, holder, broadcast.Request);
         }
         else if (tally.HasRefusal)
         {
@@ -167,7 +172,6 @@ internal sealed class RegisterBroadcaster
             if (broadcast.Tally.IsEnough) End(broadcast, hasMajority: true);
             // After a rejection, a higher ballot may succeed without the silent replicas.
             else if (isExpired || broadcast.Tally.IsPreempted) End(broadcast, hasMajority: false);
-            else if (broadcast.AwaitsLocalRecord) SendToOthers(broadcast);
             else if (!broadcast.CanHedge) Resend(broadcast, now);
             else if (now >= broadcast.HedgeAt || _hedging.TryHedge(now - broadcast.SentAt)) Hedge(broadcast);
             else Schedule(broadcast, broadcast.HedgeAt);
@@ -187,30 +191,6 @@ internal sealed class RegisterBroadcaster
         var broadcast = Rent();
         broadcast.Begin(ring.Epoch, ring.WriteOwnerIdsOf(partition), ring.MajorityOf(partition), request, deadline, listener);
         return broadcast;
-    }
-
-    /// <summary>
-    /// Across data centers and during a move, a query goes to the local replica first, so that the others can omit an equal record.
-    /// </summary>
-    private void SendToOwners(RegisterBroadcast broadcast, Ring ring, int partition)
-    {
-        var savesTraffic = ring.DataCenters.Length > 1 || ring.PartitionAt(partition).Phase != MovePhase.None;
-        if (savesTraffic && broadcast.Request is RegisterQuery && broadcast.Owners.Contains(_environment.Self)
-            && _environment.HedgeAfterMilliseconds is { } delay)
-        {
-            var now = Now;
-            broadcast.AwaitsLocalRecord = true;
-            Send(broadcast, [_environment.Self], now + Math.Min(delay, (broadcast.Deadline - now) / 2));
-            return;
-        }
-
-        Send(broadcast, broadcast.Owners.AsSpan());
-    }
-
-    private void SendToOthers(RegisterBroadcast broadcast)
-    {
-        broadcast.UseLocalRecord();
-        Hedge(broadcast);
     }
 
     private RegisterBroadcast Rent()
@@ -252,24 +232,46 @@ internal sealed class RegisterBroadcaster
     private void Hedge(RegisterBroadcast broadcast) =>
         Send(broadcast, [.. broadcast.Owners.Except(broadcast.Attempts.Select(attempt => attempt.Owner))]);
 
-    private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners)
+    /// <summary>Starts the next resend interval, and returns its end.</summary>
+    private long BeginInterval(RegisterBroadcast broadcast)
     {
         broadcast.SentAt = Now;
         var dueAt = broadcast.SentAt + broadcast.IntervalMilliseconds;
         broadcast.IntervalMilliseconds *= 2;
-        Send(broadcast, owners, dueAt);
+        return dueAt;
     }
 
-    private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners, long dueAt)
+    private void SendFirst(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners, long dueAt)
     {
         Schedule(broadcast, dueAt);
-        var now = Now;
+        var source = RecordSourceOf(owners);
+        var limited = broadcast.RequestWithLimit(_environment.RegisterLimitBytes);
+        foreach (var owner in owners) Send(broadcast, owner, owner == source ? broadcast.Request : limited);
+    }
+
+    /// <summary>The replica that returns the whole record: the local one, or else the first that is reachable.</summary>
+    private ReplicaId RecordSourceOf(ReadOnlySpan<ReplicaId> owners)
+    {
+        if (owners.Contains(_environment.Self)) return _environment.Self;
         foreach (var owner in owners)
         {
-            _inFlight.Add(++_lastNumber, (broadcast, owner, now));
-            broadcast.Attempts.Add((_lastNumber, owner));
-            _port.Send(owner, _lastNumber, broadcast.Request, broadcast.Deadline, broadcast.RingEpoch);
+            if (_environment.IsReachable(owner)) return owner;
         }
+
+        return default;
+    }
+
+    private void Send(RegisterBroadcast broadcast, ReadOnlySpan<ReplicaId> owners)
+    {
+        Schedule(broadcast, BeginInterval(broadcast));
+        foreach (var owner in owners) Send(broadcast, owner, broadcast.Request);
+    }
+
+    private void Send(RegisterBroadcast broadcast, ReplicaId owner, ReplicaRequest request)
+    {
+        _inFlight.Add(++_lastNumber, (broadcast, owner, Now));
+        broadcast.Attempts.Add((_lastNumber, owner));
+        _port.Send(owner, _lastNumber, request, broadcast.Deadline, broadcast.RingEpoch);
     }
 
     private void Schedule(RegisterBroadcast broadcast, long dueAt)
@@ -283,7 +285,7 @@ internal sealed class RegisterBroadcaster
         for (var i = 0; i < broadcast.FirstAttempts; i++)
         {
             var (number, owner) = broadcast.Attempts[i];
-            if (broadcast.Tally.IsGrantedBy(owner)) continue;
+            if (broadcast.Tally.IsGrantedBy(owner) || broadcast.Tally.IsUnmatched(owner)) continue;
             if (Now < broadcast.HedgeAt && _inFlight.TryGetValue(number, out var sent)) _overtaken.TryAdd(owner, number, sent.SentAt);
             else Avoid(owner);
         }

@@ -39,6 +39,9 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     /// </summary>
     public long? HedgeAfterMilliseconds { get; init; }
 
+    /// <summary>Only one replica is asked for a record above this size. A smaller one is not worth the risk of a second request.</summary>
+    public int RegisterLimitBytes { get; init; } = 512;
+
     /// <summary>Whether a replica is currently reachable.</summary>
     public Func<ReplicaId, bool> IsReachable { get; init; } = _ => true;
 

@@ -5,6 +5,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Counts the replicas' responses to one request for a strong key. Reusable.</summary>
+/// <remarks>
+/// A response that has only ballots is <em>unmatched</em>, and does not count, until another replica has returned the record with that
+/// accepted ballot. A ballot identifies its register.
+/// </remarks>
 internal sealed class RegisterTally
 {
     public const string ReadOnlyCause = "A replica is read-only, which usually means that its disk is full.";
@@ -15,6 +19,9 @@ internal sealed class RegisterTally
 
     /// <summary>The records in <see cref="_votes"/>.</summary>
     private readonly List<RegisterRecord> _records = new(4);
+
+    /// <summary>In order of arrival. Their owners have not voted.</summary>
+    private readonly List<(ReplicaId Owner, RegisterVote Ballots)> _unmatched = [];
 
     /// <summary>The last record that was decoded. Replicas usually return identical bytes.</summary>
     private (ReadOnlyMemory<byte> Bytes, RegisterRecord? Record) _decoded;
@@ -40,8 +47,11 @@ internal sealed class RegisterTally
 
     private readonly record struct ReplicaVote(ReplicaId Owner, Vote Vote, RegisterRecord? Record);
 
-    /// <summary>The record whose accepted ballot is the request's <see cref="RegisterQuery.KnownBallot"/>, if any.</summary>
-    public RegisterRecord? Known { get; set; }
+    /// <summary>If a majority lacks only records, the first replica that has reported the highest unmatched ballot; else null.</summary>
+    public ReplicaId? MissingRecordOwner =>
+        _unmatched.Count > 0 && Majority.Groups.All(group => group.Count(HasGranted) >= group.Required)
+            ? _unmatched.MaxBy(response => response.Ballots.Accepted).Owner
+            : null;
 
     /// <summary>The highest round that any replica has reported.</summary>
     public ulong HighestRound { get; private set; }
@@ -147,30 +157,56 @@ internal sealed class RegisterTally
     {
         _votes.Clear();
         _records.Clear();
-        Known = null;
+        _unmatched.Clear();
         (_majority, _decoded, _isClosed, _hasReadOnlyOwner, _newKeyVotes, HighestRound) = (null, default, false, false, 0, 0);
     }
 
     /// <summary>True if a replica has granted the request.</summary>
     public bool IsGrantedBy(ReplicaId owner) => VoteOf(owner).Vote == Vote.Yes;
 
+    /// <summary>True if a replica has returned only its ballots, and no replica has returned that record.</summary>
+    public bool IsUnmatched(ReplicaId owner) => _unmatched.Exists(response => response.Owner == owner);
+
     /// <summary>The record with the highest accepted ballot, unless a replica has reported that it holds it; otherwise null.</summary>
     public RegisterRecord? NewestMissingAt(ReplicaId owner)
     {
         var ballot = RegisterInheritance.NewestOf(Records).Accepted;
-        return ballot == default || VoteOf(owner).Record?.Accepted == ballot ? null : _records.Find(record => record.Accepted == ballot);
+        return ballot == default || VoteOf(owner).Record?.Accepted == ballot ? null : RecordOf(ballot);
     }
 
     /// <summary>Adds a replica's response. Only its first response counts as a vote.</summary>
     public void Add(ReplicaId owner, ReplicaReply reply)
     {
+        _hasReadOnlyOwner |= reply is ReplicaRefusal { Reason: RefusalReason.ReadOnly or RefusalReason.NoSpace };
+        if (reply is RegisterVote { IsGranted: true } ballots && ballots.Accepted != default)
+        {
+            HighestRound = Math.Max(HighestRound, ballots.Promised.Round);
+            _unmatched.Add((owner, ballots));
+        }
+        else
+        {
+            AddVote(owner, reply);
+        }
+
+        MatchBallots();
+    }
+
+    /// <summary>Returns the replicas to resend the request to: those that have not voted, including the unavailable ones.</summary>
+    public List<ReplicaId> Reopen()
+    {
+        _votes.RemoveAll(cast => cast.Vote == Vote.Absent);
+        return [.. Majority.Groups.SelectMany(group => group.Owners).Where(owner => VoteOf(owner).Vote == Vote.Open).Distinct()];
+    }
+
+    /// <summary>Records that the deadline has passed.</summary>
+    public void Close() => _isClosed = true;
+
+    private void AddVote(ReplicaId owner, ReplicaReply reply)
+    {
         (Vote Vote, RegisterRecord? Record) cast = reply switch
         {
             ReplicaRecord { Hash: 0 } => (Vote.Yes, _missing),
             ReplicaRecord read => GrantedWith(read.Record),
-            // A ballot identifies its register.
-            RegisterVote { IsGranted: true, HasKnownBallot: true } same =>
-                Known is null ? (Vote.Absent, null) : (Vote.Yes, Known with { Promised = same.Promised }),
             RegisterVote { IsGranted: true, Record.IsEmpty: true } => (Vote.Yes, null),
             RegisterVote { IsGranted: true } vote => GrantedWith(vote.Record),
             RegisterVote or ReplicaRefusal { Reason: RefusalReason.StaleRing } => (Vote.Preempted, null),
@@ -183,20 +219,39 @@ internal sealed class RegisterTally
             if (cast.Record is not null && reply is RegisterVote { IsNewKey: true }) _newKeyVotes++;
         }
 
-        _hasReadOnlyOwner |= reply is ReplicaRefusal { Reason: RefusalReason.ReadOnly or RefusalReason.NoSpace };
         var promised = cast.Record?.Promised ?? (reply as RegisterVote)?.Promised ?? default;
         HighestRound = Math.Max(HighestRound, promised.Round);
     }
 
-    /// <summary>Returns the replicas to resend the request to: those that have not voted, including the unavailable ones.</summary>
-    public List<ReplicaId> Reopen()
+    /// <summary>Counts the unmatched responses whose record has arrived, and discards those whose owner has voted since.</summary>
+    private void MatchBallots()
     {
-        _votes.RemoveAll(cast => cast.Vote == Vote.Absent);
-        return [.. Majority.Groups.SelectMany(group => group.Owners).Where(owner => VoteOf(owner).Vote == Vote.Open).Distinct()];
+        for (var i = _unmatched.Count - 1; i >= 0; i--)
+        {
+            var (owner, ballots) = _unmatched[i];
+            if (VoteOf(owner).Vote == Vote.Open)
+            {
+                if (RecordOf(ballots.Accepted) is not { } same) continue;
+                var record = same.Promised == ballots.Promised ? same : same with { Promised = ballots.Promised };
+                _votes.Add(new ReplicaVote(owner, Vote.Yes, record));
+                _records.Add(record);
+            }
+
+            _unmatched.RemoveAt(i);
+        }
     }
 
-    /// <summary>Records that the deadline has passed.</summary>
-    public void Close() => _isClosed = true;
+    private RegisterRecord? RecordOf(Ballot accepted)
+    {
+        foreach (var record in _records)
+        {
+            if (record.Accepted == accepted) return record;
+        }
+
+        return null;
+    }
+
+    private bool HasGranted(ReplicaId owner) => IsGrantedBy(owner) || IsUnmatched(owner);
 
     private (Vote Vote, RegisterRecord? Record) GrantedWith(ReadOnlyMemory<byte> record)
     {

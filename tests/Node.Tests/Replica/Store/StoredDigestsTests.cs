@@ -62,6 +62,26 @@ public sealed class StoredDigestsTests : IStorePort, IAsyncDisposable
         Assert.Equal(_note, noteWithoutRead);
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(1, 1)]
+    public async Task Overwrite_should_read_a_predecessor_with_a_TTL_only_if_it_names_a_wrong_expiry(int error, int diskReads)
+    {
+        var held = Write(2, null, new Put("cart", new string('x', 2_000)) { WriteId = _writeIds.Next(), TimeToLive = TimeSpan.FromHours(1) });
+        var expiry = StoredDigests.ExpiryOf(RecordCodec.Encode(held));
+        var next = Write(2, held);
+        await FlushAsync(held);
+
+        await StoreAsync(next, expiry + error);
+
+        Assert.NotEqual(0, expiry);
+        Assert.Equal((next, diskReads), (StoredRecord(), _diskReads));
+        var note = _note;
+        await PutAsync(held);
+        await StoreAsync(next);
+        Assert.Equal(_note, note);
+    }
+
     [Fact]
     public async Task Concurrent_write_should_be_merged_with_the_stored_record()
     {
@@ -165,10 +185,10 @@ public sealed class StoredDigestsTests : IStorePort, IAsyncDisposable
         await _engine.FlushAsync();
     }
 
-    private async Task StoreAsync(Record record)
+    private async Task StoreAsync(Record record, long replacedExpiry = 0)
     {
         var readsBefore = _diskReads;
-        Handle(new ReplicaStore(Key, RecordCodec.Encode(record)));
+        Handle(new ReplicaStore(Key, RecordCodec.Encode(record)) { ReplacedExpiry = replacedExpiry });
         _replica.Drain();
         if (_diskReads > readsBefore)
         {

@@ -216,7 +216,12 @@ internal sealed class Replication
     public void Begin(DotAssigned assigned, bool isResend)
     {
         _sentAt = _coordinator.Now;
-        _storeRequest = new ReplicaStore(_key, assigned.Encoded) { PurgeNumber = assigned.PurgeNumber, AsksForUnseen = _collectsUnseen };
+        _storeRequest = new ReplicaStore(_key, assigned.Encoded)
+        {
+            PurgeNumber = assigned.PurgeNumber,
+            AsksForUnseen = _collectsUnseen,
+            ReplacedExpiry = assigned.ReplacedExpiry,
+        };
         var toOwners = isResend ? _storeRequest : WithoutOtherValues(_storeRequest, assigned);
         for (var slot = 0; slot < _owners.Length; slot++)
         {
