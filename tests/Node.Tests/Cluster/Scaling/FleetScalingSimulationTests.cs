@@ -17,6 +17,7 @@ public sealed class FleetScalingSimulationTests(ITestOutputHelper output)
     [InlineData(3)]
     public void Day_with_a_spike_and_a_lost_pod_should_keep_quorums_and_zones_without_flapping(int zones) => ForEachSeed(zones, cluster =>
     {
+        cluster.Trace = output.WriteLine;
         var peak = cluster.Between(4.6, 5.4);
         cluster.Traffic = hour => hour is >= 20 and < 20.5 ? 2.8 : 0.4 + (peak * Math.Pow(Math.Sin(Math.PI * hour / 24), 8));
         cluster.Run(cluster.Between(9, 12) * 60);

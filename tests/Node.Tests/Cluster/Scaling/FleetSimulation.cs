@@ -69,6 +69,9 @@ internal sealed class FleetSimulation : IMoveProgress
     /// <summary>Plants a bug: new nodes report the rack of the first zone.</summary>
     public bool HidesZones { get; init; }
 
+    /// <summary>Receives a line for each interval in which the verdict has changed or the cluster is overloaded.</summary>
+    public Action<string>? Trace { get; set; }
+
     public ScalingOutcome Latest { get; private set; } = null!;
 
     /// <summary>The decisions to grow or shrink, without those that start a spare.</summary>
@@ -149,12 +152,21 @@ internal sealed class FleetSimulation : IMoveProgress
         foreach (var pod in _pods.Values.Where(pod => IsRunning(pod) && MemberOf(pod) is { IsPresent: false }))
             pod.Card = pod.Card with { Replica = ++_lastReplica };
 
+        var (verdict, overload) = (Latest?.Decision.Verdict, Overload);
         var needsSpareFor = ReplaceLostMember();
         var groups = _sets.Zip(Counts, (names, count) => new NodeGroup(names, count));
         var survey = new FleetSurvey(Ring, [.. groups], Reports(needsSpareFor), Waiting()) { MoveTime = TimeSpan.FromMinutes(5) };
         Latest = _controller.Check(survey, Milliseconds);
+        if (Latest.Decision.Verdict != verdict || Overload > overload) Trace?.Invoke(Describe(survey));
         if (Latest.Step is { } step) CarryOut(step);
         CheckPartitions();
+    }
+
+    private string Describe(FleetSurvey survey)
+    {
+        var utilization = string.Join(' ', survey.Reports.Values.Select(report => $"{report.CpuUtilization:0%}"));
+        var moving = Ring.Partitions.Count(partition => partition.Phase != MovePhase.None);
+        return $"{Now} [{utilization}], {moving} moving: {Latest.Decision.Verdict}, {Latest.Decision.Reason}";
     }
 
     private void CarryOut(ScalingStep step)
