@@ -3,7 +3,7 @@ using System.Text;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Converts named fields from any source to records, following the rules in <c>docs/guide/import-export.md</c>. A record has a key, a
+/// Converts named fields from any source to records, following the rules in <c>docs/reference/import-formats.md</c>. A record has a key, a
 /// value, and optionally a content type and an expiration time. Other fields are an error, unless <see cref="TakesObjects"/> is set and
 /// there is no value field; they are then combined into one JSON object.
 /// </summary>
