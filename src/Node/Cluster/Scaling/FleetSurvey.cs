@@ -57,11 +57,24 @@ internal sealed record FleetSurvey(
 
     private string? DescribeRingChange()
     {
+        if (AreAllMovesBlocked()) return null;
         var settling = Ring.Members.FirstOrDefault(
             member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
         if (settling is not null) return $"{settling.Name} is {settling.State.ToString().ToLowerInvariant()}";
         return Ring.Partitions.Any(partition => partition.Phase != MovePhase.None) ? "partitions are moving" : null;
     }
+
+    /// <summary>Moves from a silent member cause no load, and last until it returns or is replaced. Growth must not wait for them.</summary>
+    private bool AreAllMovesBlocked()
+    {
+        if (Ring.Members.Any(member => member.State is RingMemberState.Leaving or RingMemberState.Lost)) return false;
+        var moving = Ring.Partitions.Where(partition => partition.Phase != MovePhase.None).ToList();
+        return moving.Count > 0 && moving.TrueForAll(HasSilentSource);
+    }
+
+    private bool HasSilentSource(Partition partition) => RingMoves.CurrentPullersOf(Ring, partition)
+        .SelectMany(receiver => RingMoves.SourcesOf(Ring, partition, receiver))
+        .Any(source => !Reports.ContainsKey(Ring.Members[source].ReplicaId));
 
     private bool HasQuorumsWithoutSilentMembers()
     {

@@ -142,6 +142,18 @@ public sealed class FleetScalingSimulationTests(ITestOutputHelper output)
     });
 
     [Fact]
+    public void Moves_that_wait_for_a_down_member_should_not_prevent_further_growth() => ForEachSeed(1, cluster =>
+    {
+        cluster.Traffic = _ => 1.8;
+        cluster.Lose("a-0");
+        cluster.RunUntil(() => cluster.Members == 4, minutes: 9);
+        cluster.Traffic = _ => 2.6;
+        cluster.RunUntil(() => cluster.Members > 4, minutes: 16);
+
+        Assert.Equal(RingMemberState.Member, cluster.Ring.Members.Single(member => member.Name == "a-0").State);
+    });
+
+    [Fact]
     public void Spare_should_start_in_the_zone_of_the_lost_member() => ForEachSeed(3, cluster =>
     {
         cluster.Lose("b-0");

@@ -204,7 +204,7 @@ internal sealed class FleetSimulation : IMoveProgress
             .CountBy(index => Ring.Members[index].ReplicaId).ToDictionary();
         var running = _pods.Values.Where(pod => IsRunning(pod) && MemberOf(pod) is { IsPresent: true }).ToList();
         var trafficPerReplica = Traffic(Now.TotalHours) / running.Sum(pod => held.GetValueOrDefault(pod.Replica));
-        if (held.Values.Max() * trafficPerReplica > 1) Overload += Settings.Autoscale.Interval;
+        if (running.Max(pod => held.GetValueOrDefault(pod.Replica)) * trafficPerReplica > 1) Overload += Settings.Autoscale.Interval;
         return running.ToDictionary(pod => pod.Replica, pod =>
         {
             var replicas = held.GetValueOrDefault(pod.Replica);
