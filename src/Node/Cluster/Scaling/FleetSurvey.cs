@@ -64,7 +64,7 @@ internal sealed record FleetSurvey(
         return Ring.Partitions.Any(partition => partition.Phase != MovePhase.None) ? "partitions are moving" : null;
     }
 
-    /// <summary>Moves from a silent member cause no load, and last until it returns or is replaced. Growth must not wait for them.</summary>
+    /// <summary>Moves from a silent member cause no load, and last until it returns or is replaced. Growth does not wait.</summary>
     private bool AreAllMovesBlocked()
     {
         if (Ring.Members.Any(member => member.State is RingMemberState.Leaving or RingMemberState.Lost)) return false;
