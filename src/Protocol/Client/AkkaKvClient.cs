@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -55,9 +57,10 @@ public sealed class AkkaKvClient : IAkkaKvClient
     /// <summary>Creates a client with its own actor system.</summary>
     /// <param name="contacts">One or more node addresses in host:port form, using the Akka port.</param>
     /// <param name="options">Timeouts, limits and TLS settings.</param>
-    /// <param name="host">The address at which nodes can reach this process.</param>
+    /// <param name="host">The address at which nodes can reach this process. With an IPv6 address, node names resolve to IPv6.</param>
     public static AkkaKvClient Connect(IReadOnlyList<string> contacts, AkkaKvClientOptions options, string host = "127.0.0.1")
     {
+        var isIPv6 = IPAddress.TryParse(host, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6;
         var config = ConfigurationFactory.ParseString($$"""
             akka {
               actor.provider = remote
@@ -70,7 +73,8 @@ public sealed class AkkaKvClient : IAkkaKvClient
                 retry-gate-closed-for = 1s
                 log-remote-lifecycle-events = off
                 dot-netty.tcp {
-                  hostname = "{{host}}"
+                  hostname = "{{(isIPv6 ? $"[{address}]" : host)}}"
+                  dns-use-ipv6 = {{(isIPv6 ? "on" : "off")}}
                   port = 0
                 }
               }

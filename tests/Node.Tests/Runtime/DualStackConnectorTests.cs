@@ -56,6 +56,25 @@ public sealed class DualStackConnectorTests
         }
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Akka_client_should_reach_a_node_over_IPv6_if_the_machine_has_it()
+    {
+        using var directory = new TempDirectory();
+        var address = HttpAddresses.IsOwn(IPAddress.IPv6Loopback) ? IPAddress.IPv6Loopback : IPAddress.Loopback;
+        var contact = new IPEndPoint(address, LoopbackPorts.Reserve());
+        await using var node = new TestNode("n1", directory.Path, contact.Port, [contact.Port], OneNode.Hocon + $$"""
+            akkakv { remote.host = "{{address}}", cluster.seed-nodes = ["{{contact}}"] }
+            """);
+        await node.StartAndServeAsync();
+        var options = new Protocol.AkkaKvClientOptions { Timeout = Eventually.Limit };
+        await using var kv = Protocol.AkkaKvClient.Connect([contact.ToString()], options, address.ToString());
+
+        await kv.PutAsync("name", "john");
+
+        Assert.NotNull(await kv.GetAsync("name"));
+    }
+
     private static Func<string, Task<IPAddress[]>> Resolver(params IPAddress[] addresses) => _ => Task.FromResult(addresses);
 
     private sealed class FakeTransport(string reachable) : Transport

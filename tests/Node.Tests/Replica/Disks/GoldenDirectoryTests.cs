@@ -42,6 +42,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("5ec2adf9")]
     [InlineData("d7a0e4b5")]
     [InlineData("c740addf")]
+    [InlineData("ba17f567")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -137,6 +138,11 @@ public sealed class GoldenDirectoryTests
                 break;
             case "c740addf":
                 await CheckDigestsAsync(kv, node);
+                break;
+            case "ba17f567":
+                Assert.Equal(new NodeLimits(1, 5), node.Running.Parts.Context.Ring!.Document.NodeLimits);
+                var lastBackup = node.Running.Parts.Disk.Stores.Single().Get(RowKey.Of(LastBackup.Key.Span))!.Value;
+                Assert.Single(LastBackup.MarksIn(RegisterCodec.Decode(lastBackup).Register.Value));
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
