@@ -13,6 +13,8 @@ x-node: &node
   # shutdown takes 10 s.
   stop_grace_period: 60s
   restart: unless-stopped
+  # Docker's default keeps every log line.
+  logging: { driver: json-file, options: { max-size: 20m, max-file: "5" } }
   networks: [cluster]
 
 x-environment: &environment
