@@ -128,7 +128,7 @@ internal static class RingChangeCommands
             ["reset"] => "/cluster/autoscale:reset",
             [var least, var most] => $"/cluster/autoscale:limit?least={Uri.EscapeDataString(least)}&most={Uri.EscapeDataString(most)}",
             _ => throw CliException.Usage($"'{parsed.GetRequiredValue(limits)}' is not a range MIN..MAX, such as 6..12, or 'reset'."),
-        }));
+        }), "The autoscaler's limits have changed. Run `akkakv status` to see them and what it does next.");
     }
 
     private static Command Recover(Terminal terminal)

@@ -14,6 +14,7 @@ namespace AkkaKv.Node;
 /// merely slow needs no hints (scylladb#4191). If it acknowledges later, its hint is withdrawn.</para>
 /// <para>A coordinator that is not an owner acts as the fallback for the first owner that needs one. It stores its copy with hints for all
 /// owners.</para>
+/// <para>A write does not give up on an owner that has just joined (<see cref="StartingOwners"/>).</para>
 /// <para>The bit masks have one bit per slot, in the order of <see cref="_owners"/>.</para>
 /// </remarks>
 internal sealed class Replication
@@ -56,6 +57,10 @@ internal sealed class Replication
 
     /// <summary>Owners whose hint the local replica stores in a separate request, unless that request has failed.</summary>
     private ulong _hintedLater;
+
+    /// <summary>Starting owners that have neither the write nor a fallback node, and get the write again.</summary>
+    private ulong _deferred;
+    private long _resendAt;
 
     private List<Fallback>? _fallbacks;
     private List<(ulong Number, ulong Owners)>? _hintRequests;
@@ -158,7 +163,7 @@ internal sealed class Replication
     /// <summary>Releases the write, and restores the initial state.</summary>
     public void Clear()
     {
-        _reachable = _pending = _writtenOrHinted = _acknowledged = _filled = _hintedWithWrite = _hintedLater = 0;
+        _reachable = _pending = _writtenOrHinted = _acknowledged = _filled = _hintedWithWrite = _hintedLater = _deferred = 0;
         (_ring, _key, _fallbacks, _hintRequests, _storeRequest, _hash) = (null!, default, null, null, null, null);
         (_sentAt, _hasLocalWriteFailed, _localSlot, _isLocalCopyDurable, _rejection) = (0, false, -1, false, null);
     }
@@ -167,7 +172,7 @@ internal sealed class Replication
     public NotEnoughReplicas? CheckAvailability()
     {
         if (_reachable == All && IsOwner && _requirement.CanBeMet) return null;
-        return _requirement.Unreachable(IsReachable) is not { } shortfall ? null : _isStrict ? shortfall : CheckAvailabilityWithFallbacks();
+        return _requirement.Unreachable(MayRespond) is not { } shortfall ? null : _isStrict ? shortfall : CheckAvailabilityWithFallbacks();
     }
 
     private NotEnoughReplicas? CheckAvailabilityWithFallbacks()
@@ -178,7 +183,7 @@ internal sealed class Replication
         List<ReplicaId> filled = [];
         foreach (var owner in _owners)
         {
-            if (IsReachable(owner)) continue;
+            if (MayRespond(owner)) continue;
             if (!_requirement.Groups.Any(group => group.Owners.Contains(owner) && group.Count(Counts) < group.Required)) continue;
             var index = unused.FindIndex(node => CountsFor(node, owner));
             if (index < 0) continue;
@@ -188,7 +193,7 @@ internal sealed class Replication
 
         return _requirement.Unreachable(Counts);
 
-        bool Counts(ReplicaId owner) => IsReachable(owner) || filled.Contains(owner);
+        bool Counts(ReplicaId owner) => MayRespond(owner) || filled.Contains(owner);
     }
 
     /// <summary>
@@ -305,6 +310,27 @@ internal sealed class Replication
         }
     }
 
+    /// <summary>Sends the write again to the starting owners that could not store it.</summary>
+    public void ResendToStartingOwners()
+    {
+        if (_deferred == 0 || _coordinator.Now < _resendAt) return;
+        var due = _deferred;
+        _deferred = 0;
+        for (var slot = 0; slot < _owners.Length; slot++)
+        {
+            if ((due & Bit(slot)) == 0) continue;
+            if (_coordinator.Environment.IsReachable(_owners[slot]))
+            {
+                _pending |= Bit(slot);
+                Send(_owners[slot], _storeRequest!);
+            }
+            else
+            {
+                Replace(slot);
+            }
+        }
+    }
+
     /// <summary>Makes the local replica store hints for all owners that are not covered.</summary>
     public void StoreHints() => StoreHints(All & ~_writtenOrHinted & ~_hintedLater);
 
@@ -322,6 +348,8 @@ internal sealed class Replication
     private Fallback? FallbackAt(ReplicaId node) => _fallbacks?.Find(fallback => fallback.Node == node);
 
     private bool IsReachable(ReplicaId owner) => (_reachable & Bit(SlotOf(owner))) != 0;
+
+    private bool MayRespond(ReplicaId owner) => IsReachable(owner) || StartingOwners.Includes(_coordinator, owner);
 
     private string DataCenterOf(ReplicaId replica) => _ring.DataCenterOf(replica);
 
@@ -427,7 +455,16 @@ internal sealed class Replication
         }
 
         if ((_pending & bit) != 0) return;
-        _tally.Failed(_owners[slot]);
+        if (StartingOwners.Includes(_coordinator, _owners[slot]))
+        {
+            _deferred |= bit;
+            _resendAt = _coordinator.Now + StartingOwners.ResendMilliseconds;
+        }
+        else
+        {
+            _tally.Failed(_owners[slot]);
+        }
+
         if ((_hintedWithWrite & bit) == 0) StoreHints(bit & ~_hintedLater);
     }
 

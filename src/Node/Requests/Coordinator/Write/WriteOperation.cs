@@ -145,7 +145,7 @@ internal sealed class WriteOperation : Operation
     {
         if (_state == State.Reading && Coordinator.Now >= _readEndsAt) EndRead();
         else if (_state == State.Reading) _read!.HedgeIfSlow();
-        else if (_state == State.Replicating) ReplaceSlowReplica();
+        else if (_state == State.Replicating) PursueQuorum();
     }
 
     public override void OnDeadline()
@@ -464,8 +464,9 @@ internal sealed class WriteOperation : Operation
         _purgeResends!.Resend(reply, _replication);
     }
 
-    private void ReplaceSlowReplica()
+    private void PursueQuorum()
     {
+        if (!_replication.HasQuorum) _replication.ResendToStartingOwners();
         if (!_replication.HasQuorum && !Coordinator.IsBusy) _replication.ReplaceSlowReplica(SlowAfterMilliseconds());
         Advance();
     }
