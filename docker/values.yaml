@@ -70,7 +70,7 @@ guard:
 
 clusterDomain: cluster.local
 
-# Node settings without the prefix "akkakv.", such as { autoscale.cpu-percent.high: 60 }.
+# Node settings without the prefix "akkakv.", with dotted or nested keys, such as { autoscale.cpu-percent.high: 60 }.
 settings: {}
 
 # Patches for the StatefulSets and the client service. Maps are merged, and so are lists whose items have names. For example:

@@ -64,14 +64,20 @@ map and the patch.
 {{- include "akkakv.merge" (list (index . 1) (include "akkakv.read" (list (index . 0) (printf "components/%s" (index . 2))) | fromYaml)) -}}
 {{- end -}}
 
-{{/* Sets node settings in a StatefulSet's environment. Arguments: the StatefulSet and a map of settings. */}}
+{{/* Sets node settings in a StatefulSet's environment. Arguments: the StatefulSet and a map of settings, which may be nested. */}}
 {{- define "akkakv.configure" -}}
-{{- $env := list -}}
+{{- $set := index . 0 -}}
 {{- range $key, $value := index . 1 -}}
-  {{- $name := printf "AKKAKV__%s" ($key | upper | replace "." "__" | replace "-" "_") -}}
-  {{- $env = append $env (dict "name" $name "value" (ternary $value (toJson $value) (kindIs "string" $value))) -}}
+  {{- if kindIs "map" $value -}}
+    {{- range $child, $nested := $value -}}
+      {{- include "akkakv.configure" (list $set (dict (printf "%s.%s" $key $child) $nested)) -}}
+    {{- end -}}
+  {{- else -}}
+    {{- $name := printf "AKKAKV__%s" ($key | upper | replace "." "__" | replace "-" "_") -}}
+    {{- $variable := dict "name" $name "value" (ternary $value (toJson $value) (kindIs "string" $value)) -}}
+    {{- include "akkakv.merge" (list (first $set.spec.template.spec.containers) (dict "env" (list $variable))) -}}
+  {{- end -}}
 {{- end -}}
-{{- include "akkakv.merge" (list (first (index . 0).spec.template.spec.containers) (dict "env" $env)) -}}
 {{- end -}}
 
 {{/* Prints an object as a YAML document, with the namespace and the labels of this release. Arguments: the root context and the object. */}}

@@ -1,4 +1,18 @@
-{{- /* Rejects values that would lose availability or data. */ -}}
+{{- /* Rejects values that cannot work, or would lose availability or data. values.schema.json checks their names and types. */ -}}
+{{- if not (regexMatch `^(.*/)?[^:/@]+$` .Values.image.repository) -}}
+  {{- fail "image.repository must not contain a tag. Set image.tag instead." -}}
+{{- end -}}
+{{- if not (regexMatch `^([0-9.]+([KMGTP]i|[kMGTP])?)?$` .Values.storage.size) -}}
+  {{- fail "storage.size must be a Kubernetes quantity, such as 20Gi." -}}
+{{- end -}}
+{{- if gt (int .Values.autoscale.least) (int .Values.autoscale.most) -}}
+  {{- fail "autoscale.least must not exceed autoscale.most." -}}
+{{- end -}}
+{{- range .Values.zones | toStrings -}}
+  {{- if not (regexMatch `^[a-z0-9]([a-z0-9-]*[a-z0-9])?$` .) -}}
+    {{- fail (printf "The zone %q becomes part of a StatefulSet's name, so it may contain only lowercase letters, digits and hyphens." .) -}}
+  {{- end -}}
+{{- end -}}
 {{- if and .Values.zones (lt (len (uniq .Values.zones)) (max 3 (len .Values.zones))) -}}
   {{- fail "zones must list three or more different zones, because a key has three replicas." -}}
 {{- end -}}

@@ -68,7 +68,7 @@ public sealed class ChartTests : IDisposable
     {
         var made = await RenderAsync(
             "shop", Plaintext, "zones={b,c,a},autoscale.enabled=true,autoscale.most=12,clusterDomain=example.test",
-            @"settings.storage\.memtable-bytes=16777216,storage.size=50Gi");
+            @"settings.storage\.memtable-bytes=16777216,settings.autoscale.cpu-percent.high=60,storage.size=50Gi");
 
         var sets = made.All.OfType<V1StatefulSet>().ToList();
         var nodes = sets.ConvertAll(set => NodeSettings.FromFile(
@@ -85,6 +85,8 @@ public sealed class ChartTests : IDisposable
         Assert.All(made.All.OfType<V1Role>().Single().Rules, rule => Assert.Equal(names, rule.ResourceNames));
         Assert.All(sets, set => Assert.Null(set.Spec.Replicas));
         Assert.Equal(16777216, nodes[0].MemtableBytes);
+        var variables = sets[0].Spec.Template.Spec.Containers[0].Env;
+        Assert.Contains(variables, one => one is { Name: "AKKAKV__AUTOSCALE__CPU_PERCENT__HIGH", Value: "60" });
         Assert.Equal("50Gi", sets[0].Spec.VolumeClaimTemplates[0].Spec.Resources.Requests["storage"].ToString());
     }
 
@@ -116,7 +118,15 @@ public sealed class ChartTests : IDisposable
     [InlineData("zones={a,b}", "three or more different zones")]
     [InlineData("zones={a,b,c,c}", "three or more different zones")]
     [InlineData("tls.enabled=false", "Users need TLS")]
-    public async Task Unsafe_values_should_be_rejected(string values, string message)
+    [InlineData("autoscale.enable=true", "'enable' not allowed")]
+    [InlineData("replicas=5", "'replicas' not allowed")]
+    [InlineData("autoscale.least=9,autoscale.most=3", "must not exceed")]
+    [InlineData("autoscale.least=1", "/autoscale/least")]
+    [InlineData("zones=a", "want array")]
+    [InlineData("zones={A_1,A_2,A_3}", "only lowercase letters")]
+    [InlineData("storage.size=20GB", "such as 20Gi")]
+    [InlineData("image.repository=example.test:5000/akkakv:1", "Set image.tag instead")]
+    public async Task Unsafe_or_mistaken_values_should_be_rejected(string values, string message)
     {
         var (exitCode, _, error) = await TemplateAsync("shop", values);
 
