@@ -124,6 +124,9 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         var added = Math.Min(excess.NodesNeeded(serving) - serving, load.Nodes);
         var most = LimitsOf(load).Most;
         var nodes = Math.Min(load.BalancedSize(load.Nodes + added), most);
+        // Enforcing the maximum now would overload the other nodes, and undo an operator's emergency scale-up.
+        if (load.Nodes > most)
+            return Stay(load, ScaleVerdict.AtMaximum, Text($"{reason}, so all {load.Nodes} nodes stay although the maximum is {most}"));
         if (nodes <= load.Nodes) return Stay(load, ScaleVerdict.AtMaximum, Text($"{reason}, but the maximum is {most} nodes"));
         return now - _highSince < settings.GrowAfter.TotalMilliseconds
             ? Stay(load, ScaleVerdict.High, Text($"{reason}, but for less than {settings.GrowAfter}"))

@@ -62,6 +62,13 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
+    public void Cluster_above_its_maximum_should_keep_its_nodes_only_while_the_load_is_high()
+    {
+        Assert.Contains("all 8 nodes stay although the maximum is 6", Decide(Load(8, requests: 9000)).Reason, StringComparison.Ordinal);
+        Assert.Equal(ScaleVerdict.Low, Decide(Load(8, requests: 3000)).Verdict);
+    }
+
+    [Fact]
     public void Slow_requests_should_add_one_node_and_one_slow_node_none()
     {
         Assert.Equal((ScaleVerdict.Grow, 4), Lasting(Load(3, requests: 600, milliseconds: 80), 30));
