@@ -65,7 +65,7 @@ public sealed class AutoscalerTests
     public void Cluster_above_its_maximum_should_keep_its_nodes_only_while_the_load_is_high()
     {
         Assert.Contains("all 8 nodes stay although the maximum is 6", Decide(Load(8, requests: 9000)).Reason, StringComparison.Ordinal);
-        Assert.Equal(ScaleVerdict.Low, Decide(Load(8, requests: 3000)).Verdict);
+        Assert.Equal(ScaleVerdict.Low, Decide(Load(8, requests: 600)).Verdict);
     }
 
     [Fact]

@@ -142,7 +142,7 @@ public sealed class GoldenDirectoryTests
             case "ba17f567":
                 Assert.Equal(new NodeLimits(1, 5), node.Running.Parts.Context.Ring!.Document.NodeLimits);
                 var lastBackup = node.Running.Parts.Disk.Stores.Single().Get(RowKey.Of(LastBackup.Key.Span))!.Value;
-                Assert.Single(LastBackup.MarksIn(RegisterCodec.Decode(lastBackup).Register.Value));
+                Assert.Single(LastBackup.MarksIn(RecordCodec.Decode(lastBackup).Versions.Single().Value));
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
