@@ -1,4 +1,3 @@
-using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Deployment.Tests;
