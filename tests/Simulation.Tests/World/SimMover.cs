@@ -88,7 +88,9 @@ internal sealed class SimMover
     {
         if (step is PullStep empty && IsEmptyAndBoundToFail(empty))
         {
-            if (_running[step].IsCancellationRequested) OnCompleted(new MoveResult(step) { Failure = new OperationCanceledException() });
+            // A real pull would have failed by now, and its retry would replace a source that has been declared lost.
+            var isOver = _running[step].IsCancellationRequested || empty.Sources.Any(source => _node.Ring.MemberOf(source) is null);
+            if (isOver) OnCompleted(new MoveResult(step) { Failure = new OperationCanceledException() });
             else _node.Later(RetryMilliseconds * 1_000, () => Run(step));
             return;
         }
