@@ -92,7 +92,7 @@ internal sealed class RelaySender(RelayEnvironment environment, Action<ReplicaId
         write.FirstResponseAt ??= now;
         write.Relay.HeardAt = now;
         if (number == write.Work.Number) OnRelayResponse(write, response);
-        else if (isNotRelayed) SendDirectly(write, write.Targets.First(target => target.Number == number));
+        else if (isNotRelayed) SendDirectly(write, write.TargetOf(number));
         _inFlight.Remove(number);
         return isNotRelayed;
     }
@@ -263,5 +263,8 @@ internal sealed class RelaySender(RelayEnvironment environment, Action<ReplicaId
         public int Bytes => BytesOf(work.Request)!.Value;
 
         public long? FirstResponseAt { get; set; }
+
+        /// <summary>A separate method, because its closure would otherwise be allocated for every response.</summary>
+        public RelayTarget TargetOf(ulong number) => targets.First(target => target.Number == number);
     }
 }
