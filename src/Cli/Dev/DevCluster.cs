@@ -102,15 +102,19 @@ internal sealed class DevCluster : IAsyncDisposable
     /// <param name="to">The target number of nodes.</param>
     /// <param name="reason">The reason, for the report.</param>
     /// <exception cref="CliException">
-    /// The number of nodes is not <paramref name="from"/>, <paramref name="to"/> is outside the limits, or a node cannot be started.
+    /// The number of nodes is not <paramref name="from"/>, <paramref name="to"/> exceeds the capacity, or a node cannot be started.
     /// </exception>
     public async Task ChangeAsync(int from, int to, string reason)
     {
         await _changing.WaitAsync(_stopping.Token);
         try
         {
-            if (_plan.Scaling is not { } scaling || to < scaling.Minimum || to > scaling.Maximum)
-                throw new CliException(ExitCode.Failed, $"A node count of {to} is outside the --autoscale range.", error: "Scaling");
+            if (to < 1 || to > _plan.Capacity)
+            {
+                var cause = $"This local cluster can have 1 to {_plan.Capacity} nodes, not {to}.";
+                throw new CliException(ExitCode.Failed, $"{cause} Change the limits with `akkakv cluster autoscale`.", error: "Scaling");
+            }
+
             if (from != _nodes.Count)
                 throw new CliException(ExitCode.Failed, $"There are {_nodes.Count} nodes, not {from}.", error: "Scaling");
             while (_nodes.Count < to) await AddAsync(reason);

@@ -29,7 +29,7 @@ internal sealed record DevPlan
         DataCenters = onDisk > 0 ? DevDataCenters.Load(folder) : dataCenters ?? [];
         // Include the nodes that the autoscaler added in a previous run.
         var start = scaling is not null
-            ? Math.Clamp(onDisk, scaling.Minimum, scaling.Maximum)
+            ? Math.Max(onDisk, scaling.Minimum)
             : nodes ?? (onDisk > 0 ? onDisk : DefaultNodeCount * DataCenterCount);
         _founders = scaling?.Minimum ?? start;
         Nodes = [.. Enumerable.Range(0, start).Select(NodeAt)];
@@ -43,8 +43,11 @@ internal sealed record DevPlan
     /// <summary>Empty for a cluster with one data center.</summary>
     public IReadOnlyList<string> DataCenters { get; }
 
-    /// <summary>The limits of the autoscaler; null for a cluster of fixed size.</summary>
+    /// <summary>The configured limits of the autoscaler, which users can override at run time; null for a cluster of fixed size.</summary>
     public DevScaling? Scaling { get; }
+
+    /// <summary>The largest size at which the HTTP and Akka ports are valid and do not overlap.</summary>
+    public int Capacity => new[] { NodesLimit, Math.Abs(_httpPort - _remotePort), PortLimit + 1 - Math.Max(_httpPort, _remotePort) }.Min();
 
     /// <summary>Lines of configuration for every node; they override the generated ones.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
@@ -69,8 +72,8 @@ internal sealed record DevPlan
 
     private int Replicas => Math.Min(ReplicasWanted, _founders / DataCenterCount);
 
-    /// <summary>The nodes divide the quarter of the machine's memory that a single node would use.</summary>
-    private string MemoryShare => string.Create(CultureInfo.InvariantCulture, $"{25.0 / (Scaling?.Maximum ?? Nodes.Count):0.##}%");
+    /// <summary>The largest size that is expected at startup.</summary>
+    private int PlannedSize => Math.Max(Scaling?.Maximum ?? 0, Nodes.Count);
 
     private int Quorum => (Replicas / 2) + 1;
 
@@ -86,7 +89,7 @@ internal sealed record DevPlan
     {
         var plan = new DevPlan(Path.GetFullPath(folder), nodes, httpPort, remotePort, scaling, dataCenters);
         plan.CheckDataCenters(dataCenters);
-        var maxNodes = scaling?.Maximum ?? plan.Nodes.Count;
+        var maxNodes = plan.PlannedSize;
         var lastPort = Math.Max(httpPort, remotePort) + maxNodes - 1;
         if (lastPort > PortLimit)
             throw CliException.Usage($"{maxNodes} nodes need ports up to {lastPort}; the highest port is {PortLimit}.");
@@ -105,7 +108,7 @@ internal sealed record DevPlan
         Enumerable.Range(0, NodesLimit).TakeWhile(index => NodeAt(index).HasData).Count();
 
     /// <summary>True if a node has this HTTP or Akka port, or will have it when the autoscaler adds it.</summary>
-    public bool Reserves(int port) => Enumerable.Range(0, Scaling?.Maximum ?? Nodes.Count)
+    public bool Reserves(int port) => Enumerable.Range(0, PlannedSize)
         .Any(index => port == _httpPort + index || port == _remotePort + index);
 
     /// <summary>Returns the node at a zero-based index.</summary>
@@ -125,7 +128,7 @@ internal sealed record DevPlan
             name = {{Quote(node.Name)}}
             data-directory = {{Quote(node.DataDirectory)}}{{DataCenterLineOf(node)}}
           }
-          memory = {{MemoryShare}}
+          memory = {{MemoryShareOf(node)}}
           remote.port = {{node.RemotePort}}
           http.port = {{node.HttpPort}}
           redis { host = "127.0.0.1", port = {{Redis.PortOf(node)?.ToString(CultureInfo.InvariantCulture) ?? "off"}} }
@@ -156,11 +159,14 @@ internal sealed record DevPlan
         if (Nodes.Count < DataCenters.Count) throw CliException.Usage($"{DataCenters.Count} data centers need at least as many nodes.");
     }
 
-    private string DataCenterLineOf(NodePlan node)
-    {
-        var index = node.HttpPort - _httpPort;
-        return DataCenters.Count == 0 ? "" : $"\n    data-center = {Quote(DataCenters[index % DataCenters.Count])}";
-    }
+    private int IndexOf(NodePlan node) => node.HttpPort - _httpPort;
+
+    /// <summary>The nodes divide the quarter of the machine's memory that a single node would use. Unplanned nodes get less.</summary>
+    private string MemoryShareOf(NodePlan node) =>
+        string.Create(CultureInfo.InvariantCulture, $"{25.0 / Math.Max(PlannedSize, IndexOf(node) + 1):0.##}%");
+
+    private string DataCenterLineOf(NodePlan node) =>
+        DataCenters.Count == 0 ? "" : $"\n    data-center = {Quote(DataCenters[IndexOf(node) % DataCenters.Count])}";
 
     // A JSON string is also a valid quoted string in HOCON.
     private static string Quote(string text) => JsonSerializer.Serialize(text);

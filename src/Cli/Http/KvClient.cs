@@ -131,7 +131,7 @@ internal sealed class KvClient : IDisposable
             mayHaveChanged |= request.IsAdminChange && attempt.Outcome == AttemptOutcome.Unknown;
             isUncertain |= request.WriteId is not null && attempt.Outcome == AttemptOutcome.Unknown;
             _servers.Failed(server);
-            tried.Failed(server, attempt.Reason);
+            tried.Failed(server, attempt.Reason, attempt.Response?.Error.Message);
             lastError = attempt.Response ?? lastError;
             var pause = _policy.PauseAfter(
                 attempts, _servers.Count, attempt.WasRefused, attempt.Response?.RetryAfter, Random.Shared.NextDouble());

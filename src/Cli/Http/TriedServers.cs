@@ -12,6 +12,7 @@ internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeP
     private static readonly TimeSpan NoticeDelay = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<Uri, string> _results = [];
+    private string? _lastMessage;
     private Task? _due = notify is null || limit <= NoticeDelay ? null : Task.Delay(NoticeDelay, time);
 
     /// <summary>Waits for an attempt on a server.</summary>
@@ -28,13 +29,21 @@ internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeP
         if (_due is not null && await Task.WhenAny(part, _due) != part)
         {
             _due = null;
-            notify!($"Still waiting for {this}; the timeout is in {Units.Seconds((limit - NoticeDelay).TotalSeconds)}.");
+            var timeLeft = Units.Seconds((limit - NoticeDelay).TotalSeconds);
+            notify!($"Still waiting for {this}; the timeout is in {timeLeft}. {_lastMessage}".TrimEnd());
         }
 
         await part;
     }
 
-    public void Failed(Uri server, string reason) => _results[server] = reason;
+    /// <param name="server">The server.</param>
+    /// <param name="reason">An error code, or why there was no response.</param>
+    /// <param name="message">The server's explanation of the error, if it responded.</param>
+    public void Failed(Uri server, string reason, string? message = null)
+    {
+        _results[server] = reason;
+        _lastMessage = message ?? _lastMessage;
+    }
 
     public override string ToString() =>
         string.Join(", ", _results.Select(result => $"{result.Key.Host}:{result.Key.Port} ({result.Value})"));

@@ -69,11 +69,29 @@ public sealed class DevScalingTests : IDisposable
     }
 
     [Fact]
-    public async Task Listener_should_require_the_token_and_scale_within_the_limits()
+    public void Nodes_beyond_the_configured_maximum_should_be_restarted()
+    {
+        for (var node = 1; node <= 5; node++) Directory.CreateDirectory(_folder[Path.Combine($"n{node}", "data")]);
+        var plan = DevPlan.Create(_folder.Path, null, 8081, 4053, new DevScaling(3, 4, new Uri("http://127.0.0.1:9"), "token"));
+        Assert.Equal(5, plan.Nodes.Count);
+        Assert.Equal(["5%", "2.5%"], [MemoryOf(0), MemoryOf(9)]);
+
+        string MemoryOf(int index) => ConfigurationFactory.ParseString(plan.ConfigOf(plan.NodeAt(index))).GetString("akkakv.memory");
+    }
+
+    [Theory]
+    [InlineData(8081, 4053, DevPlan.NodesLimit)]
+    [InlineData(8081, 8091, 10)]
+    [InlineData(65530, 4053, 6)]
+    public void Capacity_should_keep_the_ports_valid_and_apart(int httpPort, int remotePort, int capacity) =>
+        Assert.Equal(capacity, DevPlan.Create(_folder.Path, 3, httpPort, remotePort).Capacity);
+
+    [Fact]
+    public async Task Listener_should_require_the_token_and_follow_limits_that_were_changed_at_run_time()
     {
         await using var listener = await ScalingListener.OpenAsync();
         var started = new List<string>();
-        var plan = DevPlan.Create(_folder.Path, 1, FreePorts(), FreePorts(), new DevScaling(1, 3, listener.Address, listener.Token));
+        var plan = DevPlan.Create(_folder.Path, 1, FreePorts(), FreePorts(), new DevScaling(1, 2, listener.Address, listener.Token));
         await using var cluster = new DevCluster(
             plan,
             (node, _) =>
@@ -90,7 +108,8 @@ public sealed class DevScalingTests : IDisposable
         Assert.Equal("""{"nodes":0}""", await http.GetStringAsync("/nodes"));
         Assert.Equal(HttpStatusCode.OK, (await http.PutAsync("/nodes?from=0&to=3&reason=load", null)).StatusCode);
         Assert.Equal(["n1", "n2", "n3"], started);
-        Assert.Equal(HttpStatusCode.Conflict, (await http.PutAsync("/nodes?from=3&to=4", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.Conflict, (await http.PutAsync("/nodes?from=3&to=33", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.Conflict, (await http.PutAsync("/nodes?from=3&to=0", null)).StatusCode);
         Assert.Equal(HttpStatusCode.Conflict, (await http.PutAsync("/nodes?from=2&to=3", null)).StatusCode);
         Assert.Equal(HttpStatusCode.BadRequest, (await http.PutAsync("/nodes?from=3", null)).StatusCode);
         var last = cluster.Nodes[2];

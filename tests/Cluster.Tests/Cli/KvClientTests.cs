@@ -281,6 +281,20 @@ public sealed class KvClientTests
     }
 
     [Fact]
+    public async Task Notice_should_explain_the_last_error()
+    {
+        var (time, server) = (new FakeTimeProvider(), new Uri("http://127.0.0.1:8081"));
+        var told = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var tried = new TriedServers(told.SetResult, TimeSpan.FromSeconds(10), time);
+        tried.Failed(server, "RestoreUnavailable", "n2 is down.");
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        await tried.AwaitAsync(told.Task);
+
+        Assert.Equal("Still waiting for 127.0.0.1:8081 (RestoreUnavailable); the timeout is in 9 s. n2 is down.", await told.Task);
+    }
+
+    [Fact]
     public async Task Client_should_not_announce_the_timeout_of_an_optional_request()
     {
         var time = new FakeTimeProvider();

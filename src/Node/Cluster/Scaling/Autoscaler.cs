@@ -20,6 +20,9 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
     /// <summary>A move can take longer than estimated, and the trend lags behind a load that is accelerating.</summary>
     private const double MoveTimeMargin = 1.5;
 
+    /// <summary>A new member is asked for its load at the next check, and its report can arrive after that check's decision.</summary>
+    private const int ChecksBeforeFirstReport = 3;
+
     /// <summary>The time allowed for the provider to start a node.</summary>
     public static readonly TimeSpan StartTime = TimeSpan.FromMinutes(2);
 
@@ -27,6 +30,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
     private long? _settledAt;
     private long? _highSince;
     private long? _lowSince;
+    private long? _silentSince;
 
     public void RestartCooldown(long now)
     {
@@ -47,6 +51,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
     public ScaleDecision Decide(ClusterLoad load, long now)
     {
         _settledAt ??= now;
+        _silentSince = load.Missing.IsEmpty ? null : _silentSince ?? now;
         if (load.Change is { } change)
         {
             // The load is not recorded either, because a move inflates both utilization and disk usage.
@@ -54,9 +59,9 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
 
             // Moves to a new node that has died never finish. Once its spare is started, it is no longer the last node.
             if (load.Missing is [var down] && load.LastNodes.Contains(down) && RequestSpare(load) is { } replacement) return replacement;
-            return load.Missing.IsEmpty
-                ? Stay(load, ScaleVerdict.Changing, change)
-                : Stay(load, ScaleVerdict.MissingReports, $"{change}, but there is {MissingReports(load)}");
+            return now - _silentSince >= ChecksBeforeFirstReport * settings.Interval.TotalMilliseconds
+                ? Stay(load, ScaleVerdict.MissingReports, $"{change}, but there is {MissingReports(load)}")
+                : Stay(load, ScaleVerdict.Changing, change);
         }
 
         var (least, most) = LimitsOf(load);

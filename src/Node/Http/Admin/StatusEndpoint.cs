@@ -75,8 +75,9 @@ internal static class StatusEndpoint
             Moving = local.Moving,
             Load = local.Load,
             Space = local.Space,
+            // The node's keys include those of the partitions that it has yet to hand off.
             EstimatedKeys = ring.PartitionsOf(node.Context.Self) is > 0 and var owned
-                ? local.Space?.LiveKeys * document.Partitions.Length / owned
+                ? local.Space?.LiveKeys * document.Partitions.Length / (owned + (local.Moving?.ToHandOff ?? 0))
                 : null,
             Repair = local.Repair,
             LastBackup = node.Backups.LastBackup.Latest,

@@ -153,6 +153,8 @@ public sealed class AutoscalerTests
     public void Spare_that_dies_during_its_rebuild_should_add_exactly_one_node()
     {
         var load = Load(2, requests: 0) with { Nodes = 3, Missing = ["n4"], Change = "n3 is lost", LastNodes = ["n4"] };
+        Decide(load);
+        _time.Advance(3 * Settings.Interval);
         Assert.Equal(ScaleVerdict.MissingReports, Decide(load).Verdict);
         load = load with { Reports = load.Reports.SetItem(0, load.Reports[0] with { NeedsSpareFor = "n4" }) };
 
@@ -185,9 +187,14 @@ public sealed class AutoscalerTests
     }
 
     [Fact]
-    public void Silent_member_should_be_reported_during_a_change()
+    public void Silent_member_should_be_reported_during_a_change_once_it_has_had_time_to_report()
     {
-        var decision = Decide(Load(3, requests: 0) with { Nodes = 4, Missing = ["n4"], Change = "n4 is joining" });
+        var load = Load(3, requests: 0) with { Nodes = 4, Missing = ["n4"], Change = "n4 is joining" };
+        Assert.Equal(ScaleVerdict.Changing, Decide(load).Verdict);
+        _time.Advance(3 * Settings.Interval);
+
+        var decision = Decide(load);
+
         Assert.Equal(ScaleVerdict.MissingReports, decision.Verdict);
         Assert.Equal("n4 is joining, but there is no load report from n4", decision.Reason);
     }
