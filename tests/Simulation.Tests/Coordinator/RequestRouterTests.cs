@@ -398,6 +398,73 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Assert.Single(_sent);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Strong_request_should_wait_for_owners_that_have_just_joined(bool isRead)
+    {
+        var key = JoinUnreachableOwners();
+        _router.Accept(isRead ? new Get(key) : new Put(key, "v"), 1, remaining: null);
+        RejectEveryAttempt();
+        Assert.Empty(_replies);
+
+        Run(StartingOwners.ResendMilliseconds);
+        var attempt = Assert.Single(_sent);
+        Assert.False(attempt.Id is { IsRetry: true });
+        Answer(attempt.Target, Done);
+
+        Assert.IsType<Written>(_replies[1]);
+    }
+
+    [Fact]
+    public void Strong_write_should_be_rejected_by_its_deadline_if_the_new_owners_never_start()
+    {
+        _router.Accept(new Put(JoinUnreachableOwners(), "v"), 1, remaining: null);
+
+        for (var step = 0; step < 100; step++)
+        {
+            RejectEveryAttempt();
+            Run(10);
+        }
+
+        Assert.IsType<NotEnoughReplicas>(_replies[1]);
+    }
+
+    [Theory]
+    [InlineData(StartingOwners.WindowMilliseconds, 0, "")]
+    [InlineData(0, 2, "")]
+    [InlineData(0, 0, RegisterTally.ReadOnlyCause)]
+    public void Strong_write_should_be_rejected_at_once_if_new_owners_would_not_help(long ringAge, int lostOwners, string cause)
+    {
+        var key = JoinUnreachableOwners();
+        var partition = _router.Ring!.PartitionOf(Token.Of(System.Text.Encoding.UTF8.GetBytes(key)));
+        _lost.UnionWith(_router.Ring.OwnerIdsOf(partition).Take(lostOwners));
+        Wait(ringAge);
+
+        _router.Accept(new Put(key, "v"), 1, remaining: null);
+        RejectEveryAttempt(cause);
+
+        Assert.IsType<NotEnoughReplicas>(_replies[1]);
+    }
+
+    /// <summary>Makes all keys strong, and returns one that is moving to at least two new members.</summary>
+    private string JoinUnreachableOwners()
+    {
+        _lost.UnionWith(Enumerable.Range(1_000, 6).Select(node => new ReplicaId((ulong)node)));
+        var place = _ring.Members[0];
+        var joins = _lost.Select(id => new JoinEdit(new($"n{id}", id.Value, "new", (int)id.Value, place.DataCenter, place.Rack, 1)));
+        var ring = new Ring(RingChange.Apply(_ring with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] }, [.. joins]));
+        _router.Ring = ring;
+        return Enumerable.Range(0, 1_000).Select(number => $"key-{number}").First(key =>
+            ring.WriteOwnerIdsOf(ring.PartitionOf(Token.Of(System.Text.Encoding.UTF8.GetBytes(key)))).Count(_lost.Contains) >= 2);
+    }
+
+    private void RejectEveryAttempt(string cause = "")
+    {
+        while (_sent.TryPeek(out var attempt))
+            Answer(attempt.Target, new NotEnoughReplicas(2, 1) { Level = Consistency.Quorum, Cause = cause });
+    }
+
     private (ulong Number, WriteId? Id) PutAtHungOwner()
     {
         _hung.Add(A);

@@ -44,7 +44,8 @@ internal interface IRequestRouterPort<TClient>
 /// <para>A <see cref="StepVector"/> has one attempt, at the first owner. Its steps have different owners after that one, so its sender
 /// resends them one by one.</para>
 /// <para>An owner rejects a request that was routed with an outdated ring. Routing then starts over as soon as this node has the newer
-/// ring. If that owner becomes unreachable first, the next one is tried.</para>
+/// ring. If that owner becomes unreachable first, the next one is tried. Routing also starts over, after a pause, while a
+/// majority lacks only <see cref="StartingOwners"/>.</para>
 /// <para>An actor drives the router in production, and the simulation drives it from a seed. It is not thread-safe. <see cref="Admission"/>
 /// limits the requests in flight, and each ends shortly after its deadline at the latest.</para>
 /// </remarks>
@@ -72,11 +73,13 @@ internal sealed class RequestRouter<TClient>
     /// <summary>The peers that have not answered a probe since <see cref="OnPeerQuiet"/>.</summary>
     private readonly HashSet<ReplicaId> _quiet = [];
     private readonly List<RoutedRequest<TClient>> _slowReads = [];
+    private readonly List<RoutedRequest<TClient>> _restarting = [];
     private readonly HedgePolicy _hedging;
     private readonly SilenceDetector<ReplicaId> _silence;
     private readonly CoordinatorSelector<TClient> _selector;
     private readonly RegisterWriters _writers;
     private Ring? _ring;
+    private long _ringAdoptedAt;
     private ulong _lastNumber;
 
     public RequestRouter(RequestRouterEnvironment environment, IRequestRouterPort<TClient> port)
@@ -102,6 +105,7 @@ internal sealed class RequestRouter<TClient>
         get => _ring;
         set
         {
+            if (value?.Epoch != _ring?.Epoch) _ringAdoptedAt = Now;
             _ring = value;
             if (value is null) return;
             foreach (var routed in _inFlight.Values.Where(routed => !routed.IsPending && routed.RingEpoch < value.Epoch).ToList())
@@ -189,6 +193,7 @@ internal sealed class RequestRouter<TClient>
         foreach (var routed in _inFlight.Values)
         {
             if (routed.Deadline < now - GraceMilliseconds || routed.Sloppy?.DueAt <= now) _expired.Add(routed);
+            else if (routed.RestartAt <= now) _restarting.Add(routed);
             else if (routed.IsAwaitingProbe || (isWarm && routed.IsPending && routed.Target != _environment.Self))
                 _silence.Expect(routed.Target);
             if (now - routed.ReceivedAt >= _hedging.DelayMilliseconds && IsFirstForwardedRead(routed)) _slowReads.Add(routed);
@@ -196,6 +201,8 @@ internal sealed class RequestRouter<TClient>
 
         foreach (var routed in _expired) Finish(routed, DeadlineExceeded(routed));
         _expired.Clear();
+        foreach (var routed in _restarting) Restart(routed);
+        _restarting.Clear();
         HedgeSlowReads(now);
         _quiet.RemoveWhere(peer => !_environment.IsReachable(peer) || _silence.IsSilent(peer));
         foreach (var peer in _quiet) _silence.Expect(peer);
@@ -340,6 +347,7 @@ internal sealed class RequestRouter<TClient>
         _inFlight.Add(routed.Number, routed);
         routed.RingEpoch = _ring!.Epoch;
         routed.IsAwaitingProbe = false;
+        routed.RestartAt = null;
         if (routed.Request is WriteRequest write && !TryAssignWriteId(routed, write))
         {
             Finish(routed, UnknownOutcome(routed));
@@ -364,8 +372,14 @@ internal sealed class RequestRouter<TClient>
         // If a newer ring is about to arrive, it may name a node that can serve the request.
         if (routed.Failure is StaleRing stale && stale.RingEpoch > _ring.Epoch) return;
         if (routed.Hedged is not null) WithdrawHedge(routed);
+        else if (ShouldAwaitStartingOwners(routed)) routed.RestartAt = Now + StartingOwners.ResendMilliseconds;
         else Finish(routed, NoCoordinatorLeft(routed));
     }
+
+    private bool ShouldAwaitStartingOwners(RoutedRequest<TClient> routed) =>
+        routed is { Request: ClientRequest, IsUncertain: false }
+        && Now + StartingOwners.ResendMilliseconds < routed.Deadline
+        && StartingOwners.MayResolve(routed.Failure, _ring!, Now - _ringAdoptedAt, routed.Token, _environment.IsReachable);
 
     /// <summary>Any owner can serve an uncontended strong read, which saves a hop and does not depend on the first owner.</summary>
     private bool PrepareLocalRead(RoutedRequest<TClient> routed, ReplicaId coordinator)
@@ -376,7 +390,7 @@ internal sealed class RequestRouter<TClient>
         return isLocal;
     }
 
-    /// <summary>Routes a request from scratch under a newer ring.</summary>
+    /// <summary>Routes a request from scratch, so that the nodes that have failed it are eligible again.</summary>
     private void Restart(RoutedRequest<TClient> routed)
     {
         routed.Tried?.Clear();

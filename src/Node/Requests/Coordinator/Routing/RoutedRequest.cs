@@ -39,6 +39,9 @@ internal sealed class RoutedRequest<TClient>
     /// <summary>True while a response from <see cref="Target"/> is pending; false while the request waits for a ring or a probe.</summary>
     public bool IsPending { get; set; }
 
+    /// <summary>When routing starts over for a request that waits for <see cref="StartingOwners"/>; usually null.</summary>
+    public long? RestartAt { get; set; }
+
     /// <summary>True for a write that arrived as a retry, until the router has probed a coordinator for it.</summary>
     public bool NeedsProbe { get; set; }
 
