@@ -155,7 +155,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(ReclaimActor.Props(node, disk, _parts.Reclaim, repair.Purge, _parts.Background), "reclaim");
 
         var streams = new NodeStreams(node, disk, peers, _parts.Background, repair, replicas.AskAsync, moves.Log);
-        var changes = Context.ActorOf(RingChangesActor.Props(node, disk, peers, moves, _parts.Repairs), "changes");
+        var changes = Context.ActorOf(
+            RingChangesActor.Props(node, disk, peers, moves, _parts.Repairs, _parts.Lifecycle.LeaveDrain), "changes");
         _parts.RingChanges.Attach(changes);
         var transfers = Context.ActorOf(
             TransferActor.Props(node, disk, moves, repair.Exchange, streams, replicas, settler, _parts.Reports), "transfers");

@@ -48,14 +48,20 @@ public sealed class ZoneTests(ITestOutputHelper output)
         // The first pod scales the set to three.
         await cluster.KubectlAsync("apply", "-k", manifests[manifests.Overlay("single", $"resources: [../../base]\n{Settings}")]);
         await installation.UntilHealthyAsync(3);
+        await cluster.ExecAsync("akkakv-0", ["akkakv", "cluster", "rule", "strong/", "strong"]);
+        await cluster.ExecAsync("akkakv-0", ["akkakv", "cluster", "commit"]);
+        await cluster.UntilAsync("strong keys are in effect", async () =>
+        {
+            using var response = await installation.Http.PostAsync(installation.ServiceUrl("/kv:add?key=strong/ready"), null);
+            return response.IsSuccessStatusCode;
+        });
         await using var load = new CheckedLoad(installation.Http, new(_ => installation.ServiceUrl("/"))
         {
             Clients = 2,
-            PerSecond = 10,
-            KeyOf = (client, number) => $"load/{client}-{number}",
+            PerSecond = 100,
+            KeyOf = (client, number) => $"{(client == 0 ? "strong" : "load")}/{client}-{number}",
             ReadAfter = number => number / 2,
-            RetryLimit = TimeSpan.FromSeconds(60),
-            RetriesUncertainRequests = true,
+            RetryLimit = TimeSpan.Zero,
         });
 
         await MigrateAsync(cluster, installation, manifests);

@@ -43,6 +43,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private readonly PeerTable _peers;
     private readonly NodeMoves _moves;
     private readonly RepairLog _repairs;
+    private readonly LeaveDrain _drain;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Queue<(RingProposal Proposal, long Deadline)> _waiting = new();
     private readonly MoveReports _reports = new();
@@ -65,13 +66,14 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     /// <summary>True if the current ring has fewer replicas of some partitions than it could have.</summary>
     private bool _lacksReplicas;
 
-    public RingChangesActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeMoves moves, RepairLog repairs)
+    public RingChangesActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeMoves moves, RepairLog repairs, LeaveDrain drain)
     {
         _node = node;
         _disk = disk;
         _peers = peers;
         _moves = moves;
         _repairs = repairs;
+        _drain = drain;
         Receive<RingProposal>(OnProposal);
         Receive<EpochPromise>(OnVote);
         Receive<EpochAccepted>(OnVote);
@@ -100,8 +102,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeMoves moves, RepairLog repairs) =>
-        Akka.Actor.Props.Create(() => new RingChangesActor(node, disk, peers, moves, repairs));
+    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeMoves moves, RepairLog repairs, LeaveDrain drain) =>
+        Akka.Actor.Props.Create(() => new RingChangesActor(node, disk, peers, moves, repairs, drain));
 
     /// <inheritdoc/>
     protected override void PreStart() => StartSteps();
@@ -295,7 +297,11 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             ? RingChange.Apply(ring, [edit])
             : null);
 
-    private MoveReport OwnReport() => _moves.Report(_node.Self, _disk.AppliedRing.Epoch, _node.Ring, _disk.Hints, _repairs.IsComparedSince);
+    private MoveReport OwnReport()
+    {
+        var report = _moves.Report(_node.Self, _disk.AppliedRing.Epoch, _node.Ring, _disk.Hints, _repairs.IsComparedSince);
+        return _drain.IsPending ? report with { HoldsOnlyItsOwn = false } : report;
+    }
 
     /// <summary>True while partitions move, members join or leave, or rules change, so that a next step may be due.</summary>
     private static bool IsUnsettled(RingDocument ring) =>

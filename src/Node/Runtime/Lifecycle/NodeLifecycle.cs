@@ -41,6 +41,7 @@ internal sealed class NodeLifecycle
     {
         (_context, _disk, _peers) = (context, disk, peers);
         _readiness = new Readiness(context, disk, peers);
+        LeaveDrain = new LeaveDrain(context);
         // Each node has a different seed, so nodes that were downed together do not rejoin at the same moment.
         RejoinBackoff = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
     }
@@ -92,11 +93,13 @@ internal sealed class NodeLifecycle
     /// <summary>The backoff before this node rejoins after being downed.</summary>
     public RejoinBackoff RejoinBackoff { get; }
 
-    /// <summary>True once shutdown has been requested. The node still serves, but <c>/health/ready</c> reports not ready.</summary>
-    public bool IsDraining => _isDraining;
+    public LeaveDrain LeaveDrain { get; }
+
+    /// <summary>True shortly before the node stops or leaves the ring. It still serves, but reports that it is not ready.</summary>
+    public bool IsDraining => _isDraining || LeaveDrain.HasBegun;
 
     /// <summary>True until a restarted node is ready, and again once it is about to stop. It then sends clients to other nodes.</summary>
-    public bool PrefersOthers => _isDraining || _isStopping || (!_readiness.WasReady && _disk.Directory.Starts > 1);
+    public bool PrefersOthers => IsDraining || _isStopping || (!_readiness.WasReady && _disk.Directory.Starts > 1);
 
     /// <summary>True while readiness waits for the indexes of the tables. Peers then forward requests to other owners.</summary>
     public bool IsLoading => !_readiness.WasReady && _disk.IsLoadingTables;
@@ -128,6 +131,7 @@ internal sealed class NodeLifecycle
         _peers.Use(before, ring);
         _disk.Identity.LacksPurgeNumbers = _disk.Directory.LacksPurgeNumbers && others.Count > 0;
         _context.Access.Use(ring.Document.Access);
+        LeaveDrain.Use(ring);
         _context.Ring = ring;
         if (before is not null) _context.Events.Add(before, ring);
         else WarmUp = Task.Run(() => CoordinatorWarmUp.Run(ring, _context.Time));
