@@ -20,7 +20,8 @@ public sealed class DataCenterFailoverTests
         await using var akka = AkkaKvClient.Connect($"127.0.0.1:{west.Port}");
         IAkkaKvClient[] clients = [direct, http, akka];
         await AllUseAsync("west");
-        foreach (var client in clients) Assert.Equal(["west"], (await PutAsync(client, "before")).Replicas.ToArray());
+        // The version names the coordinator. The list of replicas does not, because east can sync a write before west does.
+        foreach (var (index, client) in clients.Index()) Assert.Equal("[west,1]", (await PutAsync(client, $"before{index}")).Version);
 
         await west.StopAsync();
         await AllUseAsync("east");
@@ -46,5 +47,5 @@ public sealed class DataCenterFailoverTests
     }
 
     private static async Task<Written> PutAsync(IAkkaKvClient client, string key) =>
-        Assert.IsType<Written>(await client.SendAsync(new Put(key, "v") { WantsReplicas = true }));
+        Assert.IsType<Written>(await client.SendAsync(new Put(key, "v")));
 }
