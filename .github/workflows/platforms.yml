@@ -25,6 +25,9 @@ jobs:
         with:
           global-json-file: global.json
       - run: dotnet test AkkaKv.sln
+      - name: Test closed pipes
+        if: runner.os == 'macOS'
+        run: dotnet test tests/Cluster.Tests --no-build --filter 'FullyQualifiedName~pipe_closes'
 
   compose:
     runs-on: ubuntu-24.04

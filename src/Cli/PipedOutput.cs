@@ -14,8 +14,11 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
     private const int StandardOutput = 1;
     private const int Forever = -1;
 
+    /// <summary>POLLHUP.</summary>
+    private const short Hangup = 0x10;
+
     /// <summary>POLLERR and POLLHUP: the other end is closed.</summary>
-    private const short Closed = 0x08 | 0x10;
+    private const short Closed = 0x08 | Hangup;
 
     /// <summary>True if the command should continue after the pipe closes. A node must not stop when its log reader exits.</summary>
     public bool IsOptional { get; set; }
@@ -47,10 +50,10 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
 
     public override void Flush() => output.Flush();
 
-    /// <summary>With no events requested, poll reports only errors and hangups.</summary>
+    /// <summary>Linux always reports errors and hangups. macOS ignores a descriptor for which no event is requested.</summary>
     private static bool IsClosed(int timeoutMilliseconds)
     {
-        var descriptor = new PollDescriptor { Descriptor = StandardOutput };
+        var descriptor = new PollDescriptor { Descriptor = StandardOutput, Events = Hangup };
         return Poll(ref descriptor, 1, timeoutMilliseconds) > 0 && (descriptor.Returned & Closed) != 0;
     }
 
