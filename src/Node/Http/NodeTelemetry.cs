@@ -48,10 +48,7 @@ internal static class NodeTelemetry
             metrics.AddMeter(NodeMeters.Name, StorageMeter, RuntimeMeter);
             if (telemetry.HasPrometheus) metrics.AddPrometheusExporter();
             if (telemetry.OtlpEndpoint is { } endpoint)
-            {
-                metrics.AddReader(provider => new PeriodicExportingMetricReader(
-                    new MetricExporter(DestinationOf("metrics", endpoint, provider)), (int)telemetry.OtlpInterval.TotalMilliseconds));
-            }
+                metrics.AddReader(provider => ReaderOf(DestinationOf("metrics", endpoint, provider), telemetry.OtlpInterval));
         });
 
         // Other nodes in this process have meters with the same name and export them themselves.
@@ -72,6 +69,9 @@ internal static class NodeTelemetry
         Array.Exists(_perMemberPrefixes, prefix => instrument.Name.StartsWith(prefix, StringComparison.Ordinal))
             ? null
             : new MetricStreamConfiguration { CardinalityLimit = SeriesLimit };
+
+    private static PeriodicExportingMetricReader ReaderOf(OtlpDestination destination, TimeSpan interval) =>
+        new(new MetricExporter(destination), (int)interval.TotalMilliseconds) { TemporalityPreference = destination.Temporality };
 
     private static OtlpDestination DestinationOf(string signal, Uri collector, IServiceProvider services) => new(
         signal, collector, name => services.GetRequiredService<IConfiguration>()[name],

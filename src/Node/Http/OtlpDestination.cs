@@ -1,6 +1,7 @@
 using AkkaKv.Protocol;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
+using OpenTelemetry.Metrics;
 
 namespace AkkaKv.Node;
 
@@ -44,6 +45,7 @@ internal sealed class OtlpDestination
             log.LogWarning("The OTLP protocol '{Requested}' is not supported, so {Signal} use {Protocol}", protocol, signal, ProtocolName);
         // Only the SDK's own client loads the certificates that these variables name.
         if ((Read("CERTIFICATE") ?? Read("CLIENT_CERTIFICATE")) is null) Options.HttpClientFactory = CreateClient;
+        if (signal == "metrics") Temporality = ParseTemporality(Read("METRICS_TEMPORALITY_PREFERENCE"), log);
 
         string? OfSignal(string name) => Read($"{signal.ToUpperInvariant()}_{name}") ?? Read(name);
 
@@ -51,6 +53,9 @@ internal sealed class OtlpDestination
     }
 
     public OtlpExporterOptions Options { get; }
+
+    /// <summary>Whether metrics are exported as totals or as deltas.</summary>
+    public MetricReaderTemporalityPreference Temporality { get; } = MetricReaderTemporalityPreference.Cumulative;
 
     private string ProtocolName => Options.Protocol == OtlpExportProtocol.Grpc ? "grpc" : "http/protobuf";
 
@@ -75,6 +80,13 @@ internal sealed class OtlpDestination
 
         _cause = null;
         return result;
+    }
+
+    private static MetricReaderTemporalityPreference ParseTemporality(string? text, ILogger log)
+    {
+        if (Enum.TryParse<MetricReaderTemporalityPreference>(text, ignoreCase: true, out var known) && Enum.IsDefined(known)) return known;
+        if (text is not null) log.LogWarning("The OTLP temporality '{Requested}' is not supported, so metrics are cumulative", text);
+        return MetricReaderTemporalityPreference.Cumulative;
     }
 
     /// <summary>The SDK appends no path to an endpoint that is set in code. The setting may already end with one signal's path.</summary>

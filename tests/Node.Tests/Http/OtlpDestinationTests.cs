@@ -8,6 +8,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using OpenTelemetry;
+using OpenTelemetry.Metrics;
 
 namespace AkkaKv.Node.Tests;
 
@@ -32,6 +33,19 @@ public sealed class OtlpDestinationTests
 
         Assert.Equal("/", Create("metrics", "http://collector").Options.Endpoint.AbsolutePath);
         Assert.Equal("/v1/traces", Create("traces", "http://collector").Options.Endpoint.AbsolutePath);
+    }
+
+    [Theory]
+    [InlineData(null, MetricReaderTemporalityPreference.Cumulative, 0)]
+    [InlineData("delta", MetricReaderTemporalityPreference.Delta, 0)]
+    [InlineData("LowMemory", MetricReaderTemporalityPreference.LowMemory, 0)]
+    [InlineData("deltas", MetricReaderTemporalityPreference.Cumulative, 1)]
+    public void Temporality_should_follow_its_variable(string? value, MetricReaderTemporalityPreference expected, int warnings)
+    {
+        _variables["OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE"] = value;
+
+        Assert.Equal(expected, Create("metrics", "http://collector").Temporality);
+        Assert.Equal(warnings, _log.Lines.Count(line => line.Contains("temporality", StringComparison.Ordinal)));
     }
 
     [Fact]
