@@ -1,10 +1,17 @@
 # The node and the CLI in one image.
 #   docker build -f docker/Dockerfile -t akkakv .
-# Override the base images with --build-arg. The runtime image needs the ASP.NET Core 10 runtime, a shell and mkdir.
+# To build for another CPU, add --platform linux/amd64 or linux/arm64. That needs no emulator, because the last stage runs no command.
+# Override the base images with --build-arg. The runtime image needs the ASP.NET Core 10 runtime, and a shell and grep for the users job.
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
 ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
 
-FROM ${SDK_IMAGE} AS build
+# Docker's legacy builder sets neither BUILDPLATFORM nor TARGETARCH, and builds for its own machine.
+FROM --platform=${BUILDPLATFORM:-linux} ${SDK_IMAGE} AS build
+ARG TARGETARCH
+# Set to true to include Petabridge.Cmd, for the pbm client (docs/operate/monitoring.md).
+ARG WITH_PETABRIDGE_CMD=false
+# Ahead-of-time compilation cuts a node's startup CPU time by a third.
+ENV BUILD_OPTIONS="--use-current-runtime -p:PublishReadyToRun=true -p:WithPetabridgeCmd=${WITH_PETABRIDGE_CMD}"
 WORKDIR /source
 # Copy the files that determine the package set first, so that the restore layer stays cached when only the source changes.
 COPY global.json Directory.Build.props Directory.Build.targets Directory.Packages.props .editorconfig ./
@@ -14,19 +21,19 @@ COPY src/Protocol/AkkaKv.Protocol.csproj src/Protocol/
 COPY src/Storage/AkkaKv.Storage.csproj src/Storage/
 COPY src/Node/AkkaKv.Node.csproj src/Node/
 COPY src/Cli/AkkaKv.Cli.csproj src/Cli/
-RUN dotnet restore src/Cli --use-current-runtime -p:PublishReadyToRun=true
+RUN dotnet restore src/Cli ${BUILD_OPTIONS} ${TARGETARCH:+--arch $TARGETARCH}
 COPY src src
 COPY hocon hocon
-# Ahead-of-time compilation cuts a node's startup CPU time by a third.
-RUN dotnet publish src/Cli -c Release --no-restore --use-current-runtime --no-self-contained -p:PublishReadyToRun=true -p:RunAnalyzers=false -o /app
+RUN dotnet publish src/Cli ${BUILD_OPTIONS} ${TARGETARCH:+--arch $TARGETARCH} -c Release --no-restore --no-self-contained -p:RunAnalyzers=false -o /app
+RUN mkdir /empty /commands && ln -s /app/akkakv /commands/akkakv
 
 FROM ${RUNTIME_IMAGE}
 COPY --from=build /app /app
 COPY hocon/docker.conf /etc/akkakv/node.conf
 # The node's user owns the volume. Everything else can be read-only. Only the CLI uses /tmp, for large exports and deletions.
-RUN mkdir /data && chown 1654:1654 /data \
-    # Makes `docker exec CONTAINER akkakv status` query the node in the container.
-    && ln -s /app/akkakv /usr/local/bin/akkakv
+COPY --from=build --chown=1654:1654 /empty /data
+# Makes `docker exec CONTAINER akkakv status` query the node in the container.
+COPY --from=build /commands /usr/local/bin
 ENV DOTNET_EnableDiagnostics=0 \
     AKKAKV_SERVERS=http://127.0.0.1:8080
 USER 1654:1654

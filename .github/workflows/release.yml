@@ -53,6 +53,9 @@ jobs:
           docker build --file docker/Dockerfile --tag "akkakv:$version" .
           docker run --rm "akkakv:$version" --version
           docker save "akkakv:$version" | gzip >"artifacts/container/akkakv-$version-image-amd64.tar.gz"
+          docker build --file docker/Dockerfile --platform linux/arm64 --tag akkakv:arm64 .
+          docker cp "$(docker create --platform linux/arm64 akkakv:arm64):/app/akkakv" "$RUNNER_TEMP/akkakv"
+          file "$RUNNER_TEMP/akkakv" | grep -F aarch64
           helm package docker --version "$version" --app-version "$version" --destination artifacts/container
           helm template akkakv "artifacts/container/akkakv-$version.tgz" --kube-version 1.34.0 | grep -F "image: akkakv:$version"
       - uses: actions/upload-artifact@v6

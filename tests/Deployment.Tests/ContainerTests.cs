@@ -103,6 +103,18 @@ public sealed class ContainerTests
             Assert.Contains($"COPY {Path.GetRelativePath(Files.Root, project)} ", dockerfile, StringComparison.Ordinal);
     }
 
+    /// <summary>A command in the last stage would need an emulator.</summary>
+    [Fact]
+    public void Image_for_another_cpu_should_run_only_commands_of_the_build_machine()
+    {
+        var stages = Regex.Split(Files.Text("docker/Dockerfile"), "(?m)^FROM ")[1..];
+
+        Assert.Equal(2, stages.Length);
+        Assert.StartsWith("--platform=${BUILDPLATFORM", stages[0], StringComparison.Ordinal);
+        Assert.Equal(2, Regex.Count(stages[0], @"(?m)^RUN dotnet .*--arch \$TARGETARCH"));
+        Assert.DoesNotMatch("(?m)^RUN ", stages[1]);
+    }
+
     /// <summary>A project and its transitive references.</summary>
     private static IEnumerable<string> ProjectsOf(string project) => Regex.Matches(File.ReadAllText(project), "<ProjectReference Include=\"(.*?)\"")
         .Select(reference => Path.GetFullPath(reference.Groups[1].Value, Path.GetDirectoryName(project)!)).SelectMany(ProjectsOf).Prepend(project);
