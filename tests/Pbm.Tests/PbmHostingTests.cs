@@ -29,6 +29,7 @@ public sealed class PbmNode : IAsyncLifetime
               cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1, partitions = 8 }
               log-level = error
             }
+            petabridge.cmd { host = "0.0.0.0", port = 9111 }
             """));
         builder.Services.AddAkka(AkkaKvHosting.SystemName, (akka, services) =>
         {
@@ -66,6 +67,7 @@ public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
             ["get", "put", "delete", "explain", "ring", "hints", "repair", "compact", "compaction"],
             Host.Palettes["kv"].Palette.Commands.Select(command => command.Name));
         Assert.Equal("127.0.0.1", pbm.ActorSystem.Settings.Config.GetString("petabridge.cmd.host"));
+        Assert.Equal(9111, pbm.ActorSystem.Settings.Config.GetInt("petabridge.cmd.port"));
     }
 
     [Fact]

@@ -11,6 +11,9 @@ internal sealed record DevPlan
 
     private const int ReplicasWanted = 3;
 
+    /// <summary>The first node's port for Petabridge.Cmd, in builds that include it.</summary>
+    private const int PbmPort = 9110;
+
     /// <summary>The default number of nodes in a new cluster.</summary>
     public const int DefaultNodeCount = 3;
 
@@ -142,6 +145,7 @@ internal sealed record DevPlan
             auto-commit = {{(Grows ? "on" : "off")}}
           }
         {{Scaling?.Config}}}
+        petabridge.cmd.port = {{PbmPort + IndexOf(node)}}
         {{string.Join('\n', Settings)}}
 
         """;

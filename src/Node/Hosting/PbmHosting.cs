@@ -1,4 +1,4 @@
-// Compiled only with -p:WithPetabridgeCmd=true.
+// Compiled only with -p:WithPetabridgeCmd=true. Petabridge.Cmd is closed source, so use only what its public samples show.
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
@@ -14,24 +14,23 @@ namespace AkkaKv.Node;
 /// <summary>Hosts Petabridge.Cmd with its cluster and sharding palettes and the node's <c>kv</c> palette.</summary>
 internal static class PbmHosting
 {
-    /// <summary>
-    /// pbm does not authenticate its clients, so it listens on the loopback address only. A second node on one machine needs another port.
-    /// </summary>
-    private const string Hocon = """
-        petabridge.cmd {
-          host = "127.0.0.1"
-          port = 9110
-        }
-        """;
+    /// <summary>pbm does not authenticate its clients, so no setting can make it listen on another address.</summary>
+    private const string Loopback = "127.0.0.1";
 
-    public static void Add(AkkaConfigurationBuilder builder, NodeParts node) => builder
-        .AddHocon(Hocon, HoconAddMode.Append)
-        .AddPetabridgeCmd(cmd =>
+    private const int DefaultPort = 9110;
+
+    public static void Add(AkkaConfigurationBuilder builder, NodeParts node)
+    {
+        var port = node.Context.Settings.Config.GetInt("petabridge.cmd.port", DefaultPort);
+        builder.AddPetabridgeCmd(new PetabridgeCmdOptions { Host = Loopback, Port = port }, cmd =>
         {
             cmd.RegisterCommandPalette(ClusterCommands.Instance);
             cmd.RegisterCommandPalette(ClusterShardingCommands.Instance);
             cmd.RegisterCommandPalette(new KvPalette(node));
         });
+        // Do not rely on the options taking precedence over the node's configuration.
+        builder.AddHocon($"petabridge.cmd.host = \"{Loopback}\"", HoconAddMode.Prepend);
+    }
 
     private sealed class KvPalette(NodeParts node) : CommandPaletteHandler(Commands)
     {
@@ -78,11 +77,11 @@ internal static class PbmHosting
             : base(KvPalette.Commands)
         {
             _node = node;
-            Process(KvPalette.Get.Name, (_, arguments) => Respond(() => AskAsync(new Get(Bytes(arguments, "key")))));
-            Process(
-                KvPalette.Put.Name, (_, arguments) => Respond(() => AskAsync(new Put(Bytes(arguments, "key"), Bytes(arguments, "value")))));
-            Process(KvPalette.Delete.Name, (_, arguments) => Respond(() => AskAsync(new Delete(Bytes(arguments, "key")))));
-            Process(KvPalette.Explain.Name, (_, arguments) => Respond(() => ExplainAsync(Bytes(arguments, "key"))));
+            Process(KvPalette.Get.Name, (_, arguments) => Respond(() => AskAsync(new Get(Key(arguments.ArgumentValues("key"))))));
+            Process(KvPalette.Put.Name, (_, arguments) =>
+                Respond(() => AskAsync(new Put(Key(arguments.ArgumentValues("key")), Value(arguments.ArgumentValues("value"))))));
+            Process(KvPalette.Delete.Name, (_, arguments) => Respond(() => AskAsync(new Delete(Key(arguments.ArgumentValues("key"))))));
+            Process(KvPalette.Explain.Name, (_, arguments) => Respond(() => ExplainAsync(Key(arguments.ArgumentValues("key")))));
             Process(KvPalette.Ring.Name, (_, _) => Respond(() => Task.FromResult(Members())));
             Process(KvPalette.Hints.Name, (_, _) => Respond(() => Task.FromResult(PendingHints())));
             Process(KvPalette.Repair.Name, (_, _) => Respond(() => Task.FromResult(RepairStatus())));
@@ -90,8 +89,9 @@ internal static class PbmHosting
             Process(KvPalette.Compaction.Name, (_, _) => Respond(() => CompactionAsync(start: false)));
         }
 
-        private static ReadOnlyMemory<byte> Bytes(Petabridge.Cmd.CommandArguments arguments, string name) =>
-            UnicodeText.ToUtf8(arguments.ArgumentValues(name).Single(), name);
+        private static ReadOnlyMemory<byte> Key(IEnumerable<string> values) => UnicodeText.ToUtf8(values.Single(), "key");
+
+        private static ReadOnlyMemory<byte> Value(IEnumerable<string> values) => UnicodeText.ToUtf8(values.Single(), "value");
 
         private async Task<IEnumerable<string>> AskAsync(ClientRequest request) =>
             await _node.Traffic.Router.AskAsync(request, _node.Context.Settings.RequestTimeout).ConfigureAwait(false) switch
@@ -163,7 +163,7 @@ internal static class PbmHosting
             {
                 try
                 {
-                    foreach (var line in await ask().ConfigureAwait(false)) client.Tell(new CommandResponse(line, final: false));
+                    foreach (var line in await ask().ConfigureAwait(false)) client.Tell(new CommandResponse(line, false));
                     client.Tell(CommandResponse.Empty);
                 }
                 catch (Exception e)

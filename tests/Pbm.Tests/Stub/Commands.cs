@@ -1,4 +1,4 @@
-// Stands in for Petabridge.Cmd.Common: the names and signatures that its documentation and its samples show, and nothing else.
+// A stub of Petabridge.Cmd.Common. The node uses only the members that public samples show; the others serve the tests.
 namespace Petabridge.Cmd;
 
 /// <summary>One argument of a command.</summary>
@@ -83,8 +83,8 @@ public sealed class CommandPalette(string moduleName, IEnumerable<CommandDefinit
 /// <summary>What a client of pbm has typed.</summary>
 public sealed record Command(string Palette, string Name, IReadOnlyList<Tuple<string, string>> Arguments);
 
-/// <summary>The same, by the names of the arguments.</summary>
-public sealed class CommandArguments(Command command, CommandDefinition definition)
+/// <summary>A command's arguments. The samples never name the real type, so the node must let the compiler infer it.</summary>
+public sealed class StubArguments(Command command, CommandDefinition definition)
 {
     public IEnumerable<string> ArgumentValues(string name)
     {

@@ -1,4 +1,4 @@
-// Stands in for Petabridge.Cmd.Host: the names and signatures that its documentation and its samples show, and nothing else.
+// A stub of Petabridge.Cmd.Host. The node uses only the members that public samples show; the others serve the tests.
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Hosting;
@@ -17,12 +17,12 @@ public abstract class CommandPaletteHandler(CommandPalette palette)
 /// <summary>Answers one client.</summary>
 public abstract class CommandHandlerActor : ReceiveActor
 {
-    private readonly Dictionary<string, Action<Command, CommandArguments>> _handlers = [];
+    private readonly Dictionary<string, Action<Command, StubArguments>> _handlers = [];
 
     protected CommandHandlerActor(CommandPalette palette) => Receive<Command>(command =>
-        _handlers[command.Name](command, new CommandArguments(command, palette.Commands.Single(definition => definition.Name == command.Name))));
+        _handlers[command.Name](command, new StubArguments(command, palette.Commands.Single(definition => definition.Name == command.Name))));
 
-    protected void Process(string command, Action<Command, CommandArguments> handler) => _handlers.Add(command, handler);
+    protected void Process(string command, Action<Command, StubArguments> handler) => _handlers.Add(command, handler);
 }
 
 /// <summary>The host, of one actor system.</summary>
@@ -64,11 +64,22 @@ public sealed class PetabridgeCmdProvider : ExtensionIdProvider<PetabridgeCmd>
     public override PetabridgeCmd CreateExtension(ExtendedActorSystem system) => new(system);
 }
 
+/// <summary>The address on which the host listens.</summary>
+public sealed class PetabridgeCmdOptions
+{
+    public string Host { get; set; } = "0.0.0.0";
+
+    public int Port { get; set; } = 9110;
+}
+
 /// <summary>Adds the host to an actor system.</summary>
 public static class PetabridgeCmdHosting
 {
-    public static AkkaConfigurationBuilder AddPetabridgeCmd(this AkkaConfigurationBuilder builder, Action<PetabridgeCmd> hostConfiguration) =>
-        builder.AddStartup((system, _) =>
+    /// <summary>Assumes the worst case, in which the options are only a fallback.</summary>
+    public static AkkaConfigurationBuilder AddPetabridgeCmd(
+        this AkkaConfigurationBuilder builder, PetabridgeCmdOptions options, Action<PetabridgeCmd> hostConfiguration) => builder
+        .AddHocon($"petabridge.cmd {{ host = \"{options.Host}\", port = {options.Port} }}", HoconAddMode.Append)
+        .AddStartup((system, _) =>
         {
             var host = PetabridgeCmd.Get(system);
             hostConfiguration(host);

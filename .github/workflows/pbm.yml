@@ -1,0 +1,47 @@
+# Builds the node with the real Petabridge.Cmd packages, and runs pbm against it. The tests in tests/Pbm.Tests use stubs.
+name: Petabridge.Cmd
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  pbm:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: dotnet tool install --global pbm
+      - run: dotnet build src/Cli -p:WithPetabridgeCmd=true --output artifacts/pbm
+      - name: Run pbm against three nodes
+        shell: bash
+        env:
+          DOTNET_ROLL_FORWARD: Major
+        run: |
+          artifacts/pbm/akkakv dev --data "$RUNNER_TEMP/data" --set petabridge.cmd.host=0.0.0.0 &
+          trap 'kill $!' EXIT
+          for port in 8081 8082 8083; do
+            curl --fail --silent --retry 60 --retry-delay 1 --retry-all-errors "http://127.0.0.1:$port/health/ready"
+          done
+          pbm 127.0.0.1:9110 cluster show | grep -F 'Count: 3 nodes'
+          pbm 127.0.0.1:9110 kv put -k name -v john
+          pbm 127.0.0.1:9111 kv get -k name | grep -F john
+          pbm 127.0.0.1:9112 kv ring | grep -F n3
+          # Every node listens only on loopback, although the setting above asks for all addresses.
+          ss --listening --tcp --numeric --no-header '( sport >= :9110 and sport <= :9112 )' | tee "$RUNNER_TEMP/listeners"
+          [ "$(grep -cF 127.0.0.1 "$RUNNER_TEMP/listeners")" = 3 ]
+
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - run: docker build --file docker/Dockerfile --build-arg WITH_PETABRIDGE_CMD=true --tag akkakv .
+      - run: docker run --rm --entrypoint ls akkakv /app | grep -F Petabridge.Cmd.Host.dll
