@@ -1,4 +1,4 @@
-# The minimum permissions for the autoscaler: read the StatefulSet and scale it.
+# The minimum permissions for starting the pods of a new StatefulSet, and for the autoscaler: read the StatefulSet and scale it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -5,7 +5,7 @@ metadata:
 spec:
   serviceName: akkakv-nodes
   # Do not set "replicas" here or in an overlay: every apply would reset it and remove nodes that an operator or the autoscaler added. A new
-  # StatefulSet has one node; add more with `kubectl scale` (docs/operate/kubernetes.md).
+  # StatefulSet has one pod, which starts the others (docs/operate/kubernetes.md).
   #
   # Pods start in parallel, because the first ring waits for akkakv.cluster.expect nodes. With this policy, only guard.yaml keeps
   # a rollout from restarting a pod while another is down.
@@ -31,7 +31,8 @@ spec:
         prometheus.io/path: /metrics
     spec:
       serviceAccountName: akkakv
-      automountServiceAccountToken: false
+      # The token grants only the permissions in rbac.yaml.
+      automountServiceAccountToken: true
       # Worst case: akkakv.http.drain-time (5 s), in-flight requests (6 s), leaving the Akka cluster (25 s), then closing the stores. A
       # typical shutdown takes 10 s.
       terminationGracePeriodSeconds: 60
@@ -101,6 +102,11 @@ spec:
               value: "3"
             # New pods join the ring automatically. Before you remove a pod, make it leave the ring (docs/operate/kubernetes.md).
             - name: AKKAKV__CLUSTER__AUTO_COMMIT
+              value: "on"
+            # Lets the first pod of a new StatefulSet start the nodes of the first ring, or the members that its volume lists.
+            - name: AKKAKV__AUTOSCALE__PROVIDER
+              value: kubernetes
+            - name: AKKAKV__AUTOSCALE__KUBERNETES__BOOTSTRAP
               value: "on"
             # The network policy admits only nodes and selected clients. The "tls" overlay turns this off and enables TLS.
             - name: AKKAKV__SECURITY__ALLOW_PLAINTEXT

@@ -34,7 +34,7 @@ namespace AkkaKv.Node;
 ///   findings                   FindingsActor        checks for conditions that need an operator's attention
 ///   replacement                ReplacementActor     replaces a member that stays down
 ///   autoscaler                 AutoscalerActor      adds and removes nodes based on load, while this node is the leader
-///   bootstrap                  BootstrapActor       starts the other pods that the first ring needs
+///   bootstrap                  BootstrapActor       starts the other pods of a new StatefulSet
 ///   certificates               CertificateActor     reloads the TLS files when they change
 ///   disks                      DiskActor            monitors the stores: rebuilds lost rows, waits for disk space
 ///   repair-worker              RepairWorkerActor    runs exchanges and purge steps for repair jobs
@@ -125,8 +125,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         if (node.Settings.Cluster.ReplaceAfter is { } replaceAfter)
             Context.ActorOf(ReplacementActor.Props(node, parts.Replacement, replaceAfter), "replacement");
         if (node.Settings.Autoscale.Mode != AutoscaleMode.Off) Context.ActorOf(AutoscalerActor.Props(parts), "autoscaler");
-        if (node.Settings.Autoscale.Kubernetes is { Bootstraps: true } && disk.Directory.ClusterId is null)
-            Context.ActorOf(BootstrapActor.Props(node), "bootstrap");
+        if (Bootstrap.TakesPart(node.Settings)) Context.ActorOf(BootstrapActor.Props(node, peers), "bootstrap");
         if (!parts.Certificates.Reloaders.IsEmpty) Context.ActorOf(CertificateActor.Props(node, parts.Certificates), "certificates");
     }
 

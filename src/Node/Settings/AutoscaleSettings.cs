@@ -32,7 +32,7 @@ public sealed record KubernetesProviderSettings(string Namespace, string Statefu
 {
     internal string[] StatefulSets => StatefulSet.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-    /// <summary>True if a new node scales the StatefulSets to the size of the first ring.</summary>
+    /// <summary>True if the nodes scale new StatefulSets to the size of the first ring, or of the stored one.</summary>
     internal bool Bootstraps { get; init; }
 }
 

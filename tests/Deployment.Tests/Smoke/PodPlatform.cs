@@ -21,6 +21,8 @@ internal sealed class PodPlatform(string program) : Platform
         List<string> line = ["sh", "-c", "bwrap \"$@\"; exit", "sh", "--die-with-parent", "--unshare-pid", "--clearenv"];
         line.AddRange("--proc", "/proc", "--dev", "/dev", "--dir", "/etc/akkakv");
         foreach (var (name, value) in _image.Environment.Concat(_manifests.EnvironmentOf())) line.AddRange("--setenv", name, value);
+        // There is no API server.
+        line.AddRange("--setenv", "AKKAKV__AUTOSCALE__KUBERNETES__BOOTSTRAP", "off");
         foreach (var system in "/usr /bin /lib /lib64 /etc/ssl".Split(' ')) line.AddRange("--ro-bind-try", system, system);
         line.AddRange("--ro-bind", _image.Application, "/app", "--ro-bind", _image.Configuration, "/etc/akkakv/node.conf");
         foreach (var mount in _manifests.Container.VolumeMounts)

@@ -5,17 +5,10 @@ metadata:
 spec:
   template:
     spec:
-      # The token grants only the permissions of the akkakv-autoscaler role.
-      automountServiceAccountToken: true
       containers:
         - name: akkakv
           env:
             - name: AKKAKV__AUTOSCALE__MODE
-              value: "on"
-            - name: AKKAKV__AUTOSCALE__PROVIDER
-              value: kubernetes
-            # A new StatefulSet has one pod, which starts the other two.
-            - name: AKKAKV__AUTOSCALE__KUBERNETES__BOOTSTRAP
               value: "on"
             - name: AKKAKV__AUTOSCALE__LEAST
               value: "3"

@@ -22,6 +22,6 @@ spec:
             # The initial number of nodes across all zones.
             - name: AKKAKV__CLUSTER__EXPECT
               value: "3"
-            # Used only with the autoscale component, which keeps these sets equal in size.
+            # The sets whose pods the nodes start after a reinstall. The autoscale component also keeps them equal in size.
             - name: AKKAKV__AUTOSCALE__KUBERNETES__STATEFUL_SET
               value: akkakv-zone-a,akkakv-zone-b,akkakv-zone-c

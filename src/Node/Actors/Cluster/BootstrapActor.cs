@@ -1,68 +1,79 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 
 namespace AkkaKv.Node;
 
 /// <summary>
-/// <c>/user/akkakv/bootstrap</c>: scales new StatefulSets to the <c>akkakv.cluster.expect</c> nodes that the first ring needs. The
-/// manifests can therefore omit the replica count, which every later apply would reset.
+/// <c>/user/akkakv/bootstrap</c>: starts the other pods of new StatefulSets (<see cref="Bootstrap"/>). It calls the API server only while
+/// the node has no ring, or a member is unreachable.
 /// </summary>
 internal sealed class BootstrapActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(30);
 
-    public BootstrapActor(NodeContext node)
-    {
-        var log = Context.GetLogger();
-        var lastError = "";
-        Receive<Tick>(_ =>
-        {
-            if (node.Ring is not null) Context.Stop(Self);
-            else Task.Run(() => ScaleAsync(node.Settings)).PipeTo(Self, success: () => new Done(null), failure: e => new Done(e.Message));
-        });
-        Receive<Done>(done =>
-        {
-            if (done.Error is not { } error)
-            {
-                Context.Stop(Self);
-                return;
-            }
+    private readonly NodeContext _node;
+    private readonly PeerTable _peers;
+    private readonly ImmutableArray<KubernetesNodeProvider> _providers;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
 
-            if (error != lastError) log.Warning("Cannot start the other nodes of the first ring; will retry: {0}", error);
-            lastError = error;
-            Timers.StartSingleTimer(nameof(Tick), Tick.Instance, RetryInterval);
-        });
+    /// <summary>The errors of the latest check, so that a lasting one is logged once.</summary>
+    private string[] _errors = [];
+
+    public BootstrapActor(NodeContext node, PeerTable peers)
+    {
+        _node = node;
+        _peers = peers;
+        _providers = [.. NodeProviders.Create(node.Settings.Autoscale).Cast<KubernetesNodeProvider>()];
+        Receive<Tick>(_ => Task.WhenAll(_providers.Select(CheckAsync)).PipeTo(Self, success: errors => new Checked(errors)));
+        Receive<Checked>(OnChecked);
     }
 
-    private sealed record Done(string? Error) : INoSerializationVerificationNeeded;
+    /// <param name="Errors">One for each StatefulSet; null if its check succeeded.</param>
+    private sealed record Checked(string?[] Errors) : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node) => Akka.Actor.Props.Create(() => new BootstrapActor(node));
+    public static Props Props(NodeContext node, PeerTable peers) => Akka.Actor.Props.Create(() => new BootstrapActor(node, peers));
+
+    /// <summary>After an ordinary restart, the node reaches the other members before the first check.</summary>
+    protected override void PreStart() =>
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, _node.Ring is null ? TimeSpan.Zero : CheckInterval);
 
     /// <inheritdoc/>
-    protected override void PreStart() => Self.Tell(Tick.Instance);
-
-    private static async Task ScaleAsync(NodeSettings settings)
+    protected override void PostStop()
     {
+        foreach (var provider in _providers) provider.Dispose();
+    }
+
+    /// <summary>Returns the error, if any. One StatefulSet that is missing does not delay the others.</summary>
+    private async Task<string?> CheckAsync(KubernetesNodeProvider provider)
+    {
+        var needed = _node.Ring is { } ring
+            ? Bootstrap.CountForMembers(provider.Names, ring.Document.Members, _peers.IsReachable)
+            : Bootstrap.CountForFirstRing(_node.Settings.Cluster.Expect, _providers.Length);
+        if (needed <= Bootstrap.DefaultCount) return null;
+
         using var limit = new CancellationTokenSource(AttemptTimeout);
-        var providers = NodeProviders.Create(settings.Autoscale);
         try
         {
-            var needed = (settings.Cluster.Expect + providers.Length - 1) / providers.Length;
-            foreach (var provider in providers)
-            {
-                // A count of 0 means that an operator is shutting the cluster down.
-                var count = await provider.CountAsync(limit.Token).ConfigureAwait(false);
-                if (count > 0 && count < needed)
-                    await provider.ChangeAsync(count, needed, "the first ring needs more nodes", limit.Token).ConfigureAwait(false);
-            }
+            if (await Task.Run(() => provider.BootstrapAsync(needed, limit.Token)).ConfigureAwait(false))
+                _log.Info("Scaled a new StatefulSet to start the pods up to {0}", provider.Names.Of(needed - 1));
+            return null;
         }
-        finally
+        catch (Exception e)
         {
-            foreach (var provider in providers) provider.Dispose();
+            return e.Message;
         }
+    }
+
+    private void OnChecked(Checked result)
+    {
+        string[] errors = [.. result.Errors.OfType<string>()];
+        foreach (var error in errors.Except(_errors)) _log.Warning("Cannot check for missing pods; will retry: {0}", error);
+        _errors = errors;
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, CheckInterval);
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using k8s;
 using k8s.Autorest;
+using k8s.Models;
 
 namespace AkkaKv.Node;
 
@@ -42,6 +43,29 @@ internal sealed class KubernetesNodeProvider(KubernetesProviderSettings settings
         return to;
     });
 
+    /// <summary>Raises the replica count if <see cref="Bootstrap.ShouldScale"/> allows it. Returns true if it was changed.</summary>
+    public Task<bool> BootstrapAsync(int needed, CancellationToken cancellation) => CallAsync(async () =>
+    {
+        var set = await Apps.ReadNamespacedStatefulSetAsync(_set, Namespace, cancellationToken: cancellation).ConfigureAwait(false);
+        if (!Bootstrap.ShouldScale(set, needed)) return false;
+        // The update carries the resource version on which the decision was based, so a concurrent change wins.
+        var scale = new V1Scale
+        {
+            Metadata = new V1ObjectMeta { Name = _set, ResourceVersion = set.Metadata.ResourceVersion },
+            Spec = new V1ScaleSpec { Replicas = needed },
+        };
+        try
+        {
+            await Apps.ReplaceNamespacedStatefulSetScaleAsync(
+                scale, _set, Namespace, fieldManager: Bootstrap.FieldManager, cancellationToken: cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (HttpOperationException error) when (error.Response.StatusCode == HttpStatusCode.Conflict)
+        {
+            return false;
+        }
+    });
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -57,7 +81,7 @@ internal sealed class KubernetesNodeProvider(KubernetesProviderSettings settings
         return (new Kubernetes(configuration), settings.Namespace.Length > 0 ? settings.Namespace : configuration.Namespace ?? "default");
     }
 
-    private async Task<int> CallAsync(Func<Task<int>> call)
+    private async Task<T> CallAsync<T>(Func<Task<T>> call)
     {
         try
         {

@@ -36,6 +36,18 @@ public sealed class KubernetesNodeProviderTests
         Assert.Contains("at the same time", conflict.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Bootstrap_should_scale_under_its_own_name_and_yield_to_a_concurrent_change()
+    {
+        await using var server = await ApiServer.StartAsync(replicas: 1);
+        using var provider = server.Provider();
+        server.ChangesBehindReads = true;
+        Assert.False(await provider.BootstrapAsync(5, CancellationToken.None));
+        server.ChangesBehindReads = false;
+        Assert.True(await provider.BootstrapAsync(5, CancellationToken.None));
+        Assert.Equal((5, Bootstrap.FieldManager), (await provider.CountAsync(CancellationToken.None), server.FieldManager));
+    }
+
     [Theory]
     [InlineData(HttpStatusCode.NotFound, "no StatefulSet 'akkakv' in namespace 'data'")]
     [InlineData(HttpStatusCode.Forbidden, "denied access")]
@@ -61,6 +73,9 @@ public sealed class KubernetesNodeProviderTests
         public List<(string Method, string Path)> Seen { get; } = [];
 
         public HttpStatusCode? Refusal { get; set; }
+
+        /// <summary>The name that the latest update has given for its client.</summary>
+        public string FieldManager { get; private set; } = "";
 
         /// <summary>True to simulate a concurrent update after every read.</summary>
         public bool ChangesBehindReads { get; set; }
@@ -99,6 +114,7 @@ public sealed class KubernetesNodeProviderTests
                 }
 
                 _replicas = wished["spec"]!["replicas"]!.GetValue<int>();
+                FieldManager = http.Request.Query["fieldManager"].ToString();
                 _version++;
             }
 
