@@ -5,7 +5,7 @@ fullnameOverride: ""
 
 image:
   repository: akkakv
-  # The default is the chart's appVersion.
+  # The default is the chart's appVersion. Quote a tag such as "1.0" or "007", which YAML would read as another number.
   tag: ""
 imagePullSecrets: []
 
@@ -22,7 +22,7 @@ autoscale:
   withoutZones: false
 
 storage:
-  # The size of each node's volume. The default is 20Gi, or 1Gi with "small".
+  # The size of each node's volume. The default is the size in the existing StatefulSet, or else 20Gi, or 1Gi with "small".
   size: ""
   className: ""
 
@@ -40,11 +40,13 @@ tls:
 # Requires clients to log in, and creates the administrator "root". It needs TLS.
 users:
   enabled: true
+  # A patch for the job that creates the user, such as { spec: { template: { spec: { tolerations: [{ operator: Exists }] } } } }.
+  job: {}
 
-# Generates each of the secrets NAME-admin, NAME-root and NAME-tls that does not exist. Turn it off with 'helm template' or Argo CD, which
-# cannot see the existing secrets and would replace them.
+# Generates each of the secrets NAME-admin, NAME-root and NAME-tls that does not exist: true, false or auto. 'helm template' and Argo CD
+# cannot see the existing secrets and would replace them, so "auto" generates none there.
 secrets:
-  generate: true
+  generate: auto
 
 redis:
   enabled: false
@@ -73,7 +75,7 @@ clusterDomain: cluster.local
 # Node settings without the prefix "akkakv.", with dotted or nested keys, such as { autoscale.cpu-percent.high: 60 }.
 settings: {}
 
-# Patches for the StatefulSets and the client service. Maps are merged, and so are lists whose items have names. For example:
+# Patches for the StatefulSets and the client service. Maps are merged, so are lists whose items have names, and null removes a key:
 #   statefulSet:
 #     spec:
 #       template:

@@ -56,9 +56,12 @@ spec:
     # The annotation names one generation, so it expires with the change that it allows.
     - name: is-not-a-repair
       expression: object.metadata.?annotations[?'akkakv/repair-generation'].orValue('') != string(oldObject.metadata.generation)
-    # A tool that changes all zones at once, such as Helm, relies on the next policy to restart them in turn.
+    # Helm changes all zones at once, and rolls back while a pod is not ready, so it relies on the next policy alone. The revision that it
+    # rolls back to may lack the annotation.
     - name: is-not-ordered
-      expression: object.metadata.?annotations[?'akkakv/ordered-rollout'].orValue('') != 'true'
+      expression: >-
+        object.metadata.?annotations[?'akkakv/ordered-rollout'].orValue('') != 'true'
+        && oldObject.metadata.?annotations[?'akkakv/ordered-rollout'].orValue('') != 'true'
   variables:
     - name: isOwn
       expression: params.metadata.name == oldObject.metadata.name

@@ -3,10 +3,28 @@
 {{- .Values.fullnameOverride | default (ternary .Release.Name (printf "%s-akkakv" .Release.Name) (contains "akkakv" .Release.Name)) -}}
 {{- end -}}
 
+{{/* A value as text. Helm reads numbers from files and from earlier revisions as floats, which would print as 2.0270104e+07. */}}
+{{- define "akkakv.text" -}}
+{{- if not (kindIs "float64" .) -}}
+  {{- toString . -}}
+{{- else if and (eq . (floor .)) (lt . 1e15) (gt . -1e15) -}}
+  {{- int64 . -}}
+{{- else -}}
+  {{- fail (printf "The number %v must be a string. Put it in quotes, or use --set-string." .) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The zones as a YAML list of strings, in the order in which they are updated. */}}
+{{- define "akkakv.zones" -}}
+{{- $zones := list -}}
+{{- range .Values.zones }}{{ $zones = append $zones (include "akkakv.text" .) }}{{ end -}}
+{{- $zones | sortAlpha | toJson -}}
+{{- end -}}
+
 {{/* The names of the StatefulSets, separated by commas, in the order in which they are updated. */}}
 {{- define "akkakv.statefulSets" -}}
 {{- $names := list -}}
-{{- range .Values.zones | sortAlpha -}}
+{{- range include "akkakv.zones" . | fromYamlArray -}}
   {{- $names = append $names (printf "%s-%s" (include "akkakv.name" $) .) -}}
 {{- end -}}
 {{- $names | join "," | default (include "akkakv.name" .) -}}
@@ -23,7 +41,8 @@ so that several releases can share a namespace. Arguments: the root context and 
 {{- $text = regexReplaceAll `(app\.kubernetes\.io/name: |- name: |image: )akkakv` $text "${1}<product>" -}}
 {{- $text = regexReplaceAll `akkakv(-client|-akka-client|/| ready| user)` $text "<product>${1}" -}}
 {{- $text = $text | replace "akkakv" (include "akkakv.name" $root) | replace "svc.cluster.local" (printf "svc.%s" $root.Values.clusterDomain) -}}
-{{- $image := printf "%s:%s" $root.Values.image.repository ($root.Values.image.tag | default $root.Chart.AppVersion | toString) -}}
+{{- $tag := include "akkakv.text" (dig "tag" "" $root.Values.image) | default $root.Chart.AppVersion -}}
+{{- $image := printf "%s:%s" $root.Values.image.repository $tag -}}
 {{- $text = $text | replace "<product>:latest" $image | replace "<product>" "akkakv" -}}
 {{- $instance := printf "${0}\n${1}app.kubernetes.io/instance: %q" (include "akkakv.name" $root) -}}
 {{- regexReplaceAll `(?m)^( *)app\.kubernetes\.io/name: .*$` $text $instance -}}
@@ -76,6 +95,21 @@ map and the patch.
     {{- $name := printf "AKKAKV__%s" ($key | upper | replace "." "__" | replace "-" "_") -}}
     {{- $variable := dict "name" $name "value" (ternary $value (toJson $value) (kindIs "string" $value)) -}}
     {{- include "akkakv.merge" (list (first $set.spec.template.spec.containers) (dict "env" (list $variable))) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+Keeps the volume size of an existing StatefulSet, which cannot change, unless the values name one. Arguments: the root context and the
+StatefulSet.
+*/}}
+{{- define "akkakv.keepVolumeSize" -}}
+{{- $root := index . 0 -}}
+{{- $set := index . 1 -}}
+{{- if not (or $root.Values.storage.size (dig "spec" "volumeClaimTemplates" "" ($root.Values.statefulSet | default dict))) -}}
+  {{- with lookup "apps/v1" "StatefulSet" $root.Release.Namespace $set.metadata.name -}}
+    {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage -}}
+    {{- $_ := set (first $set.spec.volumeClaimTemplates).spec.resources.requests "storage" $size -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}

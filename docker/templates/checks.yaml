@@ -8,12 +8,13 @@
 {{- if gt (int .Values.autoscale.least) (int .Values.autoscale.most) -}}
   {{- fail "autoscale.least must not exceed autoscale.most." -}}
 {{- end -}}
-{{- range .Values.zones | toStrings -}}
+{{- $zones := include "akkakv.zones" . | fromYamlArray -}}
+{{- range $zones -}}
   {{- if not (regexMatch `^[a-z0-9]([a-z0-9-]*[a-z0-9])?$` .) -}}
     {{- fail (printf "The zone %q becomes part of a StatefulSet's name, so it may contain only lowercase letters, digits and hyphens." .) -}}
   {{- end -}}
 {{- end -}}
-{{- if and .Values.zones (lt (len (uniq .Values.zones)) (max 3 (len .Values.zones))) -}}
+{{- if and $zones (lt (len (uniq $zones)) (max 3 (len $zones))) -}}
   {{- fail "zones must list three or more different zones, because a key has three replicas." -}}
 {{- end -}}
 {{- if and .Values.autoscale.enabled (not .Values.zones) (not .Values.autoscale.withoutZones) -}}

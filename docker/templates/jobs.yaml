@@ -2,6 +2,7 @@
   {{- $job := include "akkakv.read" (list . "components/users/job.yaml") | fromYaml -}}
   {{- $_ := set $job.metadata.annotations "helm.sh/hook" "post-install,post-upgrade" -}}
   {{- with .Values.imagePullSecrets }}{{ $_ := set $job.spec.template.spec "imagePullSecrets" . }}{{ end -}}
+  {{- include "akkakv.merge" (list $job (.Values.users.job | default dict)) -}}
   {{- include "akkakv.print" (list . $job) -}}
 {{- end -}}
 

@@ -1,11 +1,15 @@
 {{- $name := include "akkakv.name" . }}
+{{- $labels := dict }}
+{{- range $key, $value := .Values.monitoring.labels }}
+  {{- if not (kindIs "invalid" $value) }}{{ $_ := set $labels $key (include "akkakv.text" $value) }}{{ end }}
+{{- end }}
 {{- if .Values.monitoring.podMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{ toJson .Values.monitoring.labels }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ toJson $labels }}
 spec:
   selector:
     matchLabels:
@@ -33,7 +37,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{ toJson .Values.monitoring.labels }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{ toJson $labels }}
 spec: {{- .Files.Get "monitoring/alerts.yaml" | nindent 2 }}
 {{- end }}

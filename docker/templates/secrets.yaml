@@ -1,5 +1,14 @@
 {{- /* The secrets are hooks, so that no rollback or uninstall changes them. Like the volumes, they outlive the release. */ -}}
-{{- if .Values.secrets.generate -}}
+{{- $generates := .Values.secrets.generate -}}
+{{- if eq (toString $generates) "auto" -}}
+  {{- /* Without an API server, lookup returns nothing, not even an empty list. Every rendering would then replace the secrets. */ -}}
+  {{- $generates = not (empty (lookup "apps/v1" "StatefulSet" .Release.Namespace "")) -}}
+  {{- if not $generates -}}
+# No secrets were generated, because Helm cannot see whether they exist. Create them as docs/operate/kubernetes.md describes, or set
+# secrets.generate=true for the first installation only.
+  {{- end -}}
+{{- end -}}
+{{- if $generates -}}
 {{- $name := include "akkakv.name" . -}}
 {{- $secrets := dict "admin" (dict "token" (randAlphaNum 48)) -}}
 {{- if .Values.users.enabled }}{{ $_ := set $secrets "root" (dict "password" (randAlphaNum 32)) }}{{ end -}}

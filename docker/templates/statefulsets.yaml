@@ -22,24 +22,22 @@
   {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}{{ $seeds = list (printf "%s-0.$(POD_DOMAIN):4053" $name) }}{{ end -}}
   {{- range splitList "," $sets }}{{ $seeds = append $seeds (printf "%s-0.$(POD_DOMAIN):4053" .) }}{{ end -}}
   {{- include "akkakv.configure" (list $base (dict "cluster.seed-nodes" (join "," $seeds))) -}}
-  {{- /* An upgrade changes all zones at once. The guard then restarts them in turn, instead of rejecting the change. */ -}}
-  {{- $_ := set $base.metadata "annotations" (dict "akkakv/ordered-rollout" "true") -}}
-{{- else -}}
-  {{- /* A new StatefulSet has one pod, which starts the other two. */ -}}
-  {{- $_ := set $base.spec.template.spec "automountServiceAccountToken" true -}}
-  {{- include "akkakv.configure" (list $base (dict "autoscale.provider" "kubernetes" "autoscale.kubernetes.bootstrap" "on")) -}}
 {{- end -}}
+{{- /* An upgrade changes all zones at once, and a rollback begins while a pod is not ready. The guard then only orders the restarts. */ -}}
+{{- $_ := set $base.metadata "annotations" (dict "akkakv/ordered-rollout" "true") -}}
 {{- include "akkakv.configure" (list $base .Values.settings) -}}
 {{- include "akkakv.merge" (list $base .Values.statefulSet) -}}
 
-{{- range $zone := .Values.zones | sortAlpha -}}
+{{- range $zone := include "akkakv.zones" . | fromYamlArray -}}
   {{- $set := deepCopy $base -}}
   {{- $_ := set $set.metadata "name" (printf "%s-%s" $name $zone) -}}
   {{- $_ := set $set.spec.selector.matchLabels "akkakv-zone" $zone -}}
   {{- $_ := set $set.spec.template.metadata.labels "akkakv-zone" $zone -}}
   {{- include "akkakv.merge" (list $set.spec.template.spec (dict "nodeSelector" (dict "topology.kubernetes.io/zone" $zone))) -}}
   {{- include "akkakv.configure" (list $set (dict "node.rack" $zone)) -}}
+  {{- include "akkakv.keepVolumeSize" (list $ $set) -}}
   {{- include "akkakv.print" (list $ $set) -}}
 {{- else -}}
+  {{- include "akkakv.keepVolumeSize" (list $ $base) -}}
   {{- include "akkakv.print" (list $ $base) -}}
 {{- end -}}

@@ -34,6 +34,7 @@ public sealed class ChartTests : IDisposable
                 .SelectMany(one => KubernetesYaml.Serialize(one).Split('\n').Select(line => $"{one.Kind}: {line.Trim(' ', '-')}"))
                 .Where(line => !line.Contains("app.kubernetes.io/instance", StringComparison.Ordinal))
                 .Where(line => !line.Contains("helm.sh/", StringComparison.Ordinal))
+                .Where(line => line is not ("StatefulSet: annotations:" or "StatefulSet: akkakv/ordered-rollout: \"true\""))
                 .Except(["StatefulSet: name: AKKAKV__AUTOSCALE__KUBERNETES__STATEFUL_SET", "StatefulSet: value: akkakv"])
                 .Order(StringComparer.Ordinal),
         ];
@@ -42,8 +43,8 @@ public sealed class ChartTests : IDisposable
     [ProgramFact("helm")]
     public async Task Two_releases_should_share_no_object_and_select_only_their_own_pods()
     {
-        var shop = await RenderAsync("shop", "backup.enabled=true");
-        var mail = await RenderAsync("mail", "backup.enabled=true");
+        var shop = await RenderAsync("shop", "backup.enabled=true,secrets.generate=true");
+        var mail = await RenderAsync("mail", "backup.enabled=true,secrets.generate=true");
 
         Assert.Empty(NamesOf(shop).Intersect(NamesOf(mail)));
         var policy = shop.All.OfType<V1NetworkPolicy>().Single().Spec;
@@ -93,7 +94,8 @@ public sealed class ChartTests : IDisposable
     [ProgramFact("helm")]
     public async Task Generated_certificate_should_name_the_services_of_its_release()
     {
-        var secret = (await RenderAsync("shop")).All.OfType<V1Secret>().Single(secret => secret.Name() == "shop-akkakv-tls");
+        var made = await RenderAsync("shop", "secrets.generate=true");
+        var secret = made.All.OfType<V1Secret>().Single(secret => secret.Name() == "shop-akkakv-tls");
 
         using var certificate = X509Certificate2.CreateFromPem(secret.StringData["tls.crt"], secret.StringData["tls.key"]);
 
@@ -104,13 +106,64 @@ public sealed class ChartTests : IDisposable
     [ProgramFact("helm")]
     public async Task Operator_objects_should_replace_the_generated_certificate_and_contain_the_alerts()
     {
-        var (exitCode, output, error) =
-            await TemplateAsync("shop", "tls.certManager.enabled=true,monitoring.podMonitor=true,monitoring.prometheusRule=true");
+        var (exitCode, output, error) = await TemplateAsync(
+            "shop", "secrets.generate=true,tls.certManager.enabled=true,monitoring.podMonitor=true,monitoring.prometheusRule=true");
 
         Assert.True(exitCode == 0, error);
         string[] expected = ["kind: Certificate", "secretName: shop-akkakv-tls", "kind: PodMonitor", "alert: AkkaKvAutoscalerBlocked"];
         Assert.All(expected, text => Assert.Contains(text, output, StringComparison.Ordinal));
         Assert.DoesNotContain("BEGIN CERTIFICATE", output, StringComparison.Ordinal);
+    }
+
+    [ProgramFact("helm")]
+    public async Task Rendering_without_an_api_server_should_generate_no_secrets()
+    {
+        var (exitCode, output, error) = await TemplateAsync("shop");
+
+        Assert.True(exitCode == 0, error);
+        Assert.DoesNotContain("kind: Secret", output, StringComparison.Ordinal);
+        Assert.Contains("No secrets were generated", output, StringComparison.Ordinal);
+    }
+
+    [ProgramTheory("helm")]
+    [InlineData("image: { tag: 20270104 }", "image: akkakv:20270104\n")]
+    [InlineData("image: { tag: 0 }", "image: akkakv:0\n")]
+    [InlineData("zones: [20270104, 2, '3']", "topology.kubernetes.io/zone: \"20270104\"\n")]
+    [InlineData("settings: { memory: 4294967296 }", "value: \"4294967296\"\n")]
+    [InlineData("monitoring: { podMonitor: true, labels: { build: 20270104 } }", "\"build\":\"20270104\"")]
+    [InlineData("users: { job: { spec: { template: { spec: { securityContext: { fsGroup: 1000680000 } } } } } }", "fsGroup: 1000680000\n")]
+    public async Task Number_in_a_values_file_should_keep_its_digits(string values, string expected)
+    {
+        var (exitCode, output, error) = await TemplateFileAsync(values);
+
+        Assert.True(exitCode == 0, error);
+        Assert.Contains(expected, output, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"\de\+\d", output);
+    }
+
+    /// <summary>An abbreviated commit hash can look like a number with an exponent.</summary>
+    [ProgramFact("helm")]
+    public async Task Number_whose_digits_are_lost_should_be_rejected()
+    {
+        var (exitCode, _, error) = await TemplateFileAsync("image: { tag: 1234e56 }");
+
+        Assert.NotEqual(0, exitCode);
+        Assert.Contains("Put it in quotes", error, StringComparison.Ordinal);
+    }
+
+    [ProgramFact("helm")]
+    public async Task Users_job_should_accept_a_patch_that_removes_its_user()
+    {
+        var (exitCode, output, error) = await TemplateFileAsync("""
+            secrets: { generate: false }
+            users: { job: { spec: { template: { spec: { securityContext: { runAsUser: null }, tolerations: [{ operator: Exists }] } } } } }
+            """);
+
+        Assert.True(exitCode == 0, error);
+        var pod = Manifests.Parse(output).All.OfType<V1Job>().Single().Spec.Template.Spec;
+        Assert.Null(pod.SecurityContext.RunAsUser);
+        Assert.True(pod.SecurityContext.RunAsNonRoot);
+        Assert.Single(pod.Tolerations);
     }
 
     [ProgramTheory("helm")]
@@ -136,6 +189,9 @@ public sealed class ChartTests : IDisposable
 
     private Task<(int ExitCode, string Output, string Error)> TemplateAsync(string release, params string[] values) => Command.TryRunAsync(
         Chart.Helm(_folder["no-config"], ["template", release, Chart.Folder, "-n", "akkakv", .. values.Select(each => $"--set={each}")]));
+
+    private Task<(int ExitCode, string Output, string Error)> TemplateFileAsync(string values) =>
+        Command.TryRunAsync(Chart.Helm(_folder["no-config"], ["template", "shop", Chart.Folder, "--values=-"]), values);
 
     private async Task<Manifests> RenderAsync(string release, params string[] values)
     {

@@ -131,6 +131,55 @@ public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IC
         Assert.Contains("would delete the StatefulSet akkakv-c", dropped.Error, StringComparison.Ordinal);
     }
 
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl", "helm")]
+    public async Task Helm_should_roll_back_while_the_updated_pod_is_not_ready()
+    {
+        await HelmAsync("install", "--create-namespace");
+        await KubectlAsync("scale", "sts/akkakv", "--replicas=3");
+        await StartAsync("akkakv", pods: 3);
+        string[] identities = ["get", "pods", "akkakv-0", "akkakv-1", "-o", "jsonpath={.items[*].metadata.uid}"];
+        var before = await KubectlAsync(identities);
+        await HelmAsync("upgrade", "--set=image.tag=broken");
+        await UntilImageAsync("akkakv-2", "akkakv:broken");
+        await UntilReadyAsync("akkakv", 2);
+
+        await _server.HelmAsync("-n", _space, "rollback", "akkakv");
+
+        await StartAsync("akkakv", pods: 3);
+        Assert.Equal(before, await KubectlAsync(identities));
+        await HelmAsync("upgrade", "--set=image.tag=new");
+        await UntilImageAsync("akkakv-2", New);
+    }
+
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl", "helm")]
+    public async Task Helm_should_roll_back_to_a_revision_without_the_ordered_rollout_annotation()
+    {
+        await HelmAsync("install", "--create-namespace", """--set-json=statefulSet={"metadata":{"annotations":null}}""");
+        Assert.DoesNotContain("ordered", await KubectlAsync("get", "sts/akkakv", "-o", "json"), StringComparison.Ordinal);
+        await KubectlAsync("scale", "sts/akkakv", "--replicas=3");
+        await StartAsync("akkakv", pods: 3);
+        await HelmAsync("upgrade", "--set=image.tag=broken");
+        await UntilImageAsync("akkakv-2", "akkakv:broken");
+        await UntilReadyAsync("akkakv", 2);
+
+        await _server.HelmAsync("-n", _space, "rollback", "akkakv");
+
+        await UntilImageAsync("akkakv-2", Old);
+    }
+
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl", "helm")]
+    public async Task Helm_upgrade_should_keep_the_volume_size_and_a_numeric_tag()
+    {
+        await HelmAsync("install", "--create-namespace", "--set=image.tag=20270104");
+
+        await HelmAsync("upgrade", "--reuse-values", "--set=small=true");
+
+        var set = (await _api.AppsV1.ReadNamespacedStatefulSetAsync("akkakv", _space)).Spec;
+        Assert.Null(set.Template.Spec.Affinity?.PodAntiAffinity);
+        Assert.Equal("20Gi", set.VolumeClaimTemplates.Single().Spec.Resources.Requests["storage"].ToString());
+        Assert.Equal("akkakv:20270104", set.Template.Spec.Containers.Single().Image);
+    }
+
     /// <summary>Follows the manual's procedure for larger volumes.</summary>
     [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl", "helm")]
     public async Task Recreated_set_should_keep_its_pods_and_give_new_ones_the_larger_volume()
