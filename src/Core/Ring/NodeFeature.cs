@@ -104,6 +104,12 @@ public enum NodeFeature
     Relays = 34,
 
     /// <summary>
+    /// Every write that the node has acknowledged at the default quorum has a copy in a larger data center. Only a node in a tiebreaker
+    /// reports this feature, and no ring requires it.
+    /// </summary>
+    SecondCopies = 38,
+
+    /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.
     /// </summary>
