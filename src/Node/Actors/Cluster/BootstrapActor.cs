@@ -51,7 +51,8 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers
     /// <summary>Returns the error, if any. One StatefulSet that is missing does not delay the others.</summary>
     private async Task<string?> CheckAsync(KubernetesNodeProvider provider)
     {
-        var needed = _node.Ring is { } ring
+        var ring = _node.Ring;
+        var needed = ring is not null
             ? Bootstrap.CountForMembers(provider.Names, ring.Document.Members, _peers.IsReachable)
             : Bootstrap.CountForFirstRing(_node.Settings.Cluster.Expect, _providers.Length);
         if (needed <= Bootstrap.DefaultCount) return null;
@@ -59,7 +60,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers
         using var limit = new CancellationTokenSource(AttemptTimeout);
         try
         {
-            if (await Task.Run(() => provider.BootstrapAsync(needed, limit.Token)).ConfigureAwait(false))
+            if (await Task.Run(() => provider.BootstrapAsync(needed, ring is not null, limit.Token)).ConfigureAwait(false))
                 _log.Info("Scaled a new StatefulSet to start the pods up to {0}", provider.Names.Of(needed - 1));
             return null;
         }
@@ -72,7 +73,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers
     private void OnChecked(Checked result)
     {
         string[] errors = [.. result.Errors.OfType<string>()];
-        foreach (var error in errors.Except(_errors)) _log.Warning("Cannot check for missing pods; will retry: {0}", error);
+        foreach (var error in errors.Except(_errors)) _log.Warning("Cannot start the missing pods: {0}", error);
         _errors = errors;
         Timers.StartSingleTimer(nameof(Tick), Tick.Instance, CheckInterval);
     }

@@ -8,8 +8,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>The manifests omit the replica count, which every apply would reset, so a new StatefulSet has one pod. That pod starts the nodes
 /// of the first ring or, on kept volumes, the members of its stored ring.</para>
-/// <para>A count that an operator or the autoscaler has chosen is never changed. Kubernetes records which client last set each field, so
-/// the nodes need no state to tell. They may raise their own count again, because the first pod's ring can be missing or outdated.</para>
+/// <para>The nodes never undo a scale-down. They tell it from a new StatefulSet by its managed fields and its generation, so they need no
+/// state. They may raise their own count again, because the first pod's ring can be missing or outdated.</para>
 /// </remarks>
 internal static class Bootstrap
 {
@@ -27,22 +27,33 @@ internal static class Bootstrap
     /// <summary>The replica count that each StatefulSet needs for the first ring.</summary>
     public static int CountForFirstRing(int expectedNodes, int sets) => (expectedNodes + sets - 1) / sets;
 
-    /// <summary>The replica count that a StatefulSet needs to run all of its unreachable members; 0 if it has none.</summary>
-    public static int CountForMembers(NodeNames names, IEnumerable<RingMember> members, Func<ReplicaId, bool> isReachable) => members
-        .Where(member => member.IsPresent && !isReachable(member.ReplicaId))
-        .Max(member => names.NumberOf(member.Name) + 1) ?? 0;
-
-    /// <summary>True if a StatefulSet is too small, and nobody has chosen its replica count.</summary>
-    public static bool ShouldScale(V1StatefulSet set, int needed)
+    /// <summary>The replica count that a StatefulSet needs to run all of its members; 0 if none of them is unreachable.</summary>
+    public static int CountForMembers(NodeNames names, IEnumerable<RingMember> members, Func<ReplicaId, bool> isReachable)
     {
-        var count = set.Spec.Replicas ?? 0;
-        if (count >= needed) return false;
-        var scalers = (set.Metadata.ManagedFields ?? []).Where(HasScaled).ToList();
-        return scalers.Count == 0 ? count == DefaultCount : scalers.TrueForAll(scaler => scaler.Manager == FieldManager);
+        var own = members.Where(member => member.IsPresent && names.NumberOf(member.Name) is not null).ToList();
+        return own.TrueForAll(member => isReachable(member.ReplicaId)) ? 0 : own.Max(member => names.NumberOf(member.Name)!.Value) + 1;
     }
 
-    /// <summary>The creator of a StatefulSet may own the default count. It also owns the selector, which never changes.</summary>
-    private static bool HasScaled(V1ManagedFieldsEntry entry) =>
-        entry.FieldsV1 is JsonElement fields && fields.TryGetProperty("f:spec", out var spec)
-        && spec.TryGetProperty("f:replicas", out _) && !spec.TryGetProperty("f:selector", out _);
+    /// <summary>False if an operator or the autoscaler may have scaled the StatefulSet down.</summary>
+    /// <param name="set">The StatefulSet.</param>
+    /// <param name="hasRing">False if this node is waiting for the first ring.</param>
+    public static bool MayScale(V1StatefulSet set, bool hasRing)
+    {
+        var count = set.Spec.Replicas ?? 0;
+        var owners = (set.Metadata.ManagedFields ?? []).Where(entry => Owns(entry, "replicas")).ToList();
+        if (owners.Count > 0)
+        {
+            // The creator owns the default count. It also owns the selector, which never changes.
+            return owners.TrueForAll(owner => owner.Manager == FieldManager || (count == DefaultCount && Owns(owner, "selector")));
+        }
+
+        // After a server-side apply, as by Helm 4, the default count has no owner, and Kubernetes records none for later scaling.
+        var changes = (set.Metadata.Generation ?? 1) - 1;
+        // Scaling down takes two changes, because the set must first have been scaled up.
+        if (count == DefaultCount) return changes < 2 || !hasRing;
+        return count > DefaultCount && changes == 1;
+    }
+
+    private static bool Owns(V1ManagedFieldsEntry entry, string field) =>
+        entry.FieldsV1 is JsonElement fields && fields.TryGetProperty("f:spec", out var spec) && spec.TryGetProperty($"f:{field}", out _);
 }

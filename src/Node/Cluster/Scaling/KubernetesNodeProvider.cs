@@ -43,11 +43,19 @@ internal sealed class KubernetesNodeProvider(KubernetesProviderSettings settings
         return to;
     });
 
-    /// <summary>Raises the replica count if <see cref="Bootstrap.ShouldScale"/> allows it. Returns true if it was changed.</summary>
-    public Task<bool> BootstrapAsync(int needed, CancellationToken cancellation) => CallAsync(async () =>
+    /// <summary>Raises the replica count if it is too low. Returns true if it was changed.</summary>
+    /// <exception cref="NodeProviderException">A request failed, or <see cref="Bootstrap.MayScale"/> forbids the change.</exception>
+    public Task<bool> BootstrapAsync(int needed, bool hasRing, CancellationToken cancellation) => CallAsync(async () =>
     {
         var set = await Apps.ReadNamespacedStatefulSetAsync(_set, Namespace, cancellationToken: cancellation).ConfigureAwait(false);
-        if (!Bootstrap.ShouldScale(set, needed)) return false;
+        if (set.Spec.Replicas >= needed) return false;
+        if (!Bootstrap.MayScale(set, hasRing))
+        {
+            throw new NodeProviderException(
+                $"StatefulSet '{_set}' has {set.Spec.Replicas ?? 0} of {needed} replicas, and seems to have been scaled down. "
+                + $"If that is not intended, run 'kubectl -n {Namespace} scale statefulset/{_set} --replicas={needed}'");
+        }
+
         // The update carries the resource version on which the decision was based, so a concurrent change wins.
         var scale = new V1Scale
         {

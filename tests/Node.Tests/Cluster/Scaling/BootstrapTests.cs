@@ -17,28 +17,31 @@ public sealed class BootstrapTests
     private static readonly NodeNames ZoneA = NodeNames.OfStatefulSet("kv-a");
 
     [Theory]
-    [InlineData(1, Applied, Status)]
-    [InlineData(1, Created, Status)]
-    [InlineData(1, Applied, Restarted)]
-    [InlineData(3, Applied, Bootstrapped)]
-    public void Set_should_be_scaled_if_nobody_has_chosen_its_count(int count, params string[] managers) =>
-        Assert.True(Bootstrap.ShouldScale(Set(count, managers), needed: 5));
+    [InlineData(1, 1, Created, Status)]
+    [InlineData(1, 9, Created, Restarted)]
+    [InlineData(3, 9, Bootstrapped)]
+    [InlineData(1, 1, Applied, Status)]
+    [InlineData(1, 2, Applied, Restarted)]
+    [InlineData(3, 2, Applied)]
+    public void Set_that_was_never_scaled_down_may_be_scaled(int count, int generation, params string[] managers) =>
+        Assert.True(Bootstrap.MayScale(Set(count, generation, managers), hasRing: true));
 
     [Theory]
-    [InlineData(0, Applied, Scaled)]
-    [InlineData(1, Applied, Scaled)]
-    [InlineData(4, Applied, Scaled)]
-    [InlineData(1, Applied, Edited)]
-    [InlineData(0, Created)]
-    [InlineData(2, Created)]
-    public void Count_that_was_chosen_should_be_kept(int count, params string[] managers) =>
-        Assert.False(Bootstrap.ShouldScale(Set(count, managers), needed: 5));
+    [InlineData(0, 2, Scaled)]
+    [InlineData(1, 2, Scaled)]
+    [InlineData(3, 2, Scaled)]
+    [InlineData(1, 3, Edited)]
+    [InlineData(0, 1, Created)]
+    [InlineData(2, 1, Created)]
+    [InlineData(0, 2, Applied)]
+    [InlineData(1, 3, Applied, Status)]
+    [InlineData(2, 3, Applied)]
+    public void Count_that_was_chosen_should_be_kept(int count, int generation, params string[] managers) =>
+        Assert.False(Bootstrap.MayScale(Set(count, generation, managers), hasRing: true));
 
-    [Theory]
-    [InlineData(5)]
-    [InlineData(6)]
-    public void Count_should_never_be_lowered(int count) =>
-        Assert.False(Bootstrap.ShouldScale(Set(count, [Applied, Bootstrapped]), needed: 5));
+    [Fact]
+    public void First_installation_should_start_after_any_number_of_corrections() =>
+        Assert.True(Bootstrap.MayScale(Set(count: 1, generation: 9, [Applied]), hasRing: false));
 
     [Theory]
     [InlineData(RingMemberState.Member, 12)]
@@ -50,7 +53,7 @@ public sealed class BootstrapTests
     {
         RingMember[] members = [Member(1, "kv-a-0"), Member(2, "kv-a-11", state), Member(3, "kv-a-1"), Member(4, "kv-a-b-20")];
 
-        Assert.Equal(expected, Bootstrap.CountForMembers(ZoneA, members, _ => false));
+        Assert.Equal(expected, Bootstrap.CountForMembers(ZoneA, members, id => id != new ReplicaId(3)));
     }
 
     [Fact]
@@ -82,6 +85,10 @@ public sealed class BootstrapTests
     private static RingMember Member(ulong id, string name, RingMemberState state = RingMemberState.Member) =>
         new(name, new ReplicaId(id), "127.0.0.1", 4053, "dc1", "r1", 1, state);
 
-    private static V1StatefulSet Set(int count, string[] managers) => KubernetesJson.Deserialize<V1StatefulSet>(
-        $$"""{ "metadata": { "managedFields": [{{string.Join(',', managers)}}] }, "spec": { "replicas": {{count}} } }""");
+    private static V1StatefulSet Set(int count, int generation, string[] managers) => KubernetesJson.Deserialize<V1StatefulSet>($$"""
+        {
+          "metadata": { "generation": {{generation}}, "managedFields": [{{string.Join(',', managers)}}] },
+          "spec": { "replicas": {{count}} }
+        }
+        """);
 }

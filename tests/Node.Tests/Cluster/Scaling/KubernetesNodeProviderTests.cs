@@ -42,10 +42,21 @@ public sealed class KubernetesNodeProviderTests
         await using var server = await ApiServer.StartAsync(replicas: 1);
         using var provider = server.Provider();
         server.ChangesBehindReads = true;
-        Assert.False(await provider.BootstrapAsync(5, CancellationToken.None));
+        Assert.False(await provider.BootstrapAsync(5, hasRing: true, CancellationToken.None));
         server.ChangesBehindReads = false;
-        Assert.True(await provider.BootstrapAsync(5, CancellationToken.None));
+        Assert.True(await provider.BootstrapAsync(5, hasRing: true, CancellationToken.None));
         Assert.Equal((5, Bootstrap.FieldManager), (await provider.CountAsync(CancellationToken.None), server.FieldManager));
+    }
+
+    [Fact]
+    public async Task Bootstrap_should_neither_lower_the_count_nor_undo_a_scale_down()
+    {
+        await using var server = await ApiServer.StartAsync(replicas: 2);
+        using var provider = server.Provider();
+        Assert.False(await provider.BootstrapAsync(1, hasRing: true, CancellationToken.None));
+        var kept = await Assert.ThrowsAsync<NodeProviderException>(() => provider.BootstrapAsync(3, hasRing: true, CancellationToken.None));
+        Assert.Contains("kubectl -n data scale statefulset/akkakv --replicas=3", kept.Message, StringComparison.Ordinal);
+        Assert.Equal(2, await provider.CountAsync(CancellationToken.None));
     }
 
     [Theory]
