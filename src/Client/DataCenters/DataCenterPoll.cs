@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>Sends the <see cref="DataCenterQuery"/> of one link, and keeps the latest response.</summary>
@@ -16,15 +18,21 @@ internal sealed class DataCenterPoll(NodeLink link)
     /// <summary>See <see cref="DataCenterStatus"/>. True until the node reports otherwise.</summary>
     public bool IsServing { get; private set; } = true;
 
+    /// <inheritdoc cref="DataCenterStatus.Replicas"/>
+    public int Replicas => _status?.Replicas ?? 0;
+
+    /// <inheritdoc cref="DataCenterStatus.Obstacle"/>
+    public string Obstacle => _status?.Obstacle ?? "";
+
     /// <summary>See <see cref="DataCenterStatus"/>. Null also if a member that is down may hold some of the client's writes.</summary>
     /// <param name="millisecondsAway">For how long the client has used the source.</param>
     public long? CaughtUpThrough(long millisecondsAway) =>
         _status?.DowntimeMilliseconds <= millisecondsAway ? null : _status?.CaughtUpThrough;
 
-    public void SendIfDue(string source, bool isUrgent, long intervalMilliseconds, long now)
+    public void SendIfDue(string source, ImmutableArray<string> earlierSources, bool isUrgent, long intervalMilliseconds, long now)
     {
         if (!IsSupported || !link.IsOpen || now - _sentAt < intervalMilliseconds) return;
-        var body = ProtocolCodec.Encode(new DataCenterQuery(source, now, isUrgent));
+        var body = ProtocolCodec.Encode(new DataCenterQuery(source, now, isUrgent) { EarlierSources = earlierSources });
         if (link.TryEnqueue(QueryNumber, MessageKind.DataCenterQuery, body, now + TimeoutMilliseconds, now)) _sentAt = now;
     }
 

@@ -4,22 +4,36 @@ namespace AkkaKv.Protocol;
 /// <remarks>
 /// <para>Default quorums intersect only within a data center, so a client that alternated between two would miss its own writes. No retry
 /// or hedge therefore leaves the current one. The whole client fails over, once the current data center has been unavailable for
-/// <see cref="ClientSettings.SilenceLimit"/> while another was available. <see cref="Failback"/> decides when it returns.</para>
+/// <see cref="ClientSettings.SilenceLimit"/> while another was available. <see cref="Failback"/> decides when it returns to
+/// its home, or leaves a small data center for a larger one.</para>
 /// <para>With one data center, every link is allowed and nothing is sent. Single-threaded, except for <see cref="Selection"/>.</para>
 /// </remarks>
 internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<NodeLink> configured, Func<bool> hasWritesInFlight)
 {
     private const long UrgentPollMilliseconds = 20;
 
+    /// <summary>The shortest time between an arrival or a logged reason to stay, and the next such log entry.</summary>
+    private const long StayLogMilliseconds = 15_000;
+
     private readonly long _failoverDelay = (long)settings.SilenceLimit.TotalMilliseconds;
     private readonly long _pollInterval = (long)settings.SilenceLimit.TotalMilliseconds / 2;
-    private readonly Failback _failback = new(settings, hasWritesInFlight);
+
+    /// <summary>The attempts to move on from the current data center, by target.</summary>
+    private readonly Dictionary<string, Failback> _failbacks = [];
+    private WriteTrail _trail = new();
     private HomeDataCenter _home = new(settings.DataCenter, configured);
     private NodeLink[] _links = [];
 
     /// <summary>The data centers that hold all keys, in order of preference.</summary>
     private IReadOnlyList<string> _candidates = [];
     private string? _current;
+    private long _arrivedAt;
+
+    /// <summary>The target for which requests are paused.</summary>
+    private string? _pausedFor;
+    private string? _stayReason;
+    private long _explainedAt;
+    private (string? Reason, long At) _loggedStay;
     private long? _undecidedSince;
     private long? _unavailableSince;
     private volatile AkkaKvDataCenter? _selection;
@@ -43,7 +57,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
     public bool Includes(NodeLink link) => !IsActive || link.DataCenter is null || link.DataCenter == _current;
 
     /// <summary>True if a request may be sent on a link now.</summary>
-    public bool Allows(NodeLink link) => !IsActive || (!_failback.IsPausing && Includes(link));
+    public bool Allows(NodeLink link) => !IsActive || (_pausedFor is null && Includes(link));
 
     /// <summary>Called when the links, their data centers or the ring have changed.</summary>
     public void Update(NodeLink[] links, ClientOwners? owners, long now)
@@ -56,7 +70,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         CheckHomeExists(areAllKnown: owners is not null || usesOnlyEndpoints);
         if (!IsActive) Use(_candidates is [var only] ? only : null);
         else if (_current is null) ChooseFirst(now);
-        else if (_current == _home.Name) _failback.Reset();
+        else if (_current == _home.Name) EndFailbacks();
         Publish();
     }
 
@@ -65,6 +79,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
     {
         foreach (var link in configured) link.DataCenter = null;
         _home = new HomeDataCenter(settings.DataCenter, configured);
+        _trail = new WriteTrail();
         Use(null);
     }
 
@@ -77,10 +92,11 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
             return;
         }
 
+        RecordWatermarks(now);
         CheckFailover(now);
         if (_current != _home.Name) CheckFailback(now);
         if (_current == _home.Name && Array.TrueForAll(_links, Includes)) return;
-        foreach (var link in _links) link.Poll.SendIfDue(_current!, isUrgent: false, _pollInterval, now);
+        foreach (var link in _links) link.Poll.SendIfDue(_current!, _trail.EarlierDataCenters, isUrgent: false, _pollInterval, now);
     }
 
     private void CheckHomeExists(bool areAllKnown)
@@ -97,6 +113,14 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
     {
         _undecidedSince ??= now;
         if (!_home.IsAwaitingResponse || now - _undecidedSince >= _pollInterval) MoveTo(_home.Name, now);
+    }
+
+    private void RecordWatermarks(long now)
+    {
+        foreach (var link in _links)
+        {
+            if (link.DataCenter is { } name && link.Poll.CaughtUpThrough(now - _arrivedAt) is { } time) _trail.RecordWatermark(name, time);
+        }
     }
 
     private void CheckFailover(long now)
@@ -117,25 +141,71 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     private void CheckFailback(long now)
     {
-        var home = _home.Name!;
-        var poll = ServingLinksIn(home).Select(link => link.Poll).MaxBy(poll => (poll.IsSupported, _failback.WatermarkOf(poll, now)));
-        if (_failback.Advance(poll, now))
+        foreach (var target in FailbackTargets())
         {
-            ClientLog.FailedBack(settings.Log, home);
-            ClientTelemetry.RecordDataCenterChange("failback", home);
-            MoveTo(home, now);
+            if (!AdvanceFailback(target, now)) continue;
+            if (target == _home.Name) ClientLog.FailedBack(settings.Log, target);
+            else ClientLog.MovedToLargerDataCenter(settings.Log, _current!, target);
+            ClientTelemetry.RecordDataCenterChange(target == _home.Name ? "failback" : "failover", target);
+            MoveTo(target, now);
+            if (target == _home.Name) _trail.ForgetEarlierDataCenters();
+            return;
         }
-        else if (_failback.IsPausing)
-        {
-            poll!.SendIfDue(_current!, isUrgent: true, UrgentPollMilliseconds, now);
-        }
+
+        if (_pausedFor is null && (_stayReason is null || now - _explainedAt >= _pollInterval)) ExplainStay(now);
     }
 
+    private void ExplainStay(long now)
+    {
+        var reasons = FailbackTargets().Select(target => FailbackTo(target).Explain(target, BestPollIn(target, now), now));
+        _stayReason = string.Join("; ", reasons);
+        _explainedAt = now;
+        Publish();
+        var isLogDue = now - Math.Max(_arrivedAt, _loggedStay.At) >= StayLogMilliseconds;
+        if (!isLogDue || (_loggedStay.Reason == _stayReason && _loggedStay.At > _arrivedAt)) return;
+        _loggedStay = (_stayReason, now);
+        ClientLog.Stays(settings.Log, _current!, _stayReason);
+    }
+
+    /// <summary>The home, and the data centers with more replicas than the current one. During a pause, only its target.</summary>
+    private IEnumerable<string> FailbackTargets()
+    {
+        if (_pausedFor is not null) return [_pausedFor];
+        var replicas = ReplicasIn(_current!);
+        return _candidates.Where(name => replicas > 0 && name != _home.Name && ReplicasIn(name) > replicas).Prepend(_home.Name!);
+    }
+
+    /// <summary>Returns true if the client must move to the target now.</summary>
+    private bool AdvanceFailback(string target, long now)
+    {
+        if (_pausedFor is not null && _pausedFor != target) return false;
+        var (failback, poll) = (FailbackTo(target), BestPollIn(target, now));
+        if (failback.Advance(poll, now)) return true;
+        _pausedFor = failback.IsPausing ? target : null;
+        if (failback.IsPausing) poll!.SendIfDue(_current!, _trail.EarlierDataCenters, isUrgent: true, UrgentPollMilliseconds, now);
+        return false;
+    }
+
+    private Failback FailbackTo(string target)
+    {
+        if (!_failbacks.ContainsKey(target)) _failbacks.Add(target, new Failback(settings, hasWritesInFlight, _arrivedAt));
+        return _failbacks[target];
+    }
+
+    private DataCenterPoll? BestPollIn(string target, long now) =>
+        ServingLinksIn(target).Select(link => link.Poll).MaxBy(poll => (poll.IsSupported, FailbackTo(target).WatermarkOf(poll, now)));
+
+    /// <summary>The first available data center, beginning with the home, that is not far behind another in the client's writes.</summary>
     private string? FindAlternative()
     {
-        if (IsAvailable(_home.Name!)) return _home.Name;
-        return settings.AllowsDataCenterFailover ? _candidates.FirstOrDefault(IsAvailable) : null;
+        var allowed = settings.AllowsDataCenterFailover ? _candidates : [];
+        var available = allowed.Prepend(_home.Name!).Where(IsAvailable).ToList();
+        if (available.Count == 0) return null;
+        var required = available.Max(_trail.WatermarkOf) - (long)settings.FailbackAfter.TotalMilliseconds / 2;
+        return available.First(name => _trail.WatermarkOf(name) >= required || !ServingLinksIn(name).Any(link => link.Poll.IsSupported));
     }
+
+    private int ReplicasIn(string dataCenter) => ServingLinksIn(dataCenter).Select(link => link.Poll.Replicas).DefaultIfEmpty().Max();
 
     private bool IsAvailable(string dataCenter) => ServingLinksIn(dataCenter).Any();
 
@@ -144,7 +214,8 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     private void MoveTo(string? dataCenter, long now)
     {
-        _failback.Arrive(now);
+        _trail.RecordMove(_current, now);
+        _arrivedAt = now;
         Use(dataCenter);
     }
 
@@ -153,9 +224,17 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         _current = dataCenter;
         _undecidedSince = null;
         _unavailableSince = null;
-        _failback.Reset();
+        EndFailbacks();
         Publish();
     }
 
-    private void Publish() => _selection = IsActive && _current is not null ? new AkkaKvDataCenter(_home.Name!, _current) : null;
+    private void EndFailbacks()
+    {
+        _failbacks.Clear();
+        _pausedFor = null;
+        _stayReason = null;
+    }
+
+    private void Publish() =>
+        _selection = IsActive && _current is not null ? new AkkaKvDataCenter(_home.Name!, _current) { StayReason = _stayReason } : null;
 }

@@ -1,18 +1,20 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>Decides when a client that has failed over can return to its home without missing its own writes.</summary>
+/// <summary>Decides when a client that has failed over can move to a better data center without missing its own writes.</summary>
 /// <remarks>
-/// <para>The home of a client that keeps writing is always slightly behind, so the return is a short barrier:</para>
+/// <para>The target is the home, or a data center with more replicas. While the client keeps writing, the target is always slightly
+/// behind, so the move is a short barrier:</para>
 /// <list type="number">
-/// <item>Wait until the home has been available for a while, and is nearly caught up.</item>
+/// <item>Wait until the target has been available for a while, and is nearly caught up.</item>
 /// <item>Pause new requests, and wait for the writes in flight.</item>
-/// <item>Wait until the home has everything that was acknowledged up to that time.</item>
+/// <item>Wait until the target has everything that was acknowledged up to that time.</item>
 /// </list>
 /// <para>A pause that takes too long is abandoned, and doubles the next wait. All times are monotonic milliseconds.</para>
 /// </remarks>
 /// <param name="settings">The time limits.</param>
 /// <param name="hasWritesInFlight">Whether any write that may be for an ordinary key awaits its response.</param>
-internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFlight)
+/// <param name="arrivedAt">When the client began to use its current data center.</param>
+internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFlight, long arrivedAt)
 {
     private const int MaximumDoublings = 5;
 
@@ -25,7 +27,6 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
     private readonly long _wait = (long)settings.FailbackAfter.TotalMilliseconds;
     private readonly long _lagLimit = (long)settings.SilenceLimit.TotalMilliseconds;
     private readonly long _pauseLimit = (long)Math.Min(settings.SilenceLimit.TotalMilliseconds, settings.Timeout.TotalMilliseconds / 2);
-    private long _arrivedAt = long.MinValue / 2;
     private long? _availableSince;
     private long? _pausedAt;
     private long? _drainedAt;
@@ -34,46 +35,49 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
     public bool IsPausing => _pausedAt is not null;
 
     /// <summary>The time up to which a link's data center is known to have all writes that the client has made elsewhere.</summary>
-    public long? WatermarkOf(DataCenterPoll home, long now) => home.CaughtUpThrough(millisecondsAway: now - _arrivedAt);
+    public long? WatermarkOf(DataCenterPoll target, long now) => target.CaughtUpThrough(millisecondsAway: now - arrivedAt);
 
-    /// <summary>Records that the client begins to use another data center.</summary>
-    public void Arrive(long now) => _arrivedAt = now;
-
-    /// <summary>Returns true if the client must return now.</summary>
-    /// <param name="home">The most advanced link to the home; null while the home is unavailable.</param>
+    /// <summary>Returns true if the client must move now.</summary>
+    /// <param name="target">The most advanced link to the target; null while the target is unavailable.</param>
     /// <param name="now">The current time.</param>
-    public bool Advance(DataCenterPoll? home, long now)
+    public bool Advance(DataCenterPoll? target, long now)
     {
-        if (home is null)
+        if (target is null)
         {
             Restart();
             return false;
         }
 
         _availableSince ??= now;
-        if (IsPausing) return AdvancePause(home, now);
-        if (!home.IsSupported) return now - _availableSince >= UnverifiedWaitFactor * _wait;
-        var isStable = now - _availableSince >= _wait << _doublings;
-        if (isStable && now - WatermarkOf(home, now) <= _lagLimit) _pausedAt = now;
+        if (IsPausing) return AdvancePause(target, now);
+        if (!target.IsSupported) return now - _availableSince >= UnverifiedWaitFactor * _wait;
+        if (IsStable(now) && now - WatermarkOf(target, now) <= _lagLimit) _pausedAt = now;
         return false;
     }
 
-    /// <summary>Forgets all attempts.</summary>
-    public void Reset()
+    /// <summary>Why the client has not moved, as a clause.</summary>
+    /// <param name="name">The target's name.</param>
+    /// <param name="target">See <see cref="Advance"/>.</param>
+    /// <param name="now">The current time.</param>
+    public string Explain(string name, DataCenterPoll? target, long now)
     {
-        Restart();
-        _doublings = 0;
+        if (target is null) return $"{name} is unavailable";
+        if (target.Obstacle.Length > 0) return target.Obstacle;
+        if (!target.IsSupported || (!IsStable(now) && _doublings == 0)) return $"{name} has not been available for long enough";
+        return $"{name} is not known to have the client's latest writes";
     }
 
-    private bool AdvancePause(DataCenterPoll home, long now)
+    private bool AdvancePause(DataCenterPoll target, long now)
     {
         _drainedAt = hasWritesInFlight() ? null : _drainedAt ?? now;
-        if (WatermarkOf(home, now) > _drainedAt + RoundingMilliseconds) return true;
+        if (WatermarkOf(target, now) > _drainedAt + RoundingMilliseconds) return true;
         if (now - _pausedAt < _pauseLimit) return false;
         _doublings = Math.Min(_doublings + 1, MaximumDoublings);
         Restart();
         return false;
     }
+
+    private bool IsStable(long now) => now - _availableSince >= _wait << _doublings;
 
     private void Restart()
     {

@@ -21,8 +21,9 @@ internal sealed class ClusterHealthCheck(IAkkaKvClient client) : IHealthCheck
         var reply = client is LaneClient network ? network.CheckAsync(get, cancellationToken) : client.SendAsync(get, cancellationToken);
         if (await reply.ConfigureAwait(false) is RequestFailure failure)
             return new HealthCheckResult(context.Registration.FailureStatus, failure.Message);
-        return client.DataCenter is { IsFailedOver: true } dataCenter
-            ? HealthCheckResult.Degraded($"The client has failed over from data center {dataCenter.Home} to {dataCenter.Current}.")
-            : HealthCheckResult.Healthy();
+        if (client.DataCenter is not { IsFailedOver: true } dataCenter) return HealthCheckResult.Healthy();
+        var reason = dataCenter.StayReason is null ? "" : $" It stays because {dataCenter.StayReason}.";
+        return HealthCheckResult.Degraded(
+            $"The client has failed over from data center {dataCenter.Home} to {dataCenter.Current}.{reason}");
     }
 }

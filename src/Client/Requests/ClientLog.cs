@@ -21,6 +21,12 @@ internal static partial class ClientLog
     [LoggerMessage(Level = LogLevel.Information, Message = "Failed back to data center {Home}")]
     public static partial void FailedBack(ILogger log, string home);
 
+    [LoggerMessage(Level = LogLevel.Information, Message = "Moved from data center {Source} to {Target}, which has more replicas")]
+    public static partial void MovedToLargerDataCenter(ILogger log, string source, string target);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The client stays in data center {Current}, because {Reason}")]
+    public static partial void Stays(ILogger log, string current, string reason);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "The sliding expiration of a cache entry could not be extended: {Reason}")]
     public static partial void CacheEntryNotExtended(ILogger log, string reason);
 }

@@ -4,13 +4,20 @@ namespace AkkaKv.Protocol;
 internal static class DataCenterCodec
 {
     public static Wire.DataCenterQuery ToWire(DataCenterQuery query) =>
-        new() { Source = query.Source, SentAt = query.SentAt, IsUrgent = query.IsUrgent };
+        new() { Source = query.Source, SentAt = query.SentAt, IsUrgent = query.IsUrgent, EarlierSources = { query.EarlierSources } };
 
-    public static DataCenterQuery FromWire(Wire.DataCenterQuery wire) => new(wire.Source, wire.SentAt, wire.IsUrgent);
+    public static DataCenterQuery FromWire(Wire.DataCenterQuery wire) =>
+        new(wire.Source, wire.SentAt, wire.IsUrgent) { EarlierSources = [.. wire.EarlierSources] };
 
     public static Wire.DataCenterStatus ToWire(DataCenterStatus status)
     {
-        var wire = new Wire.DataCenterStatus { DataCenter = status.DataCenter, IsServing = status.IsServing };
+        var wire = new Wire.DataCenterStatus
+        {
+            DataCenter = status.DataCenter,
+            IsServing = status.IsServing,
+            Replicas = (uint)status.Replicas,
+            Obstacle = status.Obstacle,
+        };
         if (status.CaughtUpThrough is { } time) wire.CaughtUpThrough = time;
         if (status.DowntimeMilliseconds is { } downtime) wire.DowntimeMilliseconds = (ulong)downtime;
         return wire;
@@ -20,6 +27,8 @@ internal static class DataCenterCodec
         new(wire.DataCenter, wire.IsServing, wire.HasCaughtUpThrough ? wire.CaughtUpThrough : null)
         {
             DowntimeMilliseconds = wire.HasDowntimeMilliseconds ? checked((long)wire.DowntimeMilliseconds) : null,
+            Replicas = checked((int)wire.Replicas),
+            Obstacle = wire.Obstacle,
         };
 
     public static Wire.BacklogQuery ToWire(BacklogQuery query) => new() { Targets = { query.Targets.Select(target => target.Value) } };
@@ -31,15 +40,18 @@ internal static class DataCenterCodec
         AgeMilliseconds = (ulong)report.AgeMilliseconds,
         HasHints = report.HasHints,
         LagMilliseconds = (ulong)report.LagMilliseconds,
-        Downtimes = { report.Downtimes.Select(ToWire) },
+        RingEpoch = (ulong)report.RingEpoch,
+        StartAfterCrash = report.StartAfterCrash,
+        TakenOver = { report.TakenOver.Select(ToWire) },
     };
 
     public static BacklogReport FromWire(Wire.BacklogReport wire) => new(checked((long)wire.AgeMilliseconds), wire.HasHints)
     {
         LagMilliseconds = checked((long)wire.LagMilliseconds),
-        Downtimes = [.. wire.Downtimes.Select(down => new MemberDowntime(new ReplicaId(down.Member), checked((long)down.Milliseconds)))],
+        RingEpoch = checked((long)wire.RingEpoch),
+        StartAfterCrash = wire.StartAfterCrash,
+        TakenOver = [.. wire.TakenOver.Select(loss => new MemberLoss(new ReplicaId(loss.Member), loss.StartAfterCrash))],
     };
 
-    private static Wire.MemberDowntime ToWire(MemberDowntime down) =>
-        new() { Member = down.Member.Value, Milliseconds = (ulong)down.Milliseconds };
+    private static Wire.MemberLoss ToWire(MemberLoss loss) => new() { Member = loss.Member.Value, StartAfterCrash = loss.StartAfterCrash };
 }

@@ -73,9 +73,8 @@ public sealed class DataCenterSelectorTests
     [InlineData(6_000, 9_000L)]
     public void Watermark_should_count_only_if_the_ignored_members_were_down_before_the_client_arrived(long downtime, long? expected)
     {
-        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false);
+        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false, arrivedAt: 5_000);
         var home = new HttpLink("http://west").Poll;
-        failback.Arrive(now: 5_000);
 
         home.Received(new DataCenterStatus("west", IsServing: true, CaughtUpThrough: 9_000) { DowntimeMilliseconds = downtime });
 
@@ -101,7 +100,7 @@ public sealed class DataCenterSelectorTests
     [Fact]
     public void Pause_should_end_and_not_be_repeated_soon_if_the_home_does_not_catch_up()
     {
-        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false);
+        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false, arrivedAt: 0);
         var home = new HttpLink("http://west").Poll;
         home.IsSupported = true;
         List<long> pausedAt = [];

@@ -50,7 +50,9 @@ public sealed class FailoverScenarios
     [Fact]
     public void Client_should_not_fail_back_until_the_hints_are_replayed()
     {
-        var cluster = FailOver();
+        var cluster = new TwoSiteCluster();
+        cluster.StopCleanly(cluster.NodesIn(Home));
+        cluster.WriteAndRead(1_200);
         cluster.Simulation.HandsOver = false;
         cluster.Start(cluster.NodesIn(Home));
         cluster.Simulation.Wait(10_000);
@@ -67,19 +69,52 @@ public sealed class FailoverScenarios
     }
 
     [Fact]
-    public void Client_should_not_fail_back_while_a_holder_of_hints_is_down()
+    public void Client_should_stay_and_say_why_until_the_hints_of_a_node_that_is_down_are_taken_over()
     {
         var cluster = FailOver();
+        cluster.Simulation.Wait(500);
+        Assert.Equal("dc2 is unavailable", cluster.Client.DataCenter!.StayReason);
         var holder = cluster.NodesIn(Remote).First(node => node.Replica.Hints.Count > 0);
         cluster.Crash(holder);
         cluster.Start(cluster.NodesIn(Home));
+        cluster.Simulation.HandsOver = false;
         cluster.Simulation.Wait(10_000);
         Assert.Equal(Remote, cluster.Current);
+        Assert.EndsWith("in dc1 has not delivered all hints to dc2 yet", cluster.Client.DataCenter!.StayReason, StringComparison.Ordinal);
 
-        cluster.Start(holder);
+        cluster.ResumeHandoff();
         cluster.Simulation.RunUntil(() => cluster.Current == Home, "the client failed back");
 
+        Assert.Null(cluster.Client.DataCenter!.StayReason);
         cluster.AssertAllWritesAreReadable();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Lag_should_include_the_hints_of_a_lost_member_until_the_others_have_delivered_them(bool isRemoved)
+    {
+        var cluster = new TwoSiteCluster();
+        var (simulation, lost, observer) = (cluster.Simulation, cluster.NodesIn(Home)[0], cluster.NodesIn(Remote)[0]);
+        simulation.Wait(2_000);
+        simulation.Network.Drops = (from, to, message) => to.DataCenter == Remote && from.DataCenter == Home
+            && (message is RecordPush || (message is ReplicaStore && from == lost));
+        cluster.WriteAndRead(500);
+        simulation.Wait(10_000);
+
+        cluster.Crash(lost);
+        if (isRemoved) simulation.Moves.Decide(RingChange.Apply(simulation.Ring.Document, [new RemoveEdit(lost.Name)]));
+        for (var seconds = 10.0; seconds < 20; seconds += 0.25)
+        {
+            Assert.InRange(observer.Lag.LagOf(Home)!.Value.Inbound.TotalSeconds, seconds - 2, seconds + 5);
+            Assert.InRange(observer.Lag.LongestInboundLag()!.Value.TotalSeconds, seconds - 2, seconds + 5);
+            simulation.Wait(250);
+        }
+
+        simulation.Network.Drops = (_, _, _) => false;
+        simulation.RunUntil(() => observer.Lag.LongestInboundLag() < TimeSpan.FromSeconds(2), "the lag ended");
+
+        Assert.Equal(cluster.NodesIn(Home)[1].Disk.Rows.Keys.Order(), observer.Disk.Rows.Keys.Order());
     }
 
     [Fact]

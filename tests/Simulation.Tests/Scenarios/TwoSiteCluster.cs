@@ -34,6 +34,12 @@ internal sealed class TwoSiteCluster
         UpdateReachability();
     }
 
+    public void StopCleanly(params SimNode[] nodes)
+    {
+        foreach (var node in nodes) node.StopCleanly();
+        UpdateReachability();
+    }
+
     public void Start(params SimNode[] nodes)
     {
         foreach (var node in nodes) node.Start();
@@ -92,7 +98,7 @@ internal sealed class TwoSiteCluster
 
     private void MeasureLag()
     {
-        foreach (var node in Simulation.Nodes.Where(node => node is { IsUp: true, IsPaused: false })) node.Lag.Tick();
+        foreach (var node in Simulation.Nodes.Where(node => node is { IsUp: true, IsPaused: false })) node.MeasureLag();
         Simulation.Events.After(250_000, MeasureLag);
     }
 }

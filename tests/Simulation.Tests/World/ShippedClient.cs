@@ -33,6 +33,9 @@ internal sealed class ShippedClient : IClientPort
 
     public AkkaKvDataCenter? DataCenter => _dispatcher.Links.DataCenters.Selection;
 
+    /// <summary>Plants a bug by changing the requests that nodes receive from this client, and their responses.</summary>
+    public Func<IProtocolMessage, IProtocolMessage> Alter { get; init; } = message => message;
+
     public void Send(ClientRequest request, Action<ClientReply> reply)
     {
         if (request is WriteRequest { WriteId: null } write) request = write with { WriteId = _writeIds.Next() };
@@ -59,7 +62,7 @@ internal sealed class ShippedClient : IClientPort
 
     void IClientPort.Hello(string address, LaneHello hello)
     {
-        if (_simulation.NodeOf(address.Split(':')[0]) is { IsUp: true } node) _lanes[address] = new SimClientLane(node, hello, Receive);
+        if (_simulation.NodeOf(address.Split(':')[0]) is { IsUp: true } node) _lanes[address] = new SimClientLane(node, hello, Receive) { Alter = Alter };
     }
 
     void IClientPort.Send(LaneLink link, IProtocolMessage message) => _lanes[link.Address].Send(message);

@@ -29,6 +29,9 @@ internal sealed class SimClientLane
         node.Later(TransitMicroseconds, () => Tell(new LaneWelcome(hello.Session, self) { DataCenter = node.Ring.DataCenterOf(node.Id) }));
     }
 
+    /// <inheritdoc cref="ShippedClient.Alter"/>
+    public required Func<IProtocolMessage, IProtocolMessage> Alter { get; init; }
+
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     /// <summary>Takes a message from the client. A connection to a process that has ended is reset.</summary>
@@ -55,7 +58,7 @@ internal sealed class SimClientLane
         if (_inbox.Accept(frame, out var items) is { } ack && frame.NeedsAck) Tell(ack);
         foreach (var item in items)
         {
-            var message = ProtocolCodec.Decode(item.Kind, item.Body);
+            var message = Alter(ProtocolCodec.Decode(item.Kind, item.Body));
             if (message is WriteRequest write) (write.ReceivedAt, write.DelayMilliseconds) = (Now, delay);
             if (message is ClientRequest request) Run(request, item.Remaining, reply => Respond(item.Number, reply));
             else if (message is DataCenterQuery query) Respond(item.Number, _node.Lag.StatusFor(query));
@@ -86,7 +89,7 @@ internal sealed class SimClientLane
     private void Respond(ulong number, ClientReply reply)
     {
         if (reply is RequestFailure { IsOverdue: true }) _node.Simulation.Checker.Cover("client's write was overdue");
-        _outbox.TryEnqueue(number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply), long.MaxValue);
+        _outbox.TryEnqueue(number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(Alter(reply)), long.MaxValue);
         while (_outbox.NextFrame(Now, _node.Ring.Epoch, default) is { } frame) Tell(frame);
     }
 

@@ -53,6 +53,9 @@ internal sealed class SimCopies : IPartitionExchange
         }
     }
 
+    public Task<bool> TryStoreRangeAsync(ReplicaId target, HintedRange range) =>
+        _node.StoresLostHints ? _copies.TryStoreRangeAsync(target, range) : Task.FromResult(true);
+
     /// <summary>Replays the hinted ranges for a target. Returns null if none remain.</summary>
     public async Task<ReplicaRefusal?> SettleRangesAsync(ReplicaId target)
     {

@@ -18,6 +18,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     private readonly RemoteReplay _remote;
     private readonly HintReports _reports;
     private readonly SimCopies _copies;
+    private readonly HintTakeover _takeover;
     private readonly Dictionary<ReplicaId, HandoffWindow> _windows = [];
     private readonly HashSet<ReplicaId> _running = [];
     private readonly StoredHints _hints;
@@ -31,6 +32,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     private bool _isTicking;
     private bool _isCollapsing;
     private bool _isClearing;
+    private bool _isTakingOver;
 
     public SimHandoff(SimNode node)
     {
@@ -53,6 +55,8 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         _reports = new HintReports(_replica.Hints);
         node.Lag.Attach(AskAsync);
         _copies = new SimCopies(node, this, _remote);
+        _takeover = new HintTakeover(
+            node.Lag.Lost, _replica.Hints, node.Id, _copies.TryStoreRangeAsync, () => node.CatchUp.LacksFrom(node.IsReachable), node.Time);
         _hints = new StoredHints([_replica.Engine], SettleAsync);
     }
 
@@ -93,6 +97,15 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
             if (!_isClearing && LateCopies is { } partition) Clear(partition);
             LookAfter();
         });
+    }
+
+    public async void TakeOverIfDue()
+    {
+        if (_isTakingOver || !_takeover.Prepare(_node.Ring)) return;
+        _isTakingOver = true;
+        if (await _takeover.ContinueAsync() is not []) Simulation.Checker.Cover("hints taken over");
+        _isTakingOver = false;
+        LookAfter();
     }
 
     private void Report()

@@ -112,7 +112,7 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>The hints that peers have reported holding for this node (<see cref="Simulation.TellsHints"/>).</summary>
     public CatchUp CatchUp { get; private set; } = new(isRestart: false);
 
-    /// <summary>Sends queries only while a scenario calls <see cref="LagMonitor.Tick"/>.</summary>
+    /// <summary>Sends queries only while a scenario calls <see cref="MeasureLag"/>.</summary>
     public LagMonitor Lag { get; private set; } = null!;
 
     /// <summary>True if the node has been replaced, and never starts again.</summary>
@@ -121,9 +121,16 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>False to act as if the node ran a release without <see cref="NodeFeature.Relays"/>.</summary>
     public bool SupportsRelays { get; set; } = true;
 
+    /// <summary>False for a planted bug: the node does not tell its peers that it has crashed.</summary>
+    public bool ReportsCrashes { get; set; } = true;
+
+    /// <summary>False for a planted bug: the node takes over the hints of a lost member without storing any.</summary>
+    public bool StoresLostHints { get; set; } = true;
+
     public void Start()
     {
         if (IsRetired) return;
+        var hasCrashed = Incarnation > 0 && !Disk.IsCleanlyStopped;
         if (!Disk.IsCleanlyStopped && Simulation.Bug != PlantedBug.EpochNotRaisedAfterCrash) Disk.Epoch++;
         Disk.IsCleanlyStopped = false;
         (_mover, _transactions) = (null, null);
@@ -133,9 +140,14 @@ internal sealed class SimNode : ICoordinatorPort
         Replica = Simulation.Bug == PlantedBug.None ? new SimStorage(this) : new BuggyStorage(this);
         CatchUp = new CatchUp(Simulation.TellsHints && Incarnation > 0);
         CatchUp.Use(Ring.Members.Select(member => member.ReplicaId).Where(member => member != Id));
-        Lag = new LagMonitor(new LagEnvironment(Id, Time, IsReachable, Replica.Hints.PendingSince) { DowntimeOf = DowntimeOf });
+        Lag = new LagMonitor(new LagEnvironment(Id, Time, IsReachable, Replica.Hints.PendingSince)
+        {
+            DowntimeOf = DowntimeOf,
+            TakeoverAfter = TimeSpan.FromSeconds(2),
+            StartAfterCrash = hasCrashed && ReportsCrashes ? (ulong)Incarnation : 0,
+        });
+        foreach (var lost in _unreachable) _lostAt[lost] = Simulation.Events.Now;
         Lag.Use(Ring);
-        _lostAt.Clear();
         Coordinator = new Coordinator(
             new CoordinatorEnvironment(Id, IsReachable, IsBehind, Time, 1 << 20, RequestLimit: 1000, HedgeMilliseconds)
             {
@@ -233,6 +245,13 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Checks for hints to replay and for stray copies.</summary>
     public void LookAfterHints() => _handoff!.LookAfter();
 
+    /// <summary>The part of the handoff actor's tick that never ends, and that only scenarios with several data centers run.</summary>
+    public void MeasureLag()
+    {
+        Lag.Tick();
+        _handoff!.TakeOverIfDue();
+    }
+
     public void Crash()
     {
         if (!IsUp) return;
@@ -260,7 +279,7 @@ internal sealed class SimNode : ICoordinatorPort
 
     /// <summary>As in the failure detector, this counts only peers that are silent, which a merely suspected one is not.</summary>
     public TimeSpan DowntimeOf(ReplicaId replica) =>
-        !IsReachable(replica) && Simulation.NodeOf(replica) is { IsUp: false } && _lostAt.TryGetValue(replica, out var lostAt)
+        !IsReachable(replica) && !_laneOpen.Contains(replica) && _lostAt.TryGetValue(replica, out var lostAt)
             ? TimeSpan.FromMicroseconds(Simulation.Events.Now - lostAt)
             : TimeSpan.Zero;
 

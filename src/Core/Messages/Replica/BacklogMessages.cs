@@ -17,9 +17,17 @@ internal sealed record BacklogReport(long AgeMilliseconds, bool HasHints) : Repl
     /// <summary>How far the responding node's data center is behind that of the targets.</summary>
     public long LagMilliseconds { get; init; }
 
-    /// <summary>The members of the responding node's data center that are down.</summary>
-    public ImmutableArray<MemberDowntime> Downtimes { get; init; } = [];
+    /// <summary>The report includes the hints of the members that were removed up to this ring epoch. 0 before version 0.5.0.</summary>
+    public long RingEpoch { get; init; }
+
+    /// <summary>The number of the node's current start if it has recently started after a crash; otherwise 0.</summary>
+    public ulong StartAfterCrash { get; init; }
+
+    /// <summary>The other losses whose hints the report includes.</summary>
+    public ImmutableArray<MemberLoss> TakenOver { get; init; } = [];
 }
 
-/// <summary>A lower bound of the time since a member was last heard from.</summary>
-internal sealed record MemberDowntime(ReplicaId Member, long Milliseconds);
+/// <summary>A failure of a member that may have cost hints.</summary>
+/// <param name="Member">The member.</param>
+/// <param name="StartAfterCrash">Identifies a crash from which the member has restarted; 0 while it is down.</param>
+internal sealed record MemberLoss(ReplicaId Member, ulong StartAfterCrash = 0);

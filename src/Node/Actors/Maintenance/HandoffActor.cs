@@ -10,7 +10,7 @@ internal sealed record StrayCopiesFound(Token First) : INoSerializationVerificat
 
 /// <summary>
 /// Hinted handoff: replays hints as soon as their targets are reachable. It also reports to each member which partitions have hints for it,
-/// and collapses hints into ranges when there are too many.
+/// collapses hints into ranges when there are too many, and takes over the hints of lost members (<see cref="HintTakeover"/>).
 /// </summary>
 /// <remarks>
 /// <para><see cref="Handoff"/> replays individual hints. <see cref="StrayCopies"/> handles hinted ranges and stray copies. Both run on the
@@ -18,7 +18,7 @@ internal sealed record StrayCopiesFound(Token First) : INoSerializationVerificat
 /// <code>
 /// PeerOpened         sends that member a HintReport
 /// StrayCopiesFound   from a purge that they block: hands the copies off to the owners, then removes them
-/// Tick               starts runs for reachable targets, sends changed reports, measures the lag, and collapses hints
+/// Tick               starts runs for reachable targets, sends changed reports, measures the lag, collapses and takes over hints
 /// </code>
 /// </remarks>
 internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
@@ -46,6 +46,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private readonly Handoff _handoff;
     private readonly RemoteReplay _remote;
     private readonly StrayCopies _copies;
+    private readonly HintTakeover _takeover;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ReplicaClient _replicaClient;
@@ -57,6 +58,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private readonly HintReports _reports;
     private bool _isCollapsing;
     private bool _isClearing;
+    private bool _isTakingOver;
 
     public HandoffActor(
         NodeContext node, NodeDisk disk, PeerTable peers, NodeRepair repair, ReplicaClient replicaClient,
@@ -93,6 +95,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             NewestRing = () => node.Ring,
             Remote = _remote,
         };
+        _takeover = new HintTakeover(
+            peers.Lag.Lost, disk.Hints, node.Self, _copies.TryStoreRangeAsync, () => peers.CatchUp.LacksFrom(peers.IsReachable), node.Time);
 
         Receive<PeerOpened>(opened =>
         {
@@ -107,6 +111,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         Receive<Collapsed>(OnCollapsed);
         Receive<StrayCopiesFound>(OnStrayCopies);
         Receive<Cleared>(OnCleared);
+        Receive<TakenOver>(OnTakenOver);
     }
 
     private sealed record Ended(ReplicaId Target, HandoffReport Report) : INoSerializationVerificationNeeded;
@@ -116,6 +121,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
     private sealed record Cleared(int Partition, string? Failure) : INoSerializationVerificationNeeded;
 
     private sealed record Collapsed(bool HasReplacedHints, Exception? Failure) : INoSerializationVerificationNeeded;
+
+    private sealed record TakenOver(IReadOnlyList<string> DataCenters, Exception? Failure) : INoSerializationVerificationNeeded;
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
@@ -146,6 +153,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         _peers.Lag.Tick();
         foreach (var target in _disk.Hints.Targets) BeginRun(ring, target, now);
         CollapseIfFull(ring);
+        TakeOverIfDue(ring);
     }
 
     /// <summary>Tells each member which partitions have hints for it, if that has changed since the last report.</summary>
@@ -257,6 +265,22 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         if (collapsed.Failure is { } failure) _log.Warning("Failed to collapse hints into a range: {0}", failure.Message);
         // One partition per tick would not keep up with the writes.
         if (collapsed.HasReplacedHints && _node.Ring is { } ring) CollapseIfFull(ring);
+    }
+
+    private void TakeOverIfDue(Ring ring)
+    {
+        if (_isTakingOver || !_takeover.Prepare(ring)) return;
+        _isTakingOver = true;
+        Task.Run(_takeover.ContinueAsync).PipeTo(
+            _self, _self, dataCenters => new TakenOver(dataCenters, null), failure => new TakenOver([], failure));
+    }
+
+    private void OnTakenOver(TakenOver taken)
+    {
+        _isTakingOver = false;
+        if (taken.Failure is { } failure) _log.Debug("Cannot take over the hints of a lost member yet: {0}", failure.Message);
+        foreach (var dataCenter in taken.DataCenters)
+            _log.Info("Stored range hints for data center {0}, because a member that may have held hints for it has failed", dataCenter);
     }
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
@@ -54,6 +55,9 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     /// <summary>How many copies are removed together.</summary>
     private const int AtOnce = 256;
 
+    /// <summary>The most ranges that are settled at once for a remote target, where each takes several round trips.</summary>
+    private const int RemoteRangesAtOnce = 8;
+
     /// <inheritdoc cref="Handoff.NewestRing"/>
     public Func<Ring?> NewestRing { get; init; } = () => null;
 
@@ -80,6 +84,13 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         if (hints.Largest(ring.Document.Partitions.Length) is not var (target, partition)) return false;
         var tokens = ring.RangeOf(partition);
         var range = new HintedRange(tokens.First, tokens.Last, time.GetUtcNow().ToUnixTimeMilliseconds());
+        return await TryStoreRangeAsync(target, range).ConfigureAwait(false);
+    }
+
+    /// <summary>Stores a hint range in place of a target's individual hints in it.</summary>
+    /// <returns>False if an overlapping range is being stored or replayed.</returns>
+    public async Task<bool> TryStoreRangeAsync(ReplicaId target, HintedRange range)
+    {
         if (!hints.TryClaim(target, range)) return false;
         try
         {
@@ -104,8 +115,19 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     /// </summary>
     public async Task<ReplicaRefusal?> SettleRangesAsync(Ring ring, ReplicaId target, CancellationToken cancellation)
     {
+        var ranges = new ConcurrentQueue<HintedRange>(hints.RangesOf(target));
+        var streams = Enumerable.Range(0, Math.Min(Remote?.StreamsTo(ring, target) ?? 1, RemoteRangesAtOnce));
+        var results = await Task.WhenAll(streams.Select(_ => SettleNextAsync(ring, target, ranges, cancellation))).ConfigureAwait(false);
+        return results.OfType<ReplicaRefusal>().OrderBy(RowDelivery.IsContentError).FirstOrDefault();
+    }
+
+    private bool IsWriter(Ring ring, int partition) => ring.WriteOwnerIdsOf(partition).Contains(self);
+
+    private async Task<ReplicaRefusal?> SettleNextAsync(
+        Ring ring, ReplicaId target, ConcurrentQueue<HintedRange> ranges, CancellationToken cancellation)
+    {
         ReplicaRefusal? withheld = null;
-        foreach (var range in hints.RangesOf(target))
+        while (ranges.TryDequeue(out var range))
         {
             if (await SettleAsync(ring, target, range, cancellation).ConfigureAwait(false) is not { } refusal) continue;
             if (!RowDelivery.IsContentError(refusal)) return refusal;
@@ -114,8 +136,6 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
 
         return withheld;
     }
-
-    private bool IsWriter(Ring ring, int partition) => ring.WriteOwnerIdsOf(partition).Contains(self);
 
     private async Task<ReplicaRefusal?> SettleAsync(Ring ring, ReplicaId target, HintedRange range, CancellationToken cancellation)
     {

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -19,6 +18,12 @@ internal sealed record LagEnvironment(
 
     /// <summary>A lower bound of the time since this node last heard from a member that is down; zero for any other member.</summary>
     public Func<ReplicaId, TimeSpan> DowntimeOf { get; init; } = _ => TimeSpan.Zero;
+
+    /// <summary>How long a member must be down before the others take over its hints (<see cref="LostHints"/>).</summary>
+    public TimeSpan TakeoverAfter { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The number of this start of the node if its previous process has crashed; otherwise 0.</summary>
+    public ulong StartAfterCrash { get; init; }
 }
 
 /// <summary>Upper bounds of the replication lag between this node's data center and another.</summary>
@@ -34,9 +39,11 @@ internal readonly record struct DataCenterLag(TimeSpan Inbound, TimeSpan Outboun
 /// monotonic clock, so neither clock skew nor a slow link can advance it too far. It stands still while the member does not respond.</para>
 /// <para>A hint is younger than its write. Its age is good enough for operators, but a client gets no watermark while hints are
 /// pending.</para>
+/// <para>A member that is down counts until all reachable members of its data center have taken over its hints (<see cref="LostHints"/>).
+/// Their reports then include those hints. One that has crashed and restarted counts until they have delivered them.</para>
 /// <para>Sends nothing in a ring with one data center, and has at most one query in flight per member. Thread-safe.</para>
 /// </remarks>
-internal sealed class LagMonitor(LagEnvironment environment)
+internal sealed class LagMonitor
 {
     private const long IntervalMilliseconds = 1_000;
     private const long UrgentIntervalMilliseconds = 40;
@@ -44,32 +51,57 @@ internal sealed class LagMonitor(LagEnvironment environment)
     /// <summary>Lengthens the interval in a large cluster, so that a node sends at most 40 queries per second.</summary>
     private const long IntervalPerMemberMilliseconds = 25;
 
+    /// <summary>How long a node reports its crash. Without a limit, every later restart of a neighbor would repeat the takeover.</summary>
+    private const long CrashReportMilliseconds = 10 * 60_000;
+
+    private readonly LagEnvironment _environment;
     private readonly Lock _gate = new();
-    private Dictionary<ReplicaId, Source> _sources = [];
+    private Dictionary<ReplicaId, LagSource> _sources = [];
+    private long _ringEpoch;
     private string _localDataCenter = "";
+    private int _localReplicas;
     private int _localQuorum;
     private Dictionary<string, int> _writeQuorums = [];
+    private long? _firstTickAt;
     private volatile SendToReplica? _send;
 
-    public RemoteWrites Writes { get; } = new(environment.Time);
+    public LagMonitor(LagEnvironment environment)
+    {
+        _environment = environment;
+        Writes = new RemoteWrites(environment.Time);
+        Lost = new LostHints(environment, ShortestOutboundLagOf);
+    }
 
-    private long Now => Monotonic.Milliseconds(environment.Time);
+    public RemoteWrites Writes { get; }
 
-    private IEnumerable<Source> ReachableLocalSources => SourcesIn(_localDataCenter).Where(IsReachable);
+    public LostHints Lost { get; }
+
+    private long Now => Monotonic.Milliseconds(_environment.Time);
 
     /// <summary>Sends later queries through a new actor system.</summary>
     public void Attach(SendToReplica send) => _send = send;
 
     public void Use(Ring ring)
     {
+        // A report that names the new epoch must include the hints of the members that the ring has removed.
+        Lost.Use(ring);
         lock (_gate)
         {
-            _localDataCenter = ring.DataCenterOf(environment.Self);
-            _localQuorum = ring.Quorums.MostOf(ring.ReplicasIn(_localDataCenter));
+            _ringEpoch = ring.Epoch;
+            _localDataCenter = ring.DataCenterOf(_environment.Self);
+            _localReplicas = ring.ReplicasIn(_localDataCenter);
+            _localQuorum = ring.Quorums.MostOf(_localReplicas);
             _writeQuorums = ring.DataCenters
                 .ToDictionary(name => name, name => ring.Quorums.Of(ring.Document.WriteQuorum, ring.ReplicasIn(name)));
             var members = ring.DataCenters.Length > 1 ? ring.Members : [];
+            var removed = _sources.Values.Where(source => ring.MemberOf(source.Id) is null).ToList();
             _sources = members.ToDictionary(member => member.ReplicaId, SourceOf);
+            foreach (var former in removed)
+            {
+                foreach (var source in _sources.Values) source.RequireEpoch(ring.Epoch);
+                foreach (var neighbor in SourcesIn(former.DataCenter)) neighbor.InheritLagOf(former);
+            }
+
             Writes.Use(members.Where(member => member.DataCenter != _localDataCenter).Select(member => member.ReplicaId));
         }
     }
@@ -78,25 +110,41 @@ internal sealed class LagMonitor(LagEnvironment environment)
     public void Tick()
     {
         Writes.Expire();
+        lock (_gate)
+        {
+            _firstTickAt ??= Now;
+            foreach (var dataCenter in _writeQuorums.Keys)
+            {
+                AdvanceDownMembersIn(dataCenter);
+                SettleCrashesIn(dataCenter);
+            }
+        }
+
         QueryMembers(isUrgent: false);
     }
 
     /// <summary>Responds to a member's query.</summary>
     public BacklogReport ReportTo(ReplicaId member, BacklogQuery query)
     {
-        // Read the writes before the hints, so that a write that becomes a hint meanwhile is not missed.
-        var writeAge = query.Targets.Select(Writes.AgeOf).DefaultIfEmpty().Max();
-        var hintsSince = query.Targets.Min(environment.HintsPendingSince);
-        var hintAge = environment.Time.GetUtcNow().ToUnixTimeMilliseconds() - hintsSince;
+        BacklogReport report;
+        string dataCenter;
         lock (_gate)
         {
-            var lag = _sources.TryGetValue(member, out var source) ? LagOf(source.DataCenter) : null;
-            return new BacklogReport(Math.Max(writeAge, hintAge ?? 0), HasHints: hintsSince is not null)
+            dataCenter = _sources.GetValueOrDefault(member)?.DataCenter ?? _localDataCenter;
+            report = new BacklogReport(0, HasHints: false)
             {
-                LagMilliseconds = (long)(lag?.Inbound.TotalMilliseconds ?? 0),
-                Downtimes = [.. SourcesIn(_localDataCenter).Select(DowntimeOf).Where(down => down.Milliseconds > 0)],
+                LagMilliseconds = (long)(LagOf(dataCenter)?.Inbound.TotalMilliseconds ?? 0),
+                RingEpoch = _ringEpoch,
+                StartAfterCrash = Now - _firstTickAt > CrashReportMilliseconds ? 0 : _environment.StartAfterCrash,
             };
         }
+
+        // Read the hints last, so that a write or a takeover that becomes a hint meanwhile is not missed.
+        var (losses, takeover) = Lost.Check(dataCenter);
+        var writeAge = query.Targets.Select(Writes.AgeOf).DefaultIfEmpty().Max();
+        var hintsSince = query.Targets.Select(_environment.HintsPendingSince).Append(takeover?.OldestAt).Min();
+        var hintAge = _environment.Time.GetUtcNow().ToUnixTimeMilliseconds() - hintsSince;
+        return report with { AgeMilliseconds = Math.Max(writeAge, hintAge ?? 0), HasHints = hintsSince is not null, TakenOver = losses };
     }
 
     /// <summary>Responds to a client's query.</summary>
@@ -105,15 +153,17 @@ internal sealed class LagMonitor(LagEnvironment environment)
         if (query.IsUrgent) QueryMembers(isUrgent: true);
         lock (_gate)
         {
-            var local = ReachableLocalSources.ToList();
-            // A remote member that is down may hold the client's writes as hints, unless it was down before the client arrived. So may a
-            // local fallback node.
-            var downtime = DowntimeIn(query.Source);
-            var sources = SourcesIn(query.Source).Where(source => downtime is null || IsReachable(source)).Concat(local).ToList();
-            var isKnown = sources.Count > 0 && sources.TrueForAll(source => !source.MayHoldHints);
-            long? lag = isKnown ? Now - sources.Min(source => source.DeliveredThrough) : null;
+            // A local fallback node may hold the client's writes as hints, too.
+            var local = ReachableIn(_localDataCenter);
+            var sources = RemoteSourcesOf(query).Concat(local).ToList();
+            var blocker = sources.Find(source => source.MayHoldHints || source.UnsettledCrash is not null);
+            long? lag = blocker is null && sources.Count > 0 ? Now - sources.Min(source => source.DeliveredThrough) : null;
             var isServing = _sources.Count == 0 || local.Count >= _localQuorum;
-            return new DataCenterStatus(_localDataCenter, isServing, query.SentAt - lag) { DowntimeMilliseconds = downtime };
+            return new DataCenterStatus(_localDataCenter, isServing, query.SentAt - lag)
+            {
+                Replicas = _localReplicas,
+                Obstacle = ObstacleOf(blocker ?? sources.Find(source => !IsReachable(source))),
+            };
         }
     }
 
@@ -125,42 +175,90 @@ internal sealed class LagMonitor(LagEnvironment environment)
             var sources = SourcesIn(dataCenter).ToList();
             if (sources.Count == 0 || dataCenter == _localDataCenter) return null;
 
-            // Single failed members are reported as such. If all are unreachable, the outage began when the last one was lost.
-            var reachable = sources.FindAll(IsReachable);
-            if (reachable.Count == 0) reachable.Add(sources.MaxBy(source => source.QueriedAt)!);
+            // If all members are unreachable, the last one that was lost has the latest news.
+            var reporting = sources.FindAll(IsReachable);
+            if (reporting.Count == 0) reporting.Add(sources.MaxBy(source => source.QueriedAt)!);
             return new DataCenterLag(
-                Inbound: AgeOf(reachable.Min(source => source.DeliveredThrough)),
-                Outbound: AgeOf(reachable.Min(source => source.ReceivedThrough)),
-                IsMeasured: reachable.TrueForAll(source => source.HasReported));
+                Inbound: AgeOf(sources.Min(source => source.DeliveredThrough)),
+                Outbound: AgeOf(reporting.Min(source => source.ReceivedThrough)),
+                IsMeasured: reporting.TrueForAll(source => source.HasReported));
         }
     }
 
-    /// <summary>The inbound lag behind all remote members, including those that are down. Null if one has never reported.</summary>
+    /// <summary>The inbound lag, including writes that only members that are down may hold. Null if a member has never reported.</summary>
     public TimeSpan? LongestInboundLag()
     {
         lock (_gate)
         {
             var remote = _sources.Values.Where(source => source.DataCenter != _localDataCenter).ToList();
             if (remote.Count == 0 || !remote.TrueForAll(source => source.HasReported)) return null;
-            return AgeOf(remote.Min(source => source.DeliveredThrough));
+            return AgeOf(remote.Min(source => source.CompleteThrough));
         }
     }
 
-    /// <summary>For how long a data center's unreachable members have coordinated no write; null if none is known to be down.</summary>
-    /// <remarks>If they are fewer than W, every such write has also reached one of the others, which has then heard from them.</remarks>
-    private long? DowntimeIn(string dataCenter)
+    private static bool HaveTakenOver(List<LagSource> witnesses, LagSource down) =>
+        witnesses.Count > 0 && witnesses.TrueForAll(witness => witness.HasTakenOver(new MemberLoss(down.Id)));
+
+    /// <summary>The remote members that may hold a client's writes, except those whose hints the others have taken over.</summary>
+    private IEnumerable<LagSource> RemoteSourcesOf(DataCenterQuery query)
     {
-        var members = SourcesIn(dataCenter).ToLookup(IsReachable);
-        var down = members[false].ToList();
-        if (down.Count == 0 || down.Count >= _writeQuorums.GetValueOrDefault(dataCenter)) return null;
-        var downtimes = members[true].SelectMany(witness => down.Select(member => witness.DowntimeOf(member.Id)));
-        return downtimes.DefaultIfEmpty().Min() is > 0 and var shortest ? shortest : null;
+        var used = _writeQuorums.Keys.Intersect(query.EarlierSources.Add(query.Source)).Where(name => name != _localDataCenter);
+        var reachable = used.ToDictionary(name => name, ReachableIn);
+        foreach (var (name, neighbors) in reachable)
+        {
+            // The client has lost sight of a data center that is down, except for the writes that its other ones have received.
+            var witnesses = neighbors.Count > 0 || name == query.Source ? neighbors : [.. reachable.Values.SelectMany(members => members)];
+            foreach (var source in SourcesIn(name).Where(source => neighbors.Contains(source) || !HaveTakenOver(witnesses, source)))
+                yield return source;
+        }
+    }
+
+    private string ObstacleOf(LagSource? source)
+    {
+        if (source is null) return "";
+        var member = $"{source.Name} in {source.DataCenter}";
+        return IsReachable(source)
+            ? $"{member} has not delivered all hints to {_localDataCenter} yet"
+            : $"{member} is unreachable from {_localDataCenter}, and the other nodes have not taken over its hints yet";
+    }
+
+    private void AdvanceDownMembersIn(string dataCenter)
+    {
+        var witnesses = ReachableIn(dataCenter);
+        var down = SourcesIn(dataCenter).Except(witnesses).ToList();
+        foreach (var source in down)
+        {
+            var isTakenOver = HaveTakenOver(witnesses, source);
+            // Earlier releases never take over, and the lag must not grow without limit during an upgrade.
+            if (!isTakenOver && !witnesses.Exists(witness => witness.LacksTakeover)) continue;
+            var hasSurvivingCopies = down.Count < _writeQuorums[dataCenter];
+            source.AdvanceTo(witnesses.Min(witness => witness.DeliveredThrough), isComplete: isTakenOver && hasSurvivingCopies);
+        }
+    }
+
+    /// <summary>A local crash costs no hints that matter here.</summary>
+    private void SettleCrashesIn(string dataCenter)
+    {
+        foreach (var source in SourcesIn(dataCenter))
+        {
+            if (source.UnsettledCrash is not { } crash) continue;
+            var witnesses = ReachableIn(dataCenter);
+            var isDelivered = witnesses.Count > 0
+                && witnesses.TrueForAll(witness => witness.LacksTakeover || (witness.HasTakenOver(crash) && !witness.MayHoldHints));
+            if (isDelivered || dataCenter == _localDataCenter) source.SettleCrash();
+        }
+    }
+
+    /// <summary>Every report gives an upper bound, so the one with the latest watermark is the best.</summary>
+    private TimeSpan ShortestOutboundLagOf(string dataCenter)
+    {
+        lock (_gate) return SourcesIn(dataCenter).Select(source => AgeOf(source.ReceivedThrough)).DefaultIfEmpty().Min();
     }
 
     private void QueryMembers(bool isUrgent)
     {
         if (_send is not { } send) return;
-        List<Source> due;
+        List<LagSource> due;
         BacklogQuery query;
         lock (_gate)
         {
@@ -168,90 +266,46 @@ internal sealed class LagMonitor(LagEnvironment environment)
             var regularInterval = Math.Max(IntervalMilliseconds, _sources.Count * IntervalPerMemberMilliseconds);
             var dueAt = Now - (isUrgent ? UrgentIntervalMilliseconds : regularInterval);
             due = [.. _sources.Values.Where(source => !source.IsQueryPending && source.QueriedAt <= dueAt && IsReachable(source))];
-            query = new BacklogQuery([.. ReachableLocalSources.Select(source => source.Id)]);
+            query = new BacklogQuery([.. ReachableIn(_localDataCenter).Select(source => source.Id)]);
             foreach (var source in due) source.BeginQuery(Now);
         }
 
         foreach (var source in due) _ = QueryAsync(source, query, send);
     }
 
-    private async Task QueryAsync(Source source, BacklogQuery query, SendToReplica send)
+    private async Task QueryAsync(LagSource source, BacklogQuery query, SendToReplica send)
     {
         BacklogReport? report = null;
         try
         {
-            if (source.Id == environment.Self)
+            if (source.Id == _environment.Self)
                 report = ReportTo(source.Id, query);
-            else if (environment.ReportsBacklog(source.Id))
+            else if (_environment.ReportsBacklog(source.Id))
                 report = await send(source.Id, query, CancellationToken.None).ConfigureAwait(false) as BacklogReport;
-            else if (!environment.MayHoldHints(source.Id))
+            else if (!_environment.MayHoldHints(source.Id))
                 report = new BacklogReport(0, HasHints: false);
         }
         finally
         {
             lock (_gate) source.EndQuery(report);
         }
+
+        if (report is { StartAfterCrash: > 0 }) Lost.OnCrashReported(source.Id, report.StartAfterCrash);
     }
 
-    private Source SourceOf(RingMember member) =>
-        _sources.TryGetValue(member.ReplicaId, out var known) && known.DataCenter == member.DataCenter
-            ? known
-            : new Source(member.ReplicaId, member.DataCenter, Now);
+    private LagSource SourceOf(RingMember member)
+    {
+        if (_sources.TryGetValue(member.ReplicaId, out var known) && known.DataCenter == member.DataCenter) return known;
+        var source = new LagSource(member, Now);
+        source.RequireEpoch(_ringEpoch);
+        return source;
+    }
 
-    private IEnumerable<Source> SourcesIn(string dataCenter) => _sources.Values.Where(source => source.DataCenter == dataCenter);
+    private IEnumerable<LagSource> SourcesIn(string dataCenter) => _sources.Values.Where(source => source.DataCenter == dataCenter);
 
-    private bool IsReachable(Source source) => environment.IsReachable(source.Id);
+    private List<LagSource> ReachableIn(string dataCenter) => [.. SourcesIn(dataCenter).Where(IsReachable)];
 
-    private MemberDowntime DowntimeOf(Source source) => new(source.Id, (long)environment.DowntimeOf(source.Id).TotalMilliseconds);
+    private bool IsReachable(LagSource source) => _environment.IsReachable(source.Id);
 
     private TimeSpan AgeOf(long watermark) => TimeSpan.FromMilliseconds(Math.Max(0, Now - watermark));
-
-    /// <summary>A member's watermarks. Until it reports, they are the time at which this process first knew of it.</summary>
-    private sealed class Source(ReplicaId id, string dataCenter, long knownSince)
-    {
-        /// <summary>A year. It keeps the report of a member with a broken clock from overflowing.</summary>
-        private const long LongestAgeMilliseconds = 365L * 24 * 60 * 60 * 1_000;
-
-        private ImmutableArray<MemberDowntime> _downtimes = [];
-
-        public ReplicaId Id => id;
-
-        public string DataCenter => dataCenter;
-
-        /// <summary>The member has delivered its earlier writes to this data center.</summary>
-        public long DeliveredThrough { get; private set; } = knownSince;
-
-        /// <summary>The member's data center has received the earlier writes of this one.</summary>
-        public long ReceivedThrough { get; private set; } = knownSince;
-
-        public bool MayHoldHints { get; private set; } = true;
-
-        public bool HasReported { get; private set; }
-
-        public long QueriedAt { get; private set; } = long.MinValue;
-
-        public bool IsQueryPending { get; private set; }
-
-        /// <summary>For how many milliseconds another member was down at this one's latest report; 0 if it was not.</summary>
-        public long DowntimeOf(ReplicaId member) => _downtimes.FirstOrDefault(down => down.Member == member)?.Milliseconds ?? 0;
-
-        public void BeginQuery(long now)
-        {
-            Invariant.Assert(!IsQueryPending);
-            IsQueryPending = true;
-            QueriedAt = now;
-        }
-
-        public void EndQuery(BacklogReport? report)
-        {
-            Invariant.Assert(IsQueryPending);
-            IsQueryPending = false;
-            if (report is null) return;
-            DeliveredThrough = QueriedAt - Math.Min(report.AgeMilliseconds, LongestAgeMilliseconds);
-            ReceivedThrough = QueriedAt - Math.Min(report.LagMilliseconds, LongestAgeMilliseconds);
-            MayHoldHints = report.HasHints;
-            HasReported = true;
-            _downtimes = report.Downtimes;
-        }
-    }
 }

@@ -167,5 +167,6 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         ReportsBacklog = member => Features.Knows(member, NodeFeature.Version040),
         MayHoldHints = member => CatchUp.LacksFrom(other => other == member),
         DowntimeOf = member => Liveness.Downtimes.GetValueOrDefault(member),
+        StartAfterCrash = disk.Directory.HasCrashed ? (ulong)disk.Directory.Starts : 0,
     });
 }

@@ -68,6 +68,9 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>True if the directory was opened before, so this replica may have missed writes while it was down.</summary>
     public bool IsRestart => _identity.Starts > 1;
 
+    /// <summary>True if the previous process did not stop cleanly, or a store was lost, so this replica may have lost hints.</summary>
+    public bool HasCrashed { get; private set; }
+
     /// <summary>The store IDs, in store order. Each is generated when its store is created.</summary>
     public IReadOnlyList<ulong> StoreIds => _identity.StoreIds;
 
@@ -127,6 +130,7 @@ internal sealed class DataDirectory : IDisposable
             if (retired is var (target, reason))
                 directory._notices.Add($"The data directory was moved aside to {target}, because {reason}");
             isUnclean |= directory.RecreateLostStores();
+            directory.HasCrashed = isUnclean;
             directory.Save(directory._identity);
             directory.Epochs = directory.OpenEpochs(isUnclean);
             if (directory.TryOpenPurges() is { } corruption)
