@@ -103,6 +103,9 @@ public enum NodeFeature
     /// <summary>A node executes and passes on <see cref="MessageKind.RelayedWrite"/>. No ring requires this feature.</summary>
     Relays = 34,
 
+    /// <summary>A node hides the versions that precede the horizon of a delete. No ring requires this feature.</summary>
+    DeleteHorizons = 36,
+
     /// <summary>
     /// Every write that the node has acknowledged at the default quorum has a copy in a larger data center. Only a node in a tiebreaker
     /// reports this feature, and no ring requires it.
