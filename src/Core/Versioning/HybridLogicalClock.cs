@@ -1,8 +1,9 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// The hybrid logical clock of one node. It never goes backwards, and is never behind a timestamp that it has observed. Other nodes'
-/// timestamps can advance it at most <see cref="MaximumLead"/> ahead of its physical clock. Thread-safe.
+/// The hybrid logical clock of one node. It is never behind a timestamp that it has issued or observed, unless the node sets it back after
+/// a correction of the physical clock. Other nodes' timestamps can advance it at most <see cref="MaximumLead"/> ahead of its physical
+/// clock. Thread-safe.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed class HybridLogicalClock
@@ -10,12 +11,19 @@ public sealed class HybridLogicalClock
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
     private HybridTimestamp _last;
+    private long _setBackFrom;
 
     /// <summary>A clock based on the given physical clock.</summary>
     public HybridLogicalClock(TimeProvider time) => _time = time;
 
     /// <summary>How far another node's timestamp may advance this clock ahead of its physical clock.</summary>
     public static TimeSpan MaximumLead { get; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Decides whether this clock follows a physical clock that has been set back by more than the maximum lead.</summary>
+    internal Func<bool> MaySetBack { get; init; } = () => false;
+
+    /// <summary>The highest Unix time in milliseconds from which this clock has been set back; 0 if it never was.</summary>
+    internal long SetBackFrom => Volatile.Read(ref _setBackFrom);
 
     /// <summary>
     /// True while this clock is more than <see cref="MaximumLead"/> ahead of its physical clock, because the physical clock was set back.
@@ -25,7 +33,11 @@ public sealed class HybridLogicalClock
     {
         get
         {
-            lock (_gate) return _last > Limit();
+            lock (_gate)
+            {
+                SetBackIfAhead(Now());
+                return _last > Limit();
+            }
         }
     }
 
@@ -39,7 +51,8 @@ public sealed class HybridLogicalClock
     {
         lock (_gate)
         {
-            var now = HybridTimestamp.Of(_time.GetUtcNow().ToUnixTimeMilliseconds());
+            var now = Now();
+            SetBackIfAhead(now);
             _last = now > _last ? now : _last.Next();
             if (superseded < _last) return _last;
             if (superseded > Limit()) return superseded.Next();
@@ -60,6 +73,15 @@ public sealed class HybridLogicalClock
             return true;
         }
     }
+
+    private void SetBackIfAhead(HybridTimestamp now)
+    {
+        if (_last.UnixMilliseconds - now.UnixMilliseconds <= MaximumLead.TotalMilliseconds || !MaySetBack()) return;
+        Volatile.Write(ref _setBackFrom, Math.Max(_setBackFrom, _last.UnixMilliseconds));
+        _last = now;
+    }
+
+    private HybridTimestamp Now() => HybridTimestamp.Of(_time.GetUtcNow().ToUnixTimeMilliseconds());
 
     private HybridTimestamp Limit() => HybridTimestamp.Of((_time.GetUtcNow() + MaximumLead).ToUnixTimeMilliseconds(), ushort.MaxValue);
 }

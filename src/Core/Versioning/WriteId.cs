@@ -67,6 +67,9 @@ public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = 
 /// <summary>Creates write IDs for one client process or HTTP server. Thread-safe.</summary>
 public sealed class WriteIdSource
 {
+    /// <summary>Half of the lead from which nodes reject a stamp.</summary>
+    private static readonly ulong FarAhead = HybridTimestamp.Of(TimeSpan.MillisecondsPerDay / 2).Value;
+
     private readonly Guid _source;
     private ulong _last;
     private ulong _lastStamp;
@@ -85,6 +88,9 @@ public sealed class WriteIdSource
 
     /// <summary>The clock for stamps.</summary>
     internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>True if the clock has been set back so far that stamps which keep increasing might be rejected.</summary>
+    internal bool IsFarAhead => IsFarAheadOfClock(Volatile.Read(ref _lastStamp));
 
     /// <summary>The ID of the next write.</summary>
     public WriteId Next() => new(_source, Interlocked.Increment(ref _last));
@@ -108,4 +114,11 @@ public sealed class WriteIdSource
             if (Interlocked.CompareExchange(ref _lastStamp, next, last) == last) return new WriteId(_source, next);
         }
     }
+
+    /// <summary>True if a stamp dates from before a large correction of the clock.</summary>
+    internal bool IsFarAheadOfClock(ulong stamp) =>
+        stamp > HybridTimestamp.Of(Time.GetUtcNow().ToUnixTimeMilliseconds()).Value + Volatile.Read(ref _lead) + FarAhead;
+
+    /// <summary>Lets the stamps follow the clock again. A writer's stamps must not decrease, so the caller needs new writers.</summary>
+    internal void FollowClock() => Volatile.Write(ref _lastStamp, 0);
 }

@@ -12,6 +12,7 @@ namespace AkkaKv.Protocol;
 /// <para>Each writer that a key has seen makes its record larger. Writes to different keys therefore share one writer: a write claims it
 /// for a slot, which is a hash of the key. If the slot is taken, the write borrows an exclusive writer. Those are striped by key and reused
 /// last in, first out.</para>
+/// <para>A writer's stamps never decrease, so a large correction of the clock retires all writers.</para>
 /// </remarks>
 internal sealed class WriterPool(WriteIdSource stamps)
 {
@@ -23,14 +24,18 @@ internal sealed class WriterPool(WriteIdSource stamps)
 
     /// <summary>One bit per slot, set while the shared writer has a write with an unknown result there.</summary>
     private readonly ulong[] _claims = new ulong[SlotCount / 64];
-    private readonly Guid _shared = WriterOf(stamps.Source, 1);
+    private readonly Lock _retirement = new();
+    private ulong _sharedNumber = 1;
     private ulong _writerCount = 1;
+
+    private Guid Shared => WriterOf(stamps.Source, Volatile.Read(ref _sharedNumber));
 
     /// <summary>Borrows a writer and returns the ID for one write of a key.</summary>
     public WriteId Take(Token key)
     {
+        if (stamps.IsFarAhead) RetireWriters();
         ref var claims = ref ClaimsOf(key, out var slot);
-        if ((Interlocked.Or(ref claims, slot) & slot) == 0) return (stamps.NextStamp() with { Source = _shared }).StoredForm;
+        if ((Interlocked.Or(ref claims, slot) & slot) == 0) return (stamps.NextStamp() with { Source = Shared }).StoredForm;
 
         var idle = _idle[key.Value % StripeCount];
         bool isReused;
@@ -52,17 +57,34 @@ internal sealed class WriterPool(WriteIdSource stamps)
     {
         if (reply is RequestTimeout) return;
         var writer = id.StoredForm.Source;
-        if (writer == _shared)
+        if (writer == Shared)
         {
             ref var claims = ref ClaimsOf(key, out var slot);
             Interlocked.And(ref claims, ~slot);
             return;
         }
 
+        if (stamps.IsFarAheadOfClock(id.Number)) return;
         var idle = _idle[key.Value % StripeCount];
         lock (idle)
         {
             if (idle.Count < IdleLimitPerStripe) idle.Push(writer);
+        }
+    }
+
+    /// <summary>The slots of writes in flight stay claimed, as after a timeout, so later writes to them use exclusive writers.</summary>
+    private void RetireWriters()
+    {
+        lock (_retirement)
+        {
+            if (!stamps.IsFarAhead) return;
+            foreach (var idle in _idle)
+            {
+                lock (idle) idle.Clear();
+            }
+
+            Volatile.Write(ref _sharedNumber, Interlocked.Increment(ref _writerCount));
+            stamps.FollowClock();
         }
     }
 

@@ -90,6 +90,66 @@ public sealed class ClockScenarios
         _cluster.Send<Written>("A", _cluster.Put(_last, "v", w: 1));
     }
 
+    [Theory]
+    [InlineData(8, false)]
+    [InlineData(600, false)]
+    [InlineData(600, true)]
+    [InlineData(365 * 86_400, false)]
+    [InlineData(365 * 86_400, true)]
+    public void Writes_should_resume_and_win_after_all_clocks_are_corrected(int leadSeconds, bool restarts)
+    {
+        string[] nodes = ["A", "B", "C"];
+        SetClocks(TimeSpan.FromSeconds(leadSeconds));
+        _cluster.Send<Written>("A", Expiring("before", TimeSpan.FromSeconds(10), w: 3));
+        // The usual coordinator misses the version from the future.
+        _cluster.CutOff("A");
+        _cluster.Send<Written>("B", _cluster.Put(_last, "before"));
+        _cluster.Settle();
+        _cluster.Heal();
+
+        SetClocks(TimeSpan.Zero);
+        foreach (var node in restarts ? nodes : [])
+        {
+            _cluster.TakeDown(node, isCrash: true);
+            _cluster.BringBack(node);
+        }
+
+        foreach (var node in nodes)
+        {
+            _cluster.Send<Written>(node, _cluster.Put(_last, $"after, through {node}"));
+            _cluster.Settle();
+            Assert.Equal([$"after, through {node}"], _cluster.ReadAll("C", _last));
+        }
+
+        _cluster.Send<Deleted>("A", _cluster.Delete(_last));
+        _cluster.Send<NotFound>("B", ScriptedCluster.Get(_last, r: 3));
+        _cluster.Send<Written>("A", Expiring("after", TimeSpan.FromSeconds(10)));
+        _cluster.Send<Found>("B", ScriptedCluster.Get(_key));
+        Pass(TimeSpan.FromSeconds(11));
+        _cluster.Send<NotFound>("B", ScriptedCluster.Get(_key));
+    }
+
+    [Fact]
+    public void Write_that_could_lose_against_an_unseen_future_timestamp_should_be_rejected_until_that_time()
+    {
+        SetClocks(TimeSpan.FromMinutes(10));
+        _cluster.Send<Written>("A", _cluster.Put(_last, "first", w: 3));
+        _cluster.CutOff("A");
+        _cluster.Send<Written>("B", _cluster.Put(_last, "second"));
+        _cluster.Settle();
+        SetClocks(TimeSpan.Zero);
+
+        var rejection = _cluster.Send<NotEnoughReplicas>("A", _cluster.Put(_last, "rejected", w: 1));
+        Assert.Contains("clocks have been set back", rejection.Message, StringComparison.Ordinal);
+        _cluster.Send<Written>("A", _cluster.Put(_key, "ordinary", w: 1));
+
+        Pass(TimeSpan.FromMinutes(11));
+        _cluster.Send<Written>("A", _cluster.Put(_last, "third", w: 1));
+        _cluster.Settle();
+        _cluster.Heal();
+        Assert.Equal(["third"], _cluster.ReadAll("B", _last));
+    }
+
     [Fact]
     public void Clock_a_year_ahead_should_not_discard_unexpired_values()
     {
@@ -191,6 +251,20 @@ public sealed class ClockScenarios
 
     private bool HasShell(string node) =>
         _cluster[node].Disk.RowOf(_key)!.Record.Siblings is [{ DroppedValueHash: not null, Value.IsEmpty: true }];
+
+    private void SetClocks(TimeSpan lead)
+    {
+        foreach (var node in _cluster.Simulation.Nodes) node.Time.Lead = lead;
+        // For a few seconds, a backward jump looks like delay on the lanes. The reads stand in for the heartbeats that end this.
+        for (var step = 0; step < 16; step++)
+        {
+            foreach (var node in _cluster.Simulation.Nodes) _cluster.Send(node.Name, ScriptedCluster.Get("unwritten", r: 3));
+            Pass(TimeSpan.FromMilliseconds(250));
+        }
+
+        // As on an open lane, every node keeps using its hybrid clock.
+        foreach (var node in _cluster.Simulation.Nodes) node.Clock.Next();
+    }
 
     private void Pass(TimeSpan time)
     {

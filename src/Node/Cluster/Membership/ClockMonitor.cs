@@ -39,12 +39,12 @@ internal sealed class ClockMonitor
     public ClockMonitor(TimeProvider time)
     {
         _time = time;
-        Hybrid = new HybridLogicalClock(new BoundedTime(this));
+        Hybrid = new HybridLogicalClock(new BoundedTime(this)) { MaySetBack = () => CanCheckExpiry };
     }
 
     /// <summary>
     /// The node's hybrid logical clock. Its physical part is capped at the peers' median plus the tolerance, so timestamps follow a forward
-    /// jump of the local clock no further than that.
+    /// jump of the local clock no further than that. It follows a backward jump once the peers' clocks agree with it.
     /// </summary>
     public HybridLogicalClock Hybrid { get; }
 
@@ -65,6 +65,12 @@ internal sealed class ClockMonitor
 
     /// <summary>True if this clock may be used for timestamps: neither the physical clock nor the hybrid clock is too far ahead.</summary>
     public bool CanTimestamp => LeadMilliseconds <= ToleranceMilliseconds && !Hybrid.IsAhead;
+
+    /// <summary>
+    /// For how long stored timestamps may still be in the future, because the clocks have been set back; otherwise 0. Until then, a write
+    /// has a later timestamp than a version only if its coordinator has seen that version.
+    /// </summary>
+    public long FutureTimestampsMilliseconds => Math.Max(0, Hybrid.SetBackFrom - PhysicalMilliseconds);
 
     /// <summary>True if this clock may be used to set expiries and to decide what has expired.</summary>
     public bool CanCheckExpiry => Math.Abs(LeadMilliseconds) <= ToleranceMilliseconds;
@@ -155,10 +161,7 @@ internal sealed class ClockMonitor
     }
 
     /// <summary>The response to a request for which this node's clock is not reliable enough.</summary>
-    public ClockOff Off(string node) =>
-        new(node, LeadMilliseconds is var lead && Math.Abs(lead) > ToleranceMilliseconds ? lead : HybridLead);
-
-    private long HybridLead => Hybrid.Next().UnixMilliseconds - PhysicalMilliseconds;
+    public ClockOff Off(string node) => new(node, LeadMilliseconds);
 
     private long Lead(out long physical)
     {

@@ -66,7 +66,17 @@ internal sealed class RegisterWriters(TimeProvider time)
     public static bool IsTooFarAhead(ulong stamp, long now) => stamp > HybridTimestamp.Of(now).Value + MaximumLead;
 
     /// <summary>Returns a new write ID.</summary>
-    public WriteId Take() => After(_free.TryPop(out var free) ? free : new WriteId(new Guid(RandomNumberGenerator.GetBytes(16)), 0));
+    public WriteId Take()
+    {
+        // After the clock has been set back, such stamps would make keys reject all writers with correct clocks.
+        if (_lead > MaximumLead) _lead = 0;
+        while (_free.TryPop(out var free))
+        {
+            if (free.Number < Now + MaximumLead) return After(free);
+        }
+
+        return After(new WriteId(new Guid(RandomNumberGenerator.GetBytes(16)), 0));
+    }
 
     /// <summary>Returns a replacement ID for a write whose only attempt was rejected with <see cref="StaleWrite"/>.</summary>
     /// <param name="refused">The rejected ID.</param>

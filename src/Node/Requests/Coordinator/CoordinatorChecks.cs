@@ -27,6 +27,23 @@ internal static class CoordinatorChecks
         return isUnsafe ? ClockFailure(environment, ring) : null;
     }
 
+    /// <summary>Checks the read that precedes a write (<see cref="ReadBeforeWrite.NeedsOwnerQuorum"/>).</summary>
+    public static RequestFailure? ValidateRead(CoordinatorEnvironment environment, Ring ring, in WriteIntent write, QuorumRead read)
+    {
+        if (!ReadBeforeWrite.NeedsOwnerQuorum(environment, write)) return null;
+        var quorum = ring.RequirementOf(
+            ring.PartitionOf(write.Token), Consistency.Default, ring.Document.ReadQuorum, ring.DataCenterOf(environment.Self));
+        if (quorum.Unreachable(read.Counted.ToHashSet().Contains) is not { } failure) return null;
+
+        environment.Meters.ClockRefusals.Add(1);
+        var seconds = environment.Clocks.FutureTimestampsMilliseconds / 1000 + 1;
+        return failure with
+        {
+            Cause = FormattableString.Invariant(
+                $"The clocks have been set back, so for another {seconds} s a last-write-wins write must read a quorum of its replicas."),
+        };
+    }
+
     private static ClockOff ClockFailure(CoordinatorEnvironment environment, Ring ring)
     {
         environment.Meters.ClockRefusals.Add(1);

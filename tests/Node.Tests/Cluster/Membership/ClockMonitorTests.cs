@@ -170,13 +170,31 @@ public sealed class ClockMonitorTests
     }
 
     [Fact]
-    public void Clock_that_stamped_alone_and_fell_back_should_not_stamp()
+    public void Clock_that_stamped_alone_and_was_corrected_should_stamp_with_the_corrected_time()
     {
         _time.Physical += 60_000;
         _watch.Hybrid.Next();
         _time.Physical -= 60_000;
+        Assert.True(_watch.CanTimestamp);
+        Assert.Equal((Start, 60_000), (_watch.Hybrid.Next().UnixMilliseconds, _watch.FutureTimestampsMilliseconds));
+        Pass(60_000);
+        Assert.Equal(0, _watch.FutureTimestampsMilliseconds);
+    }
+
+    [Fact]
+    public void Clock_that_was_set_back_should_stamp_only_once_its_peers_agree()
+    {
+        Respond(B, Start);
+        Respond(C, Start);
+        var before = _watch.Hybrid.Next();
+        _time.Physical -= 600_000;
         Assert.False(_watch.CanTimestamp);
-        Assert.InRange(_watch.Off("n1").LeadMilliseconds, 59_999, 60_001);
+        Assert.True(_watch.Hybrid.Next() > before);
+        Assert.Equal(-600_000, _watch.Off("n1").LeadMilliseconds);
+
+        Respond(B, _time.Physical);
+        Assert.True(_watch.CanTimestamp);
+        Assert.Equal(_time.Physical, _watch.Hybrid.Next().UnixMilliseconds);
     }
 
     private void Respond(ReplicaId peer, long physical) => _watch.Observe(peer, physical, requestedAt: _time.Monotonic);

@@ -12,6 +12,7 @@ internal static class ReadBeforeWrite
     public static bool IsRequired(CoordinatorEnvironment environment, Ring ring, in WriteIntent write, bool hasContext) =>
         write.IsConditional
         || NeedsLatestTimestamp(environment.Self, ring, write)
+        || NeedsOwnerQuorum(environment, write)
         || (!hasContext && (write.Request is Delete || MayHaveMissedWrites(environment, ring, write)));
 
     /// <summary>
@@ -26,6 +27,13 @@ internal static class ReadBeforeWrite
     /// </summary>
     public static bool NeedsLatestTimestamp(ReplicaId self, Ring ring, in WriteIntent write) =>
         write.Policy == ConflictPolicy.LastWriteWins && (write.HasContext || ring.OwnerIdsOf(ring.PartitionOf(write.Token))[0] != self);
+
+    /// <summary>
+    /// After the clocks have been set back, a last-write-wins write would lose against an older version that it has not seen. It must
+    /// therefore read a quorum of the key's owners, and fallback nodes do not count.
+    /// </summary>
+    public static bool NeedsOwnerQuorum(CoordinatorEnvironment environment, in WriteIntent write) =>
+        write.Policy == ConflictPolicy.LastWriteWins && environment.Clocks.FutureTimestampsMilliseconds > 0;
 
     /// <summary>True if another node may have coordinated writes of this key that have not arrived here yet.</summary>
     private static bool MayHaveMissedWrites(CoordinatorEnvironment environment, Ring ring, in WriteIntent write)

@@ -226,7 +226,7 @@ internal sealed class WriteOperation : Operation
         if (!_write.IsConditional) mustFind = mustFind.With(OwnDot);
 
         // A retry may not get a second dot, so it reads as many replicas as it writes to, and finds all that they would report.
-        var (level, byDefault) = _write.Id.IsRetry && !_write.IsConditional
+        var (level, byDefault) = _write.Id.IsRetry && !_write.IsConditional && !ReadBeforeWrite.NeedsOwnerQuorum(Environment, _write)
             ? (_write.Request.W, Ring.Document.WriteQuorum)
             : (Consistency.Default, Ring.Document.ReadQuorum);
         _read ??= new QuorumRead(Coordinator, this);
@@ -246,7 +246,11 @@ internal sealed class WriteOperation : Operation
         var hasQuorum = _read!.IsEnough(now);
         if (!hasQuorum && !_read.IsExhausted) return;
 
-        if (_write.IsConditional && (hasQuorum ? CheckCondition(now) : _read.NotEnough()) is { } failure)
+        if (CoordinatorChecks.ValidateRead(Environment, Ring, _write, _read) is { } incomplete)
+        {
+            Fail(incomplete);
+        }
+        else if (_write.IsConditional && (hasQuorum ? CheckCondition(now) : _read.NotEnough()) is { } failure)
         {
             RespondAndEnd(failure);
         }
