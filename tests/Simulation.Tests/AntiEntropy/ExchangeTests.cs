@@ -79,6 +79,28 @@ public class ExchangeTests
         Assert.Equal(298, near.Records.Intersect(far.Records).Count());
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Full_replica_should_receive_the_deletes_behind_the_values_that_it_rejects(bool isBothWays, bool isFarFull)
+    {
+        var (source, full) = (new MemoryReplica(SmallBits, 1), new MemoryReplica(SmallBits, 1) { IsFull = true });
+        // More rows than fit in one push.
+        const int count = 3 * RecordPush.MaximumRows;
+        for (var i = 0; i < count; i++)
+        {
+            var version = Version(A, 1, VersionVector.Empty, i % 2 == 0 ? "" : "x") with { IsTombstone = i % 2 == 0 };
+            source.Set(Key(i), Record.Write(null, VersionVector.Empty, version));
+        }
+
+        var mode = isBothWays ? ExchangeMode.Both : ExchangeMode.Give;
+        var report = (isFarFull ? Exchange(source, full, mode) : Exchange(full, source, mode)).Report;
+
+        Assert.Equal((ExchangeOutcome.Failed, RefusalReason.NoSpace), (report.Outcome, report.Refusal));
+        Assert.Equal(count / 2, full.Records.Intersect(source.Records).Count());
+    }
+
     [Fact]
     public void Give_should_send_what_the_peer_lacks_and_compare_no_trees()
     {

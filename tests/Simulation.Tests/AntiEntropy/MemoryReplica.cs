@@ -37,6 +37,9 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
     /// <summary>Keys whose records this replica rejects.</summary>
     public Func<byte[], bool> Refuses { get; set; } = _ => false;
 
+    /// <summary>True to reject values, as a replica with a full disk does.</summary>
+    public bool IsFull { get; set; }
+
     /// <summary>Settles strong keys.</summary>
     public Action<ReadOnlyMemory<byte>> Settles { get; set; } = _ => throw new InvalidOperationException("No key is to be settled.");
 
@@ -93,6 +96,7 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
     public Task<ReplicaReply> StoreAsync(ReplicaStore store, long ringEpoch, CancellationToken cancellation)
     {
         if (Refuses(store.Key.ToArray())) return Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreadable, "a bad row"));
+        if (IsFull && !SpaceRules.IsAlwaysAllowed(store.Record.Span)) return Task.FromResult<ReplicaReply>(SpaceRules.Refusal);
         if (RegisterCodec.IsRegister(store.Record))
         {
             var (row, isForbidden) = RegisterAcceptor.Repair(store.Record, Get(RowKey.Of(store.Key.Span)), default);

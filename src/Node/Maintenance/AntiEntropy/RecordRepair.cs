@@ -186,18 +186,17 @@ internal sealed class RecordRepair(
         }
     }
 
-    private async Task StoreAsync()
-    {
-        if (_toStore.IsEmpty) return;
-        PartitionExchange.Expect<ReplicaStored>(await RowDelivery.SendAsync(
-            _toStore.Take(range), push => local.AskAsync(push, cancellation), (_, refusal) => Withhold(refusal)).ConfigureAwait(false));
-    }
+    private Task StoreAsync() => DeliverAsync(_toStore, push => local.AskAsync(push, cancellation));
 
-    private async Task SendAsync()
+    private Task SendAsync() => DeliverAsync(_toSend, sendRemote);
+
+    private async Task DeliverAsync(RowBundle rows, Func<RecordPush, Task<ReplicaReply>> send)
     {
-        if (_toSend.IsEmpty) return;
-        PartitionExchange.Expect<ReplicaStored>(await RowDelivery.SendAsync(
-            _toSend.Take(range), sendRemote, (_, refusal) => Withhold(refusal)).ConfigureAwait(false));
+        if (rows.IsEmpty) return;
+        // A pull copies a whole partition, which a full node cannot complete.
+        var skipsValues = mode != ExchangeMode.Pull;
+        PartitionExchange.Expect<ReplicaStored>(
+            await RowDelivery.SendAsync(rows.Take(range), send, (_, refusal) => Withhold(refusal), skipsValues).ConfigureAwait(false));
     }
 
     private static RefusalException Unreadable(string detail) => new(new ReplicaRefusal(RefusalReason.Unreadable, detail));

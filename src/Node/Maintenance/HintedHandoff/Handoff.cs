@@ -49,10 +49,14 @@ internal readonly record struct HandoffReport(long Records, ReplicaRefusal? Fail
     /// <summary>The hints of other targets that the same pushes have settled (<see cref="RemoteReplay"/>).</summary>
     public long CompanionHints { get; init; }
 
+    /// <summary>The values that were skipped because a recipient had no space for them. Their hints remain pending.</summary>
+    public long Skipped { get; init; }
+
     public HandoffReport Add(HandoffReport later) =>
         new(Records + later.Records, Failure ?? later.Failure, Withheld + later.Withheld, Withheld > 0 ? Because : later.Because)
         {
             CompanionHints = CompanionHints + later.CompanionHints,
+            Skipped = Skipped + later.Skipped,
         };
 }
 
@@ -65,6 +69,8 @@ internal readonly record struct HandoffReport(long Records, ReplicaRefusal? Fail
 /// failure, so that hint replay does not overload the target (scylladb#7886). Unacknowledged records are resent later.</para>
 /// <para>A record that is unreadable or is rejected because of its content does not block the others (<see cref="RowDelivery"/>). Its hint
 /// is withheld (<see cref="HintIndex.Withhold"/>).</para>
+/// <para>A value that a full target rejects does not block the deletes that would free its disk. Its hint stays pending, so the target
+/// still counts as lagging.</para>
 /// <para>If the partition is moving or has moved, <see cref="HintRecipients"/> decides which nodes receive the records.</para>
 /// </remarks>
 /// <param name="index">The node's hints.</param>
@@ -98,7 +104,7 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
     /// <summary>The number of partitions that are replayed to a target at once. They share its window.</summary>
     public int StreamsTo(ReplicaId target, Ring ring) => Remote?.StreamsTo(ring, target) ?? Streams;
 
-    /// <summary>Runs until all of the target's existing hints are replayed or withheld, or until a failure.</summary>
+    /// <summary>Runs until all of the target's existing hints are replayed, withheld or skipped, or until a failure.</summary>
     /// <param name="target">The target.</param>
     /// <param name="self">This node.</param>
     /// <param name="ring">The ring that names the owners.</param>
@@ -109,6 +115,7 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
         ReplicaId target, ReplicaId self, Ring ring, LeafShape shape, HandoffWindow window, CancellationToken cancellation)
     {
         var partitions = new ConcurrentQueue<int>(index.PartitionsOf(target, ring.Document.Partitions.Length));
+        window.BeginRun(Monotonic.Milliseconds(Time));
         var run = new Run(target, self, ring, shape, window);
         var streams = Enumerable.Range(0, StreamsTo(target, ring)).Select(_ => StreamAsync(run, partitions, cancellation));
         var reports = await Task.WhenAll(streams).ConfigureAwait(false);
@@ -163,13 +170,14 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
         var responses = Remote is null || push.Rows.IsEmpty
             ? []
             : await Remote.SendAsync(run.Ring, recipients.Concat(companions), push, cancellation).ConfigureAwait(false);
-        var refusal = await SendAsync(push, recipients, responses, errors, cancellation).ConfigureAwait(false);
+        var skipped = new HashSet<Token>();
+        var refusal = await SendAsync(push, recipients, responses, OnRejected, run.Window.SkipsValues, cancellation).ConfigureAwait(false);
         if (refusal is not null) return new(new(0, refusal));
         if (HintRecipients.HaveChanged(run.Ring, partition, NewestRing()))
             return new(new(0, new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed")));
         foreach (var (token, error) in errors) index.Withhold(run.Target, token, error, Monotonic.Milliseconds(Time));
 
-        var delivered = errors.Count == 0 ? page.Hints : page.Hints.RemoveAll(hint => errors.ContainsKey(Token.Of(hint.Key.Span)));
+        var delivered = errors.Count + skipped.Count == 0 ? page.Hints : page.Hints.RemoveAll(IsUndelivered);
         if (!delivered.IsEmpty) run.Window.Succeeded();
         var shared = RemovalsOf(companions.Where(companion => responses[companion] is ReplicaStored), page.Hints);
         var failure = await SettleAsync([.. delivered.Select(hint => RemovalOf(run.Target, hint)), .. shared], cancellation)
@@ -177,20 +185,35 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
         var report = new HandoffReport(failure is null ? delivered.Length : 0, failure, errors.Count, errors.Values.FirstOrDefault(""))
         {
             CompanionHints = failure is null ? shared.Count : 0,
+            Skipped = skipped.Count,
         };
-        var sentBytes = recipients.Length * delivered.Sum(hint => (long)hint.Key.Length + hint.Record.Length);
+        var sentBytes = recipients.Length * page.Hints.Sum(hint => (long)hint.Key.Length + hint.Record.Length);
         return new(report, sentBytes, failure is null ? page.Next : default);
+
+        void OnRejected(ReplicaRow row, ReplicaRefusal error)
+        {
+            var token = RowKey.TokenOf(row.RowKey.Span);
+            if (RowDelivery.IsSpaceError(error)) skipped.Add(token);
+            else errors[token] = error.Detail;
+        }
+
+        bool IsUndelivered(HintedRecord hint)
+        {
+            var token = Token.Of(hint.Key.Span);
+            return errors.ContainsKey(token) || skipped.Contains(token);
+        }
     }
 
-    /// <summary>Sends the deliverable records and adds the errors for the rest to <paramref name="errors"/>, keyed by token.</summary>
+    /// <summary>Sends the deliverable records. Returns the rejection that ends the replay, if any.</summary>
     /// <param name="push">The records.</param>
     /// <param name="recipients">The nodes that need them.</param>
     /// <param name="responses">The responses of the nodes to which the whole push has already been sent.</param>
-    /// <param name="errors">The undeliverable records.</param>
+    /// <param name="onRejected">Called with each undeliverable record.</param>
+    /// <param name="skipsValues">False to end the replay if a recipient is full.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     private async Task<ReplicaRefusal?> SendAsync(
         RecordPush push, ImmutableArray<ReplicaId> recipients, Dictionary<ReplicaId, ReplicaReply> responses,
-        Dictionary<Token, string> errors, CancellationToken cancellation)
+        Action<ReplicaRow, ReplicaRefusal> onRejected, bool skipsValues, CancellationToken cancellation)
     {
         if (push.Rows.IsEmpty) return null;
         foreach (var recipient in recipients)
@@ -200,7 +223,8 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
                 part => ReferenceEquals(part, push) && responses.TryGetValue(recipient, out var response)
                     ? Task.FromResult(response)
                     : send(recipient, part, cancellation),
-                (row, error) => errors[RowKey.TokenOf(row.RowKey.Span)] = error.Detail).ConfigureAwait(false);
+                onRejected,
+                skipsValues).ConfigureAwait(false);
             if (reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale) AdoptPurge(push.Range, stale.PurgeNumber);
             if (reply is not ReplicaStored)
             {

@@ -12,7 +12,13 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
     private const int MostRows = RecordPush.MaximumRows;
     private const int LeastBytes = 4096;
 
+    /// <summary>The pause between two runs that skip values, as a multiple of the first one's duration.</summary>
+    private const int SkipPauseMultiple = 10;
+    private const long LeastSkipPauseMilliseconds = 1000;
+
     private int _failures;
+    private long _runBeganAt;
+    private long _skipsAgainAt = long.MinValue;
 
     /// <summary>The maximum number of records in a push.</summary>
     public int Rows { get; private set; } = 4 * LeastRows;
@@ -22,6 +28,29 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
 
     /// <summary>Monotonic milliseconds before which nothing is sent.</summary>
     public long NextAt { get; private set; }
+
+    /// <summary>
+    /// True if the current run skips the values that a full target rejects, to deliver the deletes behind them. That sends every pending
+    /// value in vain, so the runs in between end at the first rejection. They only detect that the target has space again.
+    /// </summary>
+    public bool SkipsValues { get; private set; }
+
+    /// <param name="now">Monotonic milliseconds.</param>
+    public void BeginRun(long now)
+    {
+        _runBeganAt = now;
+        SkipsValues = now >= _skipsAgainAt;
+    }
+
+    /// <summary>The current run has ended, and the target had no space for some values.</summary>
+    /// <param name="now">Monotonic milliseconds.</param>
+    public void TargetWasFull(long now)
+    {
+        if (SkipsValues) _skipsAgainAt = now + Math.Max(LeastSkipPauseMilliseconds, SkipPauseMultiple * (now - _runBeganAt));
+    }
+
+    /// <summary>The target is missing new deletes, which the next run must deliver.</summary>
+    public void TargetIsUnreachable() => _skipsAgainAt = long.MinValue;
 
     /// <summary>The target has stored a push.</summary>
     public void Succeeded()

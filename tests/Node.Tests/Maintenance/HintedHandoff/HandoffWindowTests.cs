@@ -16,4 +16,22 @@ public sealed class HandoffWindowTests
         window.Failed(now: 5000, chance: 1);
         Assert.Equal(5100, window.NextAt);
     }
+
+    [Fact]
+    public void Runs_that_skip_values_should_pause_in_proportion_to_their_duration_unless_the_target_was_away()
+    {
+        var window = new HandoffWindow(maximumBytes: 64 * 1024, backOff: 100);
+        Assert.True(Run(from: 0, until: 2_000));
+        Assert.False(Run(from: 21_000, until: 21_999));
+        Assert.True(Run(from: 22_000, until: 24_000));
+        window.TargetIsUnreachable();
+        Assert.True(Run(from: 25_000, until: 26_000));
+
+        bool Run(long from, long until)
+        {
+            window.BeginRun(from);
+            window.TargetWasFull(until);
+            return window.SkipsValues;
+        }
+    }
 }

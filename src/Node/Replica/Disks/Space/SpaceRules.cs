@@ -33,6 +33,9 @@ internal static class SpaceRules
         return Allows(level, call.Request.Key.Span, held.IsDeleted ? null : held.Value.Length, after);
     }
 
+    /// <summary>True if an encoded record has no value, so that a replica accepts it at every level.</summary>
+    public static bool IsAlwaysAllowed(ReadOnlySpan<byte> record) => ValueBytesOf(record) is null;
+
     /// <summary>True if a replica must reject a record from another node.</summary>
     public static bool Rejects(MemberSpace space, Ring? ring, ReplicaRequest request, RoundRow row)
     {
