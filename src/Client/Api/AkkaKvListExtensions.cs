@@ -61,10 +61,12 @@ public static class AkkaKvListExtensions
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var remaining = limit ?? long.MaxValue;
+        var isFirst = true;
         do
         {
             request = request with { Limit = (int)Math.Min(remaining, ListKeys.MaximumLimit) };
-            var reply = await RetryingRequest.ReadAsync(client, request, cancellationToken).ConfigureAwait(false);
+            var reply = await RetryingRequest.ReadPageAsync(client, request, isFirst, cancellationToken).ConfigureAwait(false);
+            isFirst = false;
             if (reply is not KeyPage page) throw RequestBuilder.ExceptionOf((RequestFailure)reply, null);
             foreach (var row in page.Rows) yield return convert(row);
             remaining -= page.Rows.Length;

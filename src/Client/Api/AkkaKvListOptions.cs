@@ -20,6 +20,6 @@ public sealed class AkkaKvListOptions
     /// <summary>R: the number of owners of each key that must respond. Defaults to the cluster's read quorum.</summary>
     public Consistency Consistency { get; init; }
 
-    /// <summary>How long each page may take, at most 60 s; null for <see cref="AkkaKvOptions.Timeout"/>.</summary>
+    /// <summary>How long each page may take with its retries, at most 60 s; null for <see cref="AkkaKvOptions.Timeout"/>.</summary>
     public TimeSpan? Timeout { get; init; }
 }

@@ -38,7 +38,8 @@ internal static class BulkRead
         var scan = new Scan { Prefix = KeyText.ToBytes(prefix), Timeout = options?.Timeout };
         do
         {
-            var reply = await RetryingRequest.ReadAsync(client, scan, cancellationToken).ConfigureAwait(false);
+            var reply = await RetryingRequest.ReadPageAsync(client, scan, isFirst: scan.Cursor.IsEmpty, cancellationToken)
+                .ConfigureAwait(false);
             if (reply is not ScanPage page) throw RequestBuilder.ExceptionOf((RequestFailure)reply, null);
             foreach (var row in page.Rows)
             {
