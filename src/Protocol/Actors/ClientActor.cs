@@ -93,7 +93,7 @@ internal sealed class ClientActor : ReceiveActor
         var response = await entry.Request.RunAsync(_clientOf(entry.Request)).ConfigureAwait(false);
         try
         {
-            entry.Request.Sender.Tell(response, _responder);
+            Respond(entry.Request, response);
         }
         finally
         {
@@ -123,7 +123,10 @@ internal sealed class ClientActor : ReceiveActor
     private bool IsOverdue(ActorRequest request) =>
         _options.TimeProvider.GetElapsedTime(request.ArrivedAt) >= (request.Timeout ?? _options.Timeout);
 
-    private void Reject(ActorRequest request, RequestFailure failure) => request.Sender.Tell(request.ResponseOf(failure), _responder);
+    private void Reject(ActorRequest request, RequestFailure failure) => Respond(request, request.ResponseOf(failure));
+
+    private void Respond(ActorRequest request, object response) =>
+        request.Sender.Tell(TypedAsk.Adapt(response, request.Sender), _responder);
 
     private static bool IsTransientFailure(object response) => response switch
     {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using AkkaKv.Protocol;
 using Newtonsoft.Json;
 
@@ -69,8 +70,16 @@ public abstract record UpdateValue<T>(string Key) : ValueRequest(Key)
     /// <param name="current">The current value, or the default if there is none.</param>
     public abstract T Apply(T? current);
 
-    internal sealed override async Task<object> RunAsync(IAkkaKvClient client) =>
-        new ValueUpdated<T>(Key, await client.UpdateAsync<T>(Key, Apply, Options).ConfigureAwait(false));
+    /// <summary>Stores the result of <see cref="Apply"/>. Override it to abort the update or to delete the key instead.</summary>
+    /// <param name="current">The current value, or the default if there is none.</param>
+    /// <param name="update">The choices.</param>
+    public virtual AkkaKvUpdateResult<T> Decide(T? current, AkkaKvUpdate<T> update) => update.Put(Apply(current));
+
+    internal sealed override async Task<object> RunAsync(IAkkaKvClient client)
+    {
+        var result = await client.UpdateAsync<T>(Key, decide: Decide, Options).ConfigureAwait(false);
+        return new ValueUpdated<T>(Key, result.Value!) { Action = result.Action };
+    }
 }
 
 /// <summary>The response to <see cref="GetValue{T}"/>.</summary>
@@ -93,12 +102,16 @@ public sealed record ValueRead<T>(string Key, bool Exists, [property: JsonIgnore
     internal byte[]? EncodedValue { get => RemoteValue.Encode(Value); init => Value = RemoteValue.Decode<T>(value); }
 }
 
-/// <summary>An <see cref="UpdateValue{T}"/> has been stored.</summary>
+/// <summary>An <see cref="UpdateValue{T}"/> has completed.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 /// <param name="Key">The key.</param>
-/// <param name="Value">The value after the update.</param>
+/// <param name="Value">The value after the update, or the default if there is none.</param>
 public sealed record ValueUpdated<T>(string Key, [property: JsonIgnore] T Value)
 {
+    /// <summary>What <see cref="UpdateValue{T}.Decide"/> chose.</summary>
+    [DefaultValue(AkkaKvUpdateAction.Put)]
+    public AkkaKvUpdateAction Action { get; init; } = AkkaKvUpdateAction.Put;
+
     [JsonProperty]
     internal byte[]? EncodedValue { get => RemoteValue.Encode(Value); init => Value = RemoteValue.Decode<T>(value)!; }
 }

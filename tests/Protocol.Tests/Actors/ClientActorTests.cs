@@ -195,6 +195,46 @@ public sealed class ClientActorTests : TestKit
         }
     }
 
+    [Fact]
+    public async Task Ask_for_a_type_that_excludes_failures_should_throw_the_cause()
+    {
+        var invalid = await Assert.ThrowsAsync<AkkaKvException>(() => _kv.Ask<Added>(new Add("views", 1), Eventually.Limit));
+        Assert.Contains("strong", invalid.Message, StringComparison.Ordinal);
+
+        var outage = new NotEnoughReplicas(2, 1);
+        _client.Intercept = _ => Task.FromResult<ClientReply>(outage);
+        var unavailable = await Assert.ThrowsAsync<AkkaKvUnavailableException>(
+            () => _kv.Ask<ValueRead<int>>(new GetValue<int>("a"), Eventually.Limit));
+        Assert.Equal((outage.Message, "a"), (unavailable.Failure.Message, unavailable.Key));
+
+        Assert.IsType<NotEnoughReplicas>(await _kv.Ask(new Get("a"), Eventually.Limit));
+        Assert.IsType<NotEnoughReplicas>(await _kv.Ask<ClientReply>(new Get("a"), Eventually.Limit));
+        Assert.IsType<NotEnoughReplicas>(await _kv.Ask<RequestFailure>(new Get("a"), Eventually.Limit));
+    }
+
+    [Fact]
+    public async Task Typed_ask_that_times_out_should_keep_the_write_to_retry()
+    {
+        _client.Intercept = async request =>
+        {
+            await _store.SendAsync(request);
+            return new RequestTimeout(1, 2);
+        };
+        var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => _kv.Ask<Added>(new Add("n/1", 5), Eventually.Limit));
+
+        _client.Intercept = null;
+        Assert.Equal(5, (await _kv.Ask<Added>(timeout.Repetition!, Eventually.Limit)).Number);
+    }
+
+    [Fact]
+    public async Task Update_should_be_able_to_store_delete_or_abort()
+    {
+        await _store.PutAsync("stock", 2);
+        foreach (var action in new[] { AkkaKvUpdateAction.Put, AkkaKvUpdateAction.Delete, AkkaKvUpdateAction.Abort })
+            Assert.Equal(action, (await _kv.Ask<ValueUpdated<int>>(new TakeOne("stock"), Eventually.Limit)).Action);
+        Assert.IsType<NotFound>(await _store.SendAsync(new Get("stock")));
+    }
+
     private void Send(params object[] requests)
     {
         foreach (var request in requests) _kv.Tell(request, TestActor);
@@ -208,6 +248,18 @@ public sealed class ClientActorTests : TestKit
     };
 
     private Task<Call> NextCallAsync() => Eventually.CompletesAsync(_calls.Reader.ReadAsync().AsTask(), "a request reaches the client");
+
+    private sealed record TakeOne(string Key) : UpdateValue<int>(Key)
+    {
+        public override int Apply(int current) => current - 1;
+
+        public override AkkaKvUpdateResult<int> Decide(int current, AkkaKvUpdate<int> update) => current switch
+        {
+            0 => update.Abort(),
+            1 => update.Delete(),
+            _ => base.Decide(current, update),
+        };
+    }
 
     private sealed record Call(IClientRequest Request, TraceParent? Trace, TaskCompletionSource<ClientReply> Reply);
 }
