@@ -161,6 +161,15 @@ internal sealed class PeerLaneActor : LaneActor
         _peers.Sessions.Inbound.TryRemove(_peer.ReplicaId, out _);
         _peers.Sessions.Outbound.TryRemove(_peer.ReplicaId, out _);
         _peers.States[_peer.ReplicaId] = new PeerState(false, "this node is stopping");
+        if (_node.Ring?.MemberOf(_peer.ReplicaId) is null) ForgetPeer();
+    }
+
+    private void ForgetPeer()
+    {
+        _peers.States.TryRemove(_peer.ReplicaId, out _);
+        _peers.Outboxes.TryRemove(_peer.ReplicaId, out _);
+        foreach (var lane in _peers.LoopOutboxes.Keys.Where(lane => lane.Peer == _peer.ReplicaId))
+            _peers.LoopOutboxes.TryRemove(lane, out _);
     }
 
     private LoopLanes StartLoopLanes(LaneReceivers receivers)

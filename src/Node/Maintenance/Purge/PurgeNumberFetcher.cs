@@ -40,5 +40,6 @@ internal sealed class PurgeNumberFetcher(NodeContext node, NodeDisk disk, PeerTa
     }
 
     /// <summary>Until its own direction of the lane is open, a member drops the response, and the query times out.</summary>
-    private bool CanRespond(ReplicaId member) => peers.IsReachable(member) && peers.States[member].IsOpenFromThere;
+    private bool CanRespond(ReplicaId member) =>
+        peers.IsReachable(member) && peers.States.GetValueOrDefault(member) is { IsOpenFromThere: true };
 }

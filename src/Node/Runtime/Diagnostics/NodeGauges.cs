@@ -63,18 +63,21 @@ internal static class NodeGauges
             "ms", "How far this node's clock is ahead of the peer median");
         meter.CreateObservableGauge(
             "akkakv.lane.queued",
-            () => parts.Peers.AllOutboxes.Select(lanes =>
+            () => parts.Peers.AllOutboxes.Where(lanes => IsMember(lanes.Key)).Select(lanes =>
                 new Measurement<int>(lanes.Sum(lane => lane.QueuedBytes), Of(parts, "peer", lanes.Key))),
             "By", "Bytes queued for a member");
         meter.CreateObservableCounter(
             "akkakv.lane.messages",
-            () => parts.Peers.AllOutboxes.Select(lanes =>
+            () => parts.Peers.AllOutboxes.Where(lanes => IsMember(lanes.Key)).Select(lanes =>
                 new Measurement<long>(lanes.Sum(lane => lane.SentMessages), Of(parts, "peer", lanes.Key))),
             "{message}", "Requests and responses sent to a member");
         meter.CreateObservableGauge(
             "akkakv.lane.open",
-            () => parts.Peers.States.Select(peer => new Measurement<int>(peer.Value.IsOpen ? 1 : 0, Of(parts, "peer", peer.Key))),
+            () => parts.Peers.States.Where(peer => IsMember(peer.Key))
+                .Select(peer => new Measurement<int>(peer.Value.IsOpen ? 1 : 0, Of(parts, "peer", peer.Key))),
             "1", "1 if the lane to a member is open, otherwise 0");
+
+        bool IsMember(ReplicaId peer) => parts.Context.Ring?.MemberOf(peer) is not null;
     }
 
     private static void ShowDataCenters(Meter meter, NodeParts parts)
