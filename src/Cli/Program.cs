@@ -5,4 +5,7 @@ if (args is [CommandSupervisor.Argument, var input, var output, var duration, ..
 
 SqlAddress.EnableCultures(args);
 using var stop = StopSignals.Listen();
-return (int)await CliApplication.RunAsync(args, Terminal.OfThisProcess(stop));
+var terminal = Terminal.OfThisProcess(stop);
+if (args is ["node", ..])
+    return (int)await QueuedOutput.RunAsync(terminal, queued => CliApplication.RunAsync(args, queued));
+return (int)await CliApplication.RunAsync(args, terminal);

@@ -43,6 +43,7 @@ internal sealed class EventLoop : IDisposable
     private readonly List<SocketPump> _toFlush = [];
     private readonly ISocketPoller _poller;
     private long _busyTicks;
+    private long _workingSince;
 
     [SuppressMessage("Usage", "CA2213:Disposable fields should be disposed", Justification = "It has no timer, and outlives the thread.")]
     private readonly CancellationTokenSource _stopped = new();
@@ -60,6 +61,7 @@ internal sealed class EventLoop : IDisposable
     public EventLoop(string name, ISocketPoller poller)
     {
         _poller = poller;
+        Name = name;
         new Thread(Run) { Name = name, IsBackground = true }.Start();
     }
 
@@ -67,6 +69,12 @@ internal sealed class EventLoop : IDisposable
 
     /// <summary>The loop that owns the calling thread; null on other threads.</summary>
     public static EventLoop? Current => _current;
+
+    /// <summary>The thread's name.</summary>
+    public string Name { get; }
+
+    /// <summary>The <see cref="Stopwatch"/> timestamp at which the current iteration began; 0 between iterations. Thread-safe.</summary>
+    public long WorkingSince => Volatile.Read(ref _workingSince);
 
     /// <summary>True on the loop's thread.</summary>
     public bool IsHere => _current == this;
@@ -156,12 +164,14 @@ internal sealed class EventLoop : IDisposable
             _poller.Wait(sleeps ? TimeToNext() : 0);
             if (sleeps) Interlocked.Exchange(ref _isAsleep, 0);
             wokeAt = Stopwatch.GetTimestamp();
+            Volatile.Write(ref _workingSince, wokeAt);
             Time.Expire();
             _poller.Dispatch();
             while (_later.Count > 0 && TimeToNext() == 0) _next.Enqueue(_later.Dequeue());
             RunItems();
             foreach (var socket in _toFlush) socket.EndIteration();
             _toFlush.Clear();
+            Volatile.Write(ref _workingSince, 0);
             if (_isEnding && _next.Count == 0 && _inbox.IsEmpty) break;
         }
 

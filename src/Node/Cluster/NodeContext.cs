@@ -50,11 +50,15 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockMo
     }
 
     /// <summary>Connects the components that outlive the actor system to the host's log.</summary>
-    public void UseLoggers(ILoggerFactory loggers)
+    public void UseLoggers(ILoggerFactory host)
     {
+        var loggers = Queued(host);
         Access.Audit.Logger = loggers.CreateLogger(AuditLog.Category);
         Limits.Logger = loggers.CreateLogger<LimitReporter>();
     }
+
+    /// <summary>Returns a factory whose loggers write to the host's log without ever blocking.</summary>
+    public ILoggerFactory Queued(ILoggerFactory host) => host as QueuedLoggerFactory ?? new QueuedLoggerFactory(host, meters.Log);
 
     /// <summary>The name of the member with this replica id, for messages; the id itself if there is no such member.</summary>
     public string NameOf(ReplicaId replica) => _ring?.NameOf(replica) ?? replica.ToString();

@@ -110,7 +110,7 @@ public static class AkkaKvHosting
             // The application may start more actors until the host has started.
             var started = DependencyResolver.For(system).Resolver.GetService<IHostApplicationLifetime>()?.ApplicationStarted;
             (started ?? new CancellationToken(canceled: true)).Register(() => ApplicationSingletons.Check(system, loggers));
-            if (await RedisListener.StartAsync(node, loggers).ConfigureAwait(false) is not { } redis) return;
+            if (await RedisListener.StartAsync(node, node.Context.Queued(loggers)).ConfigureAwait(false) is not { } redis) return;
             system.RegisterOnTermination(redis.Abort);
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "akkakv-redis", async () =>
             {
@@ -134,6 +134,7 @@ public static class AkkaKvHosting
         services.TryAddSingleton(TimeProvider.System);
         services.AddSingleton(settings);
         services.AddSingleton<HttpClients>();
+        services.TryAddSingleton<LoopWatchdog>();
         // Registered separately, because metrics exporters start before the stores are open.
         services.AddSingleton(_ => new NodeMeters(settings.Name));
         services.AddSingleton(provider =>
@@ -143,6 +144,7 @@ public static class AkkaKvHosting
                 provider.GetRequiredService<NodeMeters>(), provider.GetService<IPartitionExchange>());
             if (provider.GetService<ILoggerFactory>() is { } loggers)
                 node.Context.UseLoggers(loggers);
+            provider.GetRequiredService<LoopWatchdog>().Watch(() => node.Traffic.Loops);
             return node;
         });
     }
@@ -177,6 +179,7 @@ public static class AkkaKvHosting
             .AddHocon(NamedTypes.From(settings.Config).Bindings(), HoconAddMode.Prepend)
             .AddHocon(LoopDispatchers.Hocon(node.Traffic.Loops.Length), HoconAddMode.Prepend)
             .AddHocon(settings.Config, HoconAddMode.Append)
+            .AddHocon(QuietLogger.Hocon, HoconAddMode.Append)
             .AddHocon(AkkaKvPersistence.DefaultConfig(), HoconAddMode.Append)
             .AddHocon(EnvelopeSerializer.Config.WithFallback(TracingMailbox.Registration), HoconAddMode.Append)
             .WithRemoting(remote)

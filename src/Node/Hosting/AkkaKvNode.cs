@@ -107,6 +107,9 @@ public sealed class AkkaKvNode : IAsyncDisposable
                 console => (console.SingleLine, console.TimestampFormat) = (true, "yyyy-MM-dd'T'HH:mm:ss.fffzzz "));
         builder.Services.Configure<Microsoft.Extensions.Logging.Console.ConsoleLoggerOptions>(
             console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        builder.Services.AddSingleton<LoggerFactory>();
+        builder.Services.AddSingleton<ILoggerFactory>(provider =>
+            new QueuedLoggerFactory(provider.GetRequiredService<LoggerFactory>(), provider.GetRequiredService<NodeMeters>().Log));
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = RequestLimit + ConnectionLimit);
         configure(builder.Services);
@@ -130,6 +133,12 @@ public sealed class AkkaKvNode : IAsyncDisposable
         RedisListener? redis = null;
         try
         {
+            if (LoopTransport.IsSupported)
+            {
+                var transport = app.Services.GetRequiredService<LoopTransport>();
+                app.Services.GetRequiredService<LoopWatchdog>().Watch(() => transport.Loops);
+            }
+
             app.Use(next => http => ServerErrors.InvokeAsync(http, next));
             app.Use(next => new ConnectionDrain(() => node is { Lifecycle.IsDraining: true }, next).InvokeAsync);
             var early = new EarlyResponses();

@@ -14,6 +14,9 @@ using var onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop)
 using var onQuit = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, Stop);
 using var onHangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, Stop);
 
+var output = new LogQueue();
+AppDomain.CurrentDomain.ProcessExit += (_, _) => output.Flush();
+
 while (true)
 {
     try
@@ -21,7 +24,7 @@ while (true)
         var settings = NodeSettings.FromFile(args[0], args[1..], NodeSettings.EnvironmentOfThisProcess);
         await using var node = await AkkaKvNode.StartAsync(settings);
         node.LimitProcessMemory();
-        Console.WriteLine($"{node.Settings.Name}: HTTP {node.HttpAddress}, Akka {node.AkkaAddress}");
+        Print(Console.Out, $"{node.Settings.Name}: HTTP {node.HttpAddress}, Akka {node.AkkaAddress}");
         await Task.WhenAny(node.WhenStopped, Task.Delay(Timeout.Infinite, stopping.Token));
         await node.StopAsync();
         await node.WhenStopped;
@@ -29,19 +32,21 @@ while (true)
     }
     catch (NodeStartException again) when (again.CanStartAgain && !stopping.IsCancellationRequested)
     {
-        Console.Error.WriteLine(again.Message);
+        Print(Console.Error, again.Message);
     }
     catch (NodeStartException removal) when (removal.IsDismissal)
     {
-        Console.Error.WriteLine(removal.Message);
+        Print(Console.Error, removal.Message);
         return 0;
     }
     catch (Exception e) when (e is SettingsException or NodeStartException)
     {
-        Console.Error.WriteLine(e.Message);
+        Print(Console.Error, e.Message);
         return 1;
     }
 }
+
+void Print(TextWriter writer, string line) => output.Post(() => writer.WriteLine(line));
 
 void Stop(PosixSignalContext signal)
 {

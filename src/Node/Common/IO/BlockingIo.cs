@@ -14,7 +14,7 @@ internal sealed class BlockingIo(Action<string> report)
     public static BlockingIo Default { get; } = new(message =>
     {
         if (Environment.GetEnvironmentVariable("FAIL_ON_EVENT_LOOP_IO") == "1") Environment.FailFast(message);
-        Console.Error.WriteLine(message);
+        new LogQueue().Post(() => Console.Error.WriteLine(message));
     });
 
     /// <summary>Call wherever a thread does file I/O, or takes a lock that is held during file I/O.</summary>

@@ -21,11 +21,16 @@ internal sealed class NodeMeters : IDisposable
         _meter = new Meter(Name, version: null, tags: [new("node", node)]);
         Limits = new LimitReporter(_meter, TimeProvider.System);
         Tracer = new NodeTracer(node);
+        var dropped = _meter.CreateCounter<long>("akkakv.log.dropped", "{line}", "Log lines that were dropped because the log was stalled");
+        Log = new LogQueue { OnDropped = () => dropped.Add(1) };
     }
 
     public LimitReporter Limits { get; }
 
     public NodeTracer Tracer { get; }
+
+    /// <summary>The queue through which all of the node's log lines pass.</summary>
+    public LogQueue Log { get; }
 
     /// <summary>Set when the node opens, because it depends on the settings.</summary>
     public DelayLog Delays { get; set; } = DelayLog.Off;

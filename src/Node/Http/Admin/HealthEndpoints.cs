@@ -5,8 +5,9 @@ internal static class HealthEndpoints
 {
     public static HttpRoute[] Routes =>
     [
-        new("GET /health/live", RouteRule.Open, http => Results.Text("live\n").ExecuteAsync(http), () => new(
-            "live", "Check that the process is running", [], ApiResult.Ok("The process is running.", "text/plain"))),
+        new("GET /health/live", RouteRule.Open, LiveAsync, () => new(
+            "live", "Check that the process is running", [], ApiResult.Ok("The process is running.", "text/plain"),
+            new(503, "An event loop is stuck. Restart the node.", ApiContent.Json<ReadinessResponse>()))),
         new("GET /health/ready", RouteRule.Open, ReadyAsync, () => new(
             "ready", "Check that the node is ready for requests", [], ApiResult.Ok<ReadinessResponse>("The node is ready."),
             new(503, "The node is not ready.", ApiContent.Json<ReadinessResponse>()))),
@@ -18,12 +19,25 @@ internal static class HealthEndpoints
         }),
     ];
 
-    /// <summary>Responds to <c>/health/ready</c> before the node's stores are open.</summary>
+    /// <summary>Fails a health check without consulting the node, for example before its stores are open.</summary>
     public static Task NotReadyAsync(HttpContext http, string reason) =>
         DiagnosticResponse.SendAsync(http, new ReadinessResponse { Missing = reason }, isAvailable: false);
 
-    private static Task ReadyAsync(HttpContext http, NodeParts node)
+    private static async Task LiveAsync(HttpContext http)
     {
+        var reason = await FindStuckLoopAsync(http).ConfigureAwait(false);
+        await (reason is null ? Results.Text("live\n").ExecuteAsync(http) : NotReadyAsync(http, reason)).ConfigureAwait(false);
+    }
+
+    private static async Task ReadyAsync(HttpContext http, NodeParts node)
+    {
+        // A stuck loop may hold a lock that the other checks need.
+        if (await FindStuckLoopAsync(http).ConfigureAwait(false) is { } stuck)
+        {
+            await NotReadyAsync(http, stuck).ConfigureAwait(false);
+            return;
+        }
+
         var reason = WhyNotReady(node);
         var response = new ReadinessResponse
         {
@@ -31,8 +45,11 @@ internal static class HealthEndpoints
             Missing = reason,
             PartitionsWithoutWriteQuorum = node.Context.Ring is null ? null : RingHealth.PartitionsWithoutWriteQuorum(node),
         };
-        return DiagnosticResponse.SendAsync(http, response, response.Ready);
+        await DiagnosticResponse.SendAsync(http, response, response.Ready).ConfigureAwait(false);
     }
+
+    private static ValueTask<string?> FindStuckLoopAsync(HttpContext http) =>
+        http.RequestServices.GetRequiredService<LoopWatchdog>().FindStuckAsync();
 
     /// <summary>Returns the reason why clients should not use this node, or null if it is ready.</summary>
     private static string? WhyNotReady(NodeParts node)

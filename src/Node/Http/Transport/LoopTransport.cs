@@ -27,6 +27,8 @@ internal sealed class LoopTransport(IMemoryPoolFactory<byte> pools) : IConnectio
     /// <summary>Without <c>epoll</c>, an event loop cannot serve thousands of connections.</summary>
     public static bool IsSupported => OperatingSystem.IsLinux();
 
+    public IEnumerable<EventLoop> Loops => _loops;
+
     /// <inheritdoc/>
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {

@@ -162,6 +162,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Traffic.Dispose();
         Peers.Progress.Save();
         await Disk.DisposeAsync().ConfigureAwait(false);
+        Context.Meters.Log.Flush();
         Context.Meters.Dispose();
     }
 
