@@ -46,6 +46,8 @@ public sealed class ReleasedBackupTests
     [InlineData("e99ae6e8", true)]
     [InlineData("5ec2adf9", false)]
     [InlineData("5ec2adf9", true)]
+    [InlineData("5b5f64d9", false)]
+    [InlineData("5b5f64d9", true)]
     public async Task Encrypted_backup_should_restore_collections_and_transactions(string release, bool isIncremental)
     {
         using var folder = new Cli.Tests.TemporaryFolder();

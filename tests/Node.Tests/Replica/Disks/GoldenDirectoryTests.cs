@@ -43,6 +43,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("d7a0e4b5")]
     [InlineData("c740addf")]
     [InlineData("ba17f567")]
+    [InlineData("5b5f64d9")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -122,12 +123,7 @@ public sealed class GoldenDirectoryTests
                 break;
             case "5ec2adf9":
                 Assert.Equal("0.3.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
-                Assert.Equal(new RateLimit(500, 1 << 20), node.Running.Parts.Context.Access.Policy!.Require("app").Limit);
-                await CheckSiblingsAsync(kv);
-                await CheckCollectionsAsync(node, "small", 1);
-                await CheckCollectionsAsync(node, "paged", 800);
-                await CheckBufferedCollectionsAsync(node);
-                await CheckTransferAsync(kv);
+                await CheckDataOfVersion030Async(kv, node);
                 break;
             case "d7a0e4b5":
                 Assert.Equal("0.4.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
@@ -140,9 +136,15 @@ public sealed class GoldenDirectoryTests
                 await CheckDigestsAsync(kv, node);
                 break;
             case "ba17f567":
-                Assert.Equal(new NodeLimits(1, 5), node.Running.Parts.Context.Ring!.Document.NodeLimits);
-                var lastBackup = node.Running.Parts.Disk.Stores.Single().Get(RowKey.Of(LastBackup.Key.Span))!.Value;
-                Assert.Single(LastBackup.MarksIn(RecordCodec.Decode(lastBackup).Versions.Single().Value));
+                CheckNodeLimitsAndBackupMarks(node);
+                break;
+            case "5b5f64d9":
+                Assert.Equal("0.4.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
+                CheckNodeLimitsAndBackupMarks(node);
+                await CheckPatchedSiblingsAsync(kv);
+                await CheckDigestsAsync(kv, node);
+                await CheckIndexedExpiryAsync(node);
+                await CheckDataOfVersion030Async(kv, node);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
@@ -162,6 +164,28 @@ public sealed class GoldenDirectoryTests
         User = user,
         Password = user is null ? null : $"golden-{user}",
     });
+
+    private static async Task CheckDataOfVersion030Async(IAkkaKvClient kv, TestNode node)
+    {
+        Assert.Equal(new RateLimit(500, 1 << 20), node.Running.Parts.Context.Access.Policy!.Require("app").Limit);
+        await CheckSiblingsAsync(kv);
+        await CheckCollectionsAsync(node, "small", 1);
+        await CheckCollectionsAsync(node, "paged", 800);
+        await CheckBufferedCollectionsAsync(node);
+        await CheckTransferAsync(kv);
+    }
+
+    private static void CheckNodeLimitsAndBackupMarks(TestNode node)
+    {
+        Assert.Equal(new NodeLimits(1, 5), node.Running.Parts.Context.Ring!.Document.NodeLimits);
+        var lastBackup = node.Running.Parts.Disk.Stores.Single().Get(RowKey.Of(LastBackup.Key.Span))!.Value;
+        Assert.Single(LastBackup.MarksIn(RecordCodec.Decode(lastBackup).Versions.Single().Value));
+    }
+
+    /// <summary>Two sessions have expired, one from before the restart and one from after it. The third expires in 2076.</summary>
+    private static Task CheckIndexedExpiryAsync(TestNode node) => Eventually.HoldsAsync(
+        () => ScanKeyIndex(node, "session/", "session0") is ReplicaKeys page && IndexedStore.TextOf(page.Keys) is ["session/live"],
+        "the key index skips the expired keys");
 
     /// <summary>All three have buffered changes, and 1,000 members of the sorted set are stale or have been cleaned up.</summary>
     private static async Task CheckBufferedCollectionsAsync(TestNode node)
@@ -239,14 +263,14 @@ public sealed class GoldenDirectoryTests
     private static async Task CheckKeyIndexAsync(IAkkaKvClient kv, TestNode node)
     {
         await kv.PutAsync("user/new", "name");
-        await Eventually.HoldsAsync(() => Scan("", "") is ReplicaKeys, "the key index is built");
+        await Eventually.HoldsAsync(() => ScanKeyIndex(node, "", "") is ReplicaKeys, "the key index is built");
         var users = Enumerable.Range(0, 100).Select(user => $"user/{user}").Append("user/new").Order(StringComparer.Ordinal);
-        Assert.Equal(users, IndexedStore.TextOf(((ReplicaKeys)Scan("user/", "user0")).Keys));
-        Assert.Empty(((ReplicaKeys)Scan("deleted", "deletee")).Keys);
-
-        ReplicaReply Scan(string from, string until) =>
-            new KeyScan(node.Running.Parts.Disk.KeyIndexes, [], IndexedStore.ScanOf(from, until)).Read();
+        Assert.Equal(users, IndexedStore.TextOf(((ReplicaKeys)ScanKeyIndex(node, "user/", "user0")).Keys));
+        Assert.Empty(((ReplicaKeys)ScanKeyIndex(node, "deleted", "deletee")).Keys);
     }
+
+    private static ReplicaReply ScanKeyIndex(TestNode node, string from, string until) =>
+        new KeyScan(node.Running.Parts.Disk.KeyIndexes, [], IndexedStore.ScanOf(from, until)).Read();
 
     private static async Task CheckOrdinaryKeysAsync(IAkkaKvClient kv)
     {
