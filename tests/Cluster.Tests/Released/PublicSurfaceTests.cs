@@ -47,6 +47,7 @@ public sealed partial class PublicSurfaceTests
     [InlineData(ReleasedBuild.Third)]
     [InlineData(ReleasedBuild.Fourth)]
     [InlineData(ReleasedBuild.Fifth)]
+    [InlineData(ReleasedBuild.Sixth)]
     [Soak("upgrades")]
     public async Task Public_api_of_each_release_should_still_exist(string release)
     {

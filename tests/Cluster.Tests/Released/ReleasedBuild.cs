@@ -23,9 +23,12 @@ internal static class ReleasedBuild
     /// <summary>The release that added the finalization of upgrades, cells and rate limits. Its clusters start finalized.</summary>
     public const string Fifth = "5ec2adf9fd1ea0cfd3f41d6c96466e36921bb943";
 
-    public const string Latest = Fifth;
+    /// <summary>The release that added sibling deltas, stored digests, local backups and clients that stay in their data center.</summary>
+    public const string Sixth = "5b5f64d913d1fdcbaaa43cee8a0aea2dbf6abd9d";
 
-    public static readonly string[] All = [First, Second, Third, Fourth, Fifth];
+    public const string Latest = Sixth;
+
+    public static readonly string[] All = [First, Second, Third, Fourth, Fifth, Sixth];
 
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Folders = new();
 

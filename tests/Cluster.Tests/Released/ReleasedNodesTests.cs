@@ -23,17 +23,21 @@ public sealed class ReleasedNodesTests
     [InlineData(ReleasedBuild.Second)]
     [InlineData(ReleasedBuild.Third)]
     [InlineData(ReleasedBuild.Fourth)]
+    [InlineData(ReleasedBuild.Fifth)]
     public Task Nodes_data_and_clients_of_earlier_releases_should_work_with_new_ones(string release) => UpgradeAsync(release);
 
-    [ReleaseFact]
-    public async Task Cluster_founded_with_a_released_node_should_not_start_finalized()
+    [ReleaseTheory]
+    [InlineData(ReleasedBuild.Fourth, false)]
+    [InlineData(ReleasedBuild.Fifth, false)]
+    [InlineData(ReleasedBuild.Sixth, true)]
+    public async Task New_cluster_should_start_finalized_only_if_all_nodes_have_the_latest_upgrade_level(string release, bool isFinalized)
     {
-        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Fourth, "akkakv.cluster.partitions = 16", upgraded: 2);
+        await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 16", upgraded: 2);
         await cluster.UntilReadyAsync(0, 1, 2);
 
         var status = await Cli.Tests.CliRun.Of("status", "--json", "--timeout", "90s", "--server", cluster.AddressOf(0).ToString());
 
-        Assert.False(status.Json.GetProperty("upgrade").GetProperty("finalized").GetBoolean());
+        Assert.Equal(isFinalized, status.Json.GetProperty("upgrade").GetProperty("finalized").GetBoolean());
     }
 
     private static async Task UpgradeAsync(string release)
@@ -41,7 +45,8 @@ public sealed class ReleasedNodesTests
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
         var isBeforeUsersAndWatches = release is ReleasedBuild.First or ReleasedBuild.Second;
-        var hasUpgradeLevel = release is ReleasedBuild.Fifth;
+        var hasUpgradeLevel = release is ReleasedBuild.Fifth or ReleasedBuild.Sixth;
+        var hasLatestUpgradeLevel = release is ReleasedBuild.Sixth;
         var written = new Dictionary<string, string>();
         await WriteEverywhereAsync("released");
         await PutAsync("kv/siblings?value=one", await ContextOfAsync("released-0"), HttpStatusCode.BadRequest);
@@ -88,7 +93,8 @@ public sealed class ReleasedNodesTests
         await WeighAsync(planner: 2, "n1", 1);
         await WriteEverywhereAsync("moved-by-released");
         await VerifyKeysAsync();
-        await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
+        if (hasLatestUpgradeLevel) await UpgradeShouldBeFinalizedAsync(node: 0);
+        else await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
         if (!hasUpgradeLevel) await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
 
         await cluster.UpgradeAsync(2);
@@ -105,7 +111,8 @@ public sealed class ReleasedNodesTests
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
         await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
-        await FinalizationShouldRuleOutARollbackAsync();
+        if (hasLatestUpgradeLevel) await FinalizationShouldAllowARollbackAsync();
+        else await FinalizationShouldRuleOutARollbackAsync();
         await EnforcedAccessShouldFailClearlyAsync();
 
         Task<Cli.Tests.CliRun> RunAsync(int node, params string[] arguments) =>
@@ -118,10 +125,22 @@ public sealed class ReleasedNodesTests
             return run.Error.Contains(reason, StringComparison.Ordinal);
         }, $"n{node} reports that {reason}");
 
-        async Task UpgradeShouldBeFinalizedAsync()
+        async Task UpgradeShouldBeFinalizedAsync(int node)
         {
-            Assert.DoesNotContain("finalized", (await RunAsync(2, "status")).Text, StringComparison.Ordinal);
-            Assert.Contains("is finalized", (await RunAsync(2, "cluster", "finalize")).Text, StringComparison.Ordinal);
+            Assert.DoesNotContain("finalized", (await RunAsync(node, "status")).Text, StringComparison.Ordinal);
+            Assert.Contains("is finalized", (await RunAsync(node, "cluster", "finalize")).Text, StringComparison.Ordinal);
+        }
+
+        async Task FinalizationShouldAllowARollbackAsync()
+        {
+            await UpgradeShouldBeFinalizedAsync(node: 2);
+            await cluster.StopAsync(2);
+            await cluster.UseReleaseAsync(2, release);
+            await cluster.StartAsync(2);
+            await cluster.UntilReadyAsync(0, 1, 2);
+            await VerifyKeysAsync();
+            await cluster.UpgradeAsync(2);
+            await cluster.UntilReadyAsync(0, 1, 2);
         }
 
         async Task FinalizationShouldRuleOutARollbackAsync()
@@ -130,7 +149,7 @@ public sealed class ReleasedNodesTests
             Assert.Contains($"Waiting: {waiting}", (await RunAsync(0, "status")).Text, StringComparison.Ordinal);
             await Eventually.HoldsAsync(
                 Limit, async () => (await RunAsync(2, "cluster", "finalize")).ExitCode == Cli.ExitCode.Success, "the upgrade is finalized");
-            await UpgradeShouldBeFinalizedAsync();
+            await UpgradeShouldBeFinalizedAsync(node: 2);
             // The first release has no feature lists. Its peers reject it instead.
             if (release == ReleasedBuild.First) return;
 

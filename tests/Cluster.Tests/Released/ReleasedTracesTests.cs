@@ -11,6 +11,7 @@ public sealed class ReleasedTracesTests
     [ReleaseTheory]
     [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Fourth)]
+    [InlineData(ReleasedBuild.Fifth)]
     [InlineData(ReleasedBuild.Latest)]
     public async Task Released_nodes_should_serve_traced_requests(string release)
     {

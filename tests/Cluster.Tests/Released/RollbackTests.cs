@@ -32,6 +32,9 @@ public sealed class RollbackTests
     public Task Latest_release_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Latest);
 
     [ReleaseFact]
+    public Task Release_with_an_earlier_upgrade_level_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Fifth);
+
+    [ReleaseFact]
     public Task Release_without_finalization_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Fourth);
 
     [ReleaseFact]
