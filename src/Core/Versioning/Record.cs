@@ -73,7 +73,7 @@ public sealed class Record : IEquatable<Record>
 
     /// <summary>
     /// The superseded versions that were written by retries, and the first attempts that a retry has confirmed, which may still be
-    /// siblings. In ascending order of their dots.
+    /// siblings. In ascending order of their dots. Clock leads and the horizons of deletes are stored here too.
     /// </summary>
     public ImmutableArray<SupersededRetry> SupersededCopies { get; }
 
@@ -81,8 +81,8 @@ public sealed class Record : IEquatable<Record>
     public ImmutableArray<WriteId> SupersededRetries => [.. SupersededCopies.Select(copy => copy.WriteId).Distinct()];
 
     /// <summary>
-    /// The versions that readers see, at least one. A sibling is hidden if the writer of another one saw a retried copy of it. A write that
-    /// took effect twice appears only once, under its lower dot.
+    /// The versions that readers see, at least one. A sibling is hidden if the writer of another one saw a retried copy of it, or if it
+    /// precedes the horizon of a delete. A write that took effect twice appears only once, under its lower dot.
     /// </summary>
     public ImmutableArray<Sibling> Versions =>
         _versions.IsDefault ? _versions = RepeatedWrites.Fold(Siblings, SupersededCopies) : _versions;
@@ -170,14 +170,23 @@ public sealed class Record : IEquatable<Record>
     }
 
     /// <summary>
-    /// Removes the superseded retries, except those that have another copy among the siblings. This is safe once the record is identical on
-    /// all owners, because no further copy can arrive. Clock leads are kept. Returns the same instance if there is nothing to remove.
+    /// Removes the superseded retries and the horizons of deletes, unless they affect the siblings. This is safe once the record is
+    /// identical on all owners and no attempt is still running, because no further copy can arrive. Clock leads are kept. Returns the same
+    /// instance if there is nothing to remove.
     /// </summary>
-    public Record WithoutForgettableCopies()
+    public Record WithoutForgettableCopies() => WithoutForgettableCopies(Vector);
+
+    /// <inheritdoc cref="WithoutForgettableCopies()"/>
+    /// <param name="expired">The writes of which no attempt is still running. The retries that it does not cover are kept.</param>
+    internal Record WithoutForgettableCopies(VersionVector expired)
     {
-        var needed = SupersededCopies
-            .Where(copy => copy.IsClockLead || Siblings.Any(sibling => sibling.WriteId.AsFirst() == copy.WriteId)).ToList();
-        return needed.Count == SupersededCopies.Length ? this : new Record(Vector, Siblings, needed);
+        // Retries determine which horizons are in effect, so both stay while a horizon hides a sibling.
+        if (expired.IsEmpty || !DeleteHorizons.Hidden(Siblings, SupersededCopies).IsEmpty) return this;
+        var needed = SupersededCopies.RemoveAll(copy => copy.IsDeleteHorizon || IsForgettableMark(copy));
+        return needed.Length == SupersededCopies.Length ? this : new Record(Vector, Siblings, needed);
+
+        bool IsForgettableMark(SupersededRetry copy) =>
+            copy.IsRetryMark && expired.Covers(copy.Dot) && Siblings.All(sibling => sibling.WriteId.AsFirst() != copy.WriteId);
     }
 
     /// <summary>Merges two replicas' records of a key.</summary>
@@ -187,6 +196,7 @@ public sealed class Record : IEquatable<Record>
         var superseded = new List<SupersededRetry>(left.SupersededCopies.Length + right.SupersededCopies.Length);
         superseded.AddRange(left.SupersededCopies.AsSpan());
         superseded.AddRange(right.SupersededCopies.AsSpan());
+        DeleteHorizons.RemoveReplaced(superseded);
         var kept = new List<Sibling>(left.Siblings.Length + right.Siblings.Length);
         Keep(left, right, kept, superseded, isFirst: true);
         Keep(right, left, kept, superseded, isFirst: false);
@@ -308,12 +318,13 @@ public sealed class Record : IEquatable<Record>
         return ImmutableCollectionsMarshal.AsImmutableArray(siblings);
     }
 
-    /// <summary>Sorts by dot, and removes duplicates.</summary>
+    /// <summary>Sorts by dot, and removes duplicates. A horizon precedes the retry with the same dot.</summary>
     private static ImmutableArray<SupersededRetry> Sorted(SupersededRetry[] copies)
     {
         for (var i = 1; i < copies.Length; i++)
         {
-            if (copies[i - 1].Dot >= copies[i].Dot) return [.. copies.Distinct().OrderBy(copy => copy.Dot)];
+            if (copies[i - 1].Dot < copies[i].Dot) continue;
+            return [.. copies.Distinct().OrderBy(copy => copy.Dot).ThenByDescending(copy => copy.IsDeleteHorizon)];
         }
 
         return ImmutableCollectionsMarshal.AsImmutableArray(copies);

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Selects the versions that readers see when writes were retried.</summary>
+/// <summary>Selects the versions that readers see when writes were retried, or a delete has left a horizon.</summary>
 /// <remarks>
 /// A write is <em>superseded by</em> another one if the other's writer saw a retried copy of it. All copies of a superseded write are
 /// hidden. The exception is two writes that superseded each other, directly or through further writes: neither is the later one, so both
@@ -14,10 +14,14 @@ internal static class RepeatedWrites
     {
         if (siblings.Length == 1) return siblings;
         var hidden = Hidden(siblings, superseded);
+        var candidates = siblings.RemoveAll(sibling => hidden.Contains(sibling.WriteId.AsFirst()));
+
+        // A horizon hides single copies, because a write may have been retried after the delete. Only wrong clocks make it hide them all.
+        var undeleted = candidates.RemoveRange(DeleteHorizons.Hidden(siblings, superseded));
         var shown = new List<Sibling>(siblings.Length);
-        foreach (var sibling in siblings)
+        foreach (var sibling in undeleted.IsEmpty ? candidates : undeleted)
         {
-            if (!hidden.Contains(sibling.WriteId.AsFirst()) && !shown.Exists(lower => lower.IsSameWriteAs(sibling))) shown.Add(sibling);
+            if (!shown.Exists(lower => lower.IsSameWriteAs(sibling))) shown.Add(sibling);
         }
 
         return [.. shown];

@@ -14,4 +14,10 @@ public readonly record struct SupersededRetry(Dot Dot, WriteId WriteId)
     /// of that lead, in milliseconds.
     /// </summary>
     internal bool IsClockLead => WriteId.Source == ClockLeadSource;
+
+    /// <summary>True if this entry is not a write, but the horizon of a delete (<see cref="DeleteHorizons"/>).</summary>
+    internal bool IsDeleteHorizon => DeleteHorizons.IsHorizon(this);
+
+    /// <summary>True if this entry stands for an attempt of a write.</summary>
+    internal bool IsRetryMark => !IsClockLead && !IsDeleteHorizon;
 }

@@ -32,11 +32,10 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         var merges = disk.Stores
             .Select((_, store) => new RecordMerge(node.Self, disk.Directory.Epochs.OfStore(store, node.PartitionAround), node.Clock))
             .ToArray();
-        var retentionMilliseconds = Math.Min((long)RequestLimits.MaximumTimeout.TotalMilliseconds, node.Clocks.ExpiryDelayMilliseconds);
-        var purger = new PurgeServer(disk.Directory.Purges, rows, this, Reads, RoleOf)
+        var marks = new MarkRetention(() => node.Clocks.VerifiedMilliseconds, node.Time);
+        var purger = new PurgeServer(disk.Directory.Purges, rows, this, Reads, RoleOf, marks)
         {
             ExpiredBy = () => node.Clocks.DropsBefore,
-            AttemptsEndedBy = () => node.Clocks.PhysicalMilliseconds - retentionMilliseconds,
             CopiesFound = copiesFound,
             KeepsTransactionState = key =>
             {

@@ -19,6 +19,9 @@ internal sealed record Birth(int Place, Dot Dot, DotSet Past, ClientWrite Write,
     /// <summary>True once a retry has confirmed this first attempt. Superseding it then hides the write's other copies.</summary>
     public bool IsConfirmed { get; set; }
 
+    /// <summary>For a delete with a horizon, the Unix time in milliseconds before which it may hide concurrent versions.</summary>
+    public long? Horizon { get; set; }
+
     /// <summary>The value that a reader sees at the given time, or null.</summary>
     public string? ValueAt(DateTimeOffset now) => now.ToUnixTimeMilliseconds() >= ExpiresAt ? null : Write.Value;
 
@@ -108,14 +111,16 @@ internal sealed class KeyHistory
 
     /// <summary>
     /// The maximal versions, excluding writes that have a superseded retry. Until the replicas converge, those may or may not be visible,
-    /// depending on the order of merges.
+    /// depending on the order of merges. Also excludes versions that precede a delete's horizon, which the <see cref="ClientOracle"/> judges.
     /// </summary>
     public IReadOnlyList<Birth> CertainOf(DotSet known)
     {
         var maximal = MaximalOf(known);
         var repeated = known.Places().Select(place => _births[place])
             .Where(birth => (birth.IsRetry || birth.IsConfirmed) && !maximal.Contains(birth)).Select(birth => birth.Write).ToHashSet();
-        return [.. maximal.Where(birth => !repeated.Contains(birth.Write))];
+        var horizon = known.Places().Max(place => _births[place].Horizon);
+        var deleted = maximal.Where(birth => maximal.Count > 1 && birth.Stamp.UnixMilliseconds < horizon).Select(birth => birth.Write).ToHashSet();
+        return [.. maximal.Where(birth => !repeated.Contains(birth.Write) && !deleted.Contains(birth.Write))];
     }
 
     /// <summary>The certain versions, each write under its lowest dot, which is the one that readers see.</summary>

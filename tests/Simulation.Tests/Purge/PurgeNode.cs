@@ -36,6 +36,8 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
 
     public ReplicaId Id { get; }
 
+    public MarkRetention Marks { get; private set; } = null!;
+
     /// <summary>The keys for which this node holds a fallback copy.</summary>
     public HashSet<(string Key, PurgeNode Target)> Hints { get; } = [];
 
@@ -197,11 +199,15 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         {
             Purges = _directory.Purges,
         };
+        Marks = new MarkRetention(() => _world.Now, _world.Time);
         Server = new RepairServer(tree: null, this, this, this)
         {
             Purges = _directory.Purges,
             ExpiredBy = () => _world.Now,
-            Purger = new PurgeServer(_directory.Purges, this, this, this, _ => new PurgeRole(PurgeWorld.Digest, IsOwner)) { ExpiredBy = () => _world.Now },
+            Purger = new PurgeServer(_directory.Purges, this, this, this, _ => new PurgeRole(PurgeWorld.Digest, IsOwner), Marks)
+            {
+                ExpiredBy = () => _world.Now,
+            },
         };
     }
 }

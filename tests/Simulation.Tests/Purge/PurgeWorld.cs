@@ -271,7 +271,7 @@ internal sealed partial class PurgeWorld
     {
         if (run.Phase == PurgePhase.Survey)
         {
-            return new PurgeReport(by.Keys.Any(key => by.Read(key) is { } record && (record.IsGone(Now) || Pruning.IsToPrune(record))) ? PurgeOutcome.Done : PurgeOutcome.Nothing)
+            return new PurgeReport(by.Keys.Any(key => by.Read(key) is { } record && (record.IsGone(Now) || by.Marks.IsToPrune(record))) ? PurgeOutcome.Done : PurgeOutcome.Nothing)
             {
                 Number = by.Purges.Of(TokenRange.All).Number,
                 RingDigest = Digest,

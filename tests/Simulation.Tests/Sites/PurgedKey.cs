@@ -99,8 +99,7 @@ internal sealed class PurgedKey(Simulation simulation, string key)
     private ulong? TombstoneOf(SimNode owner)
     {
         if (owner.Disk.RowOf(key)?.Record is not { } record || !record.IsGone(expiredBy: null)) return null;
-        var attemptsEndedBy = owner.Clocks.PhysicalMilliseconds - (long)RequestLimits.MaximumTimeout.TotalMilliseconds;
-        return RetryMarks.GuardsAgainstLateAttempt(record, attemptsEndedBy) ? null : record.Hash(_keyBytes);
+        return new MarkRetention(() => owner.Clocks.PhysicalMilliseconds, owner.Time).Retains(record) ? null : record.Hash(_keyBytes);
     }
 
     private Task DelayAsync()

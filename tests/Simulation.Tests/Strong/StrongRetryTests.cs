@@ -142,7 +142,7 @@ public sealed class StrongRetryTests
         var record = _cluster.Owners[0].Disk.RowOf(Key)!.Record;
 
         Assert.Equal("6c656164000000000000000000000000-8192", Assert.Single(record.SupersededCopies).WriteId.ToString());
-        Assert.False(Pruning.IsToPrune(record));
+        Assert.Same(record, record.WithoutForgettableCopies());
     }
 
     [Fact]

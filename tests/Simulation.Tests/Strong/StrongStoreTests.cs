@@ -119,7 +119,10 @@ public sealed class StrongStoreTests : IRateLimiter
             new Delete(Key) { WriteId = new WriteId(new Guid(1, 0, 0, new byte[8]), deletedAt.Value) }, isRepeated: false, deletedAt.UnixMilliseconds);
         Ask(new RegisterAccept(Key, RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(4, 7), deleted))));
         var now = deletedAt.UnixMilliseconds + (10 * 60 * 1000) - 1;
-        var purges = new PurgeServer(new PurgeTable(_ => { }), new StoreRows([Node.Replica.Engine]), null!, this, _ => null) { ExpiredBy = () => now };
+        var purges = new PurgeServer(new PurgeTable(_ => { }), new StoreRows([Node.Replica.Engine]), null!, this, _ => null, new(() => now, Node.Time))
+        {
+            ExpiredBy = () => now,
+        };
         Assert.False(await purges.HasCandidatesAsync(TokenRange.All, default));
         now++;
         Assert.True(await purges.HasCandidatesAsync(TokenRange.All, default));
@@ -133,7 +136,10 @@ public sealed class StrongStoreTests : IRateLimiter
         var (written, _) = new Register().Apply(new Put(Key, "v"u8.ToArray()) { WriteId = IdAt(nextYear) }, isRepeated: false, now);
         var (deleted, _) = written.Apply(new Delete(Key) { WriteId = IdAt(now) }, isRepeated: false, now);
         Ask(new RegisterAccept(Key, RegisterCodec.Encode(RegisterRecord.Proposed(new Ballot(4, 7), deleted))));
-        var purges = new PurgeServer(new PurgeTable(_ => { }), new StoreRows([Node.Replica.Engine]), null!, this, _ => null) { ExpiredBy = () => now };
+        var purges = new PurgeServer(new PurgeTable(_ => { }), new StoreRows([Node.Replica.Engine]), null!, this, _ => null, new(() => now, Node.Time))
+        {
+            ExpiredBy = () => now,
+        };
 
         now += TimeSpan.MillisecondsPerDay;
         Assert.False(await purges.HasCandidatesAsync(TokenRange.All, default));

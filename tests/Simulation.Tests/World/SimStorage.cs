@@ -344,6 +344,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         foreach (var copy in history.MaximalOf(known).Where(copy => ReferenceEquals(copy.Write, own) || ReferenceEquals(copy.Write, attempt.Call.Write)))
             past = past.With(copy.Place);
         var birth = history.Bear(sibling, past, attempt.Call.Write!, sibling.WriteId.IsRetry);
+        birth.Horizon = dotRequest.Horizon;
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{Node} gives {birth.Write} the dot {birth.Dot}: {held} -> {record}");
         return known.Union(past).With(birth.Place);
     }

@@ -44,17 +44,15 @@ internal readonly record struct PurgeRole(ulong Digest, bool IsOwner);
 /// <param name="store">Changes the stores.</param>
 /// <param name="disk">Limits the rate at which rows are read.</param>
 /// <param name="roleOf">Returns this node's role in a partition; null if it has no ring, or its ring has no such partition.</param>
+/// <param name="marks">Decides which retry marks must stay.</param>
 internal sealed class PurgeServer(
-    PurgeTable table, IReplicaRows rows, IPurgeStore store, IRateLimiter disk, Func<RepairRange, PurgeRole?> roleOf)
+    PurgeTable table, IReplicaRows rows, IPurgeStore store, IRateLimiter disk, Func<RepairRange, PurgeRole?> roleOf, MarkRetention marks)
 {
     /// <summary>A page ends after the row that exceeds this size, which bounds the response time.</summary>
     private const int PageBytes = 4 * 1024 * 1024;
 
     /// <summary>Versions that expired at or before this time count as deleted. Null if this node's clock is not trusted.</summary>
     public Func<long?> ExpiredBy { get; init; } = () => null;
-
-    /// <summary>See <see cref="RetryMarks.GuardsAgainstLateAttempt"/>.</summary>
-    public Func<long> AttemptsEndedBy { get; init; } = () => long.MaxValue;
 
     /// <summary>
     /// Called when this node finds stray copies, which block the purge. Copies without hints must be handed off to the replicas, or they
@@ -144,18 +142,15 @@ internal sealed class PurgeServer(
         return (keys.ToImmutable(), null);
     }
 
-    /// <summary>True if a purge could remove a record. Only strong keys, and records with siblings or retries, are decoded.</summary>
+    /// <summary>True if a purge could remove a record. A record with one live version is not decoded.</summary>
     private bool IsToRemove(StorageRow row, in RecordOutline outline, long? expiredBy)
     {
         if (outline.HasTransactionState && KeepsTransactionState(RowKey.KeyOf(row.Key))) return false;
-        if (outline.Siblings == 1)
-        {
-            var isGone = outline.Values == 0 || outline.LatestExpiry <= expiredBy;
-            if (!isGone || !(outline.IsRegister || outline.HasSupersededRetries)) return isGone;
-        }
+        var isLive = outline is { Siblings: 1, Values: 1 } && !(outline.LatestExpiry <= expiredBy);
+        if (isLive) return false;
 
         var record = RecordCodec.Decode(row.Value);
-        if (!outline.IsRegister) return record.IsGone(expiredBy) && !RetryMarks.GuardsAgainstLateAttempt(record, AttemptsEndedBy());
+        if (!outline.IsRegister) return record.IsGone(expiredBy) && !marks.Retains(record);
         var retainedAfter = expiredBy - RecordClassifier.StrongRetentionMilliseconds;
         return record.IsGone(retainedAfter) && record.LatestTimestamp.UnixMilliseconds <= retainedAfter
             && !RegisterCodec.Decode(row.Value).HasUnreachableStamp(expiredBy!.Value);
@@ -166,9 +161,7 @@ internal sealed class PurgeServer(
     {
         if (outline.IsRegister || (outline.VectorEntries < Pruning.PruneFrom && !outline.HasSupersededRetries)) return null;
         var record = RecordCodec.Decode(row);
-        // A live key needs no such guard, because a late attempt finds its newer version.
-        if (record.IsGone(expiredBy: null) && RetryMarks.GuardsAgainstLateAttempt(record, AttemptsEndedBy())) return null;
-        return Pruning.IsToPrune(record) ? record : null;
+        return marks.IsToPrune(record) ? record : null;
     }
 
     private ReplicaRefusal Overtaken(TokenRange range)
@@ -239,8 +232,12 @@ internal sealed class PurgeServer(
         foreach (var key in prune.Keys)
         {
             var token = new Token(key.Token);
-            requests.AddRange(Rows(new TokenRange(token, token), token).Where(row => RowKey.IsRecord(row.Key.Span))
-                .Select(row => new PruneRequest(row.Key, key.Hash, key.Actors) { PurgeNumber = prune.Ticket.Number }));
+            foreach (var row in Rows(new TokenRange(token, token), token).Where(row => RowKey.IsRecord(row.Key.Span)))
+            {
+                // Each owner applies the retention itself, because the purge's leader may run a release without it.
+                var expired = marks.TakeExpired(RowId.FromRowKey(row.Key), RecordCodec.Decode(row.Value));
+                requests.Add(new PruneRequest(row.Key, key.Hash, key.Actors) { PurgeNumber = prune.Ticket.Number, Expired = expired });
+            }
         }
 
         return Summarize(await Task.WhenAll(requests.Select(request => store.PruneAsync(request, cancellation))).ConfigureAwait(false));

@@ -68,6 +68,23 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     /// </summary>
     public long ProtectedSince { get; set; } = long.MaxValue;
 
+    /// <summary>True for a delete that must also remove versions that other data centers have not replicated yet.</summary>
+    public bool HasHorizon { get; set; }
+
+    /// <summary>How far <see cref="Now"/> is ahead of the peers' clocks. Set only in clusters whose deletes leave horizons.</summary>
+    public long ClockLeadMilliseconds { get; set; }
+
+    /// <summary>
+    /// The time of the delete's horizon (<see cref="DeleteHorizons"/>); null for none. A clock within tolerance gives no later write an
+    /// earlier timestamp.
+    /// </summary>
+    public long? Horizon =>
+        HasHorizon ? Math.Min(Now - Math.Max(0, ClockLeadMilliseconds), ProtectedSince) - ClockMonitor.ToleranceMilliseconds : null;
+
+    /// <summary>A clock that is known to be behind must not put the write before the horizon of an earlier delete.</summary>
+    public HybridTimestamp EarliestTimestamp =>
+        ClockLeadMilliseconds < -ClockMonitor.ToleranceMilliseconds ? HybridTimestamp.Of(Now - ClockLeadMilliseconds) : default;
+
     /// <summary>How short of disk space the write's quorum is.</summary>
     public SpaceLevel QuorumSpace { get; set; }
 

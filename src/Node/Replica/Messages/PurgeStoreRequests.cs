@@ -43,6 +43,9 @@ internal sealed record PruneRequest(ReadOnlyMemory<byte> RowKey, ulong Hash, Imm
     /// <summary>Identifies the purge. The record is left unchanged if a later purge has started.</summary>
     public required ulong PurgeNumber { get; init; }
 
+    /// <summary>The writes whose retry marks may be removed, because none of their attempts can still arrive.</summary>
+    public required VersionVector Expired { get; init; }
+
     /// <inheritdoc/>
     internal override Token? RowToken => Node.RowKey.TokenOf(RowKey.Span);
 }

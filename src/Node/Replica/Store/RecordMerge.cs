@@ -85,7 +85,7 @@ internal sealed class RecordMerge
         // Read the epoch once: a purge can close it from another thread, and the dot must be checked against the epoch that it is in.
         var actor = ActorOf(token);
         var written = request.Version(
-            new Dot(actor, (stored?.Vector.CounterOf(actor) ?? 0) + 1), _clock.Next(stored?.LatestTimestamp ?? default));
+            new Dot(actor, (stored?.Vector.CounterOf(actor) ?? 0) + 1), TimestampAfter(stored?.LatestTimestamp ?? default, request));
 
         var isRepeat = stored is not null
             && (stored.Knows(written) || (previousDot != default && stored.Vector.Covers(previousDot)));
@@ -110,6 +110,7 @@ internal sealed class RecordMerge
         // A fallback node may have handed off the record with the previous dot.
         if (isRepeat || previousDot != default) written = written with { WriteId = written.WriteId.AsRetry() };
         var record = Supersede(stored, past, request.OwnDot, written, registerStamp);
+        if (request.Horizon is { } horizon) record = DeleteHorizons.Add(record, record.Siblings.Last(written.IsSameWriteAs), horizon);
         if (record.Vector.Entries.Length > MaximumEntries && record.Vector.Entries.Length > (stored?.Vector.Entries.Length ?? 0))
         {
             return new WriteOutcome(null, false, new ReplicaRefusal(
@@ -118,7 +119,7 @@ internal sealed class RecordMerge
                 "and cannot take another replica until a purge shortens it"));
         }
 
-        if (!Pruning.PrunableOf(record).IsEmpty) Purges.LongVectors.Note(Purges.PartitionAround(token));
+        if (Pruning.IsOvergrown(record)) Purges.LongVectors.Note(Purges.PartitionAround(token));
         if (Limits.Refuses(stored, record))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{stored?.Siblings.Length ?? 0}"));
         var superseded = stored is { Siblings.Length: > 1 } ? CountSuperseded(stored, record, request.ExpiredBy) : 0;
@@ -135,7 +136,7 @@ internal sealed class RecordMerge
     public byte[]? AssignDotToPlain(Token token, ReadOnlySpan<byte> stored, AssignDotRequest request)
     {
         var isBlind = request is { SupersedesLocalVersions: true, IsConditional: false, Supersedes.IsEmpty: true, Observed.IsEmpty: true };
-        if (!isBlind || (request.Write is Put put && put.Value.Length > Limits.MaximumBytes)) return null;
+        if (!isBlind || request.HasHorizon || (request.Write is Put put && put.Value.Length > Limits.MaximumBytes)) return null;
         if (ClockLeads.LeadOf(request.Write.WriteId!.Value.Number, request.Now) > 0) return null;
 
         var buffer = default(PlainRecord.EntryBuffer);
@@ -158,7 +159,7 @@ internal sealed class RecordMerge
         }
 
         vector[writer] = new VectorEntry(actor, vector[writer].Counter + 1);
-        return RecordCodec.EncodePlain(vector[..count], writer, request.Content(_clock.Next(before.Timestamp)));
+        return RecordCodec.EncodePlain(vector[..count], writer, request.Content(TimestampAfter(before.Timestamp, request)));
     }
 
     /// <summary>Merges a record from another replica.</summary>
@@ -220,12 +221,12 @@ internal sealed class RecordMerge
         && stored.IsGone(remove.ExpiredBy)
         && (stored.Hash(rowKey[RowKey.TokenBytes..]) ^ proposer) == remove.Hash;
 
-    /// <summary>Returns the record with its version vector pruned, or null if nothing changes.</summary>
+    /// <summary>Returns the record with its version vector and expired marks pruned, or null if nothing changes.</summary>
     public Record? Pruned(ReadOnlySpan<byte> rowKey, Record? stored, PruneRequest prune)
     {
         if (stored is null || Purges.NumberOf(RowKey.TokenOf(rowKey)) != prune.PurgeNumber) return null;
         var isUnchanged = stored.Hash(rowKey[RowKey.TokenBytes..]) == prune.Hash;
-        var pruned = (isUnchanged ? stored.WithoutForgettableCopies() : stored).Without(prune.Actors);
+        var pruned = (isUnchanged ? stored.WithoutForgettableCopies(prune.Expired) : stored).Without(prune.Actors);
         return ReferenceEquals(pruned, stored) ? null : pruned;
     }
 
@@ -299,6 +300,9 @@ internal sealed class RecordMerge
         var version = written with { Dot = markDot with { Counter = markDot.Counter + 1 } };
         return ClockLeads.Mark(Record.Supersede(stored, past, ownDot, version), markDot, lead);
     }
+
+    private HybridTimestamp TimestampAfter(HybridTimestamp superseded, AssignDotRequest request) =>
+        _clock.Next(superseded > request.EarliestTimestamp ? superseded : request.EarliestTimestamp);
 
     private bool HasProtectedVersion(Record stored, Sibling written, AssignDotRequest request)
     {

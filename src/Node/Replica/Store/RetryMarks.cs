@@ -26,7 +26,7 @@ internal enum RepeatAction
 /// first. A first attempt learns of missing ones from the acknowledgments, and then takes a second dot.</item>
 /// </list>
 /// <para>If two writes have intersecting quorums, every record with the later one therefore has the mark of the earlier one, and a late
-/// attempt that finds the later version also finds the mark.</para>
+/// attempt that finds the later version also finds the mark. A purge removes a mark only after attempts can no longer arrive.</para>
 /// </remarks>
 internal static class RetryMarks
 {
@@ -61,13 +61,9 @@ internal static class RetryMarks
         held is not { SupersededCopies.IsEmpty: true, Siblings: [{ WriteId.IsRetry: false }] }
         && MarksOf(held).Except(MarksOf(written)).Any();
 
-    /// <summary>True if a tombstone must stay, because a late attempt of a write that it superseded would recreate the key.</summary>
-    /// <param name="deleted">The record.</param>
-    /// <param name="attemptsEndedBy">Unix milliseconds. No attempt of a write that was acknowledged before this time still runs.</param>
-    public static bool GuardsAgainstLateAttempt(Record deleted, long attemptsEndedBy) =>
-        deleted.LatestTimestamp.UnixMilliseconds > attemptsEndedBy
-        && deleted.SupersededCopies.Any(copy => !deleted.Siblings.Any(sibling => sibling.WriteId.IsSameWriteAs(copy.WriteId)));
+    public static bool Any(Record record) => MarksOf(record).Any(mark => mark.IsRetryMark);
 
     private static IEnumerable<SupersededRetry> MarksOf(Record record) => record.Siblings.Where(sibling => sibling.WriteId.IsRetry)
-        .Select(sibling => new SupersededRetry(sibling.Dot, sibling.WriteId.AsFirst())).Concat(record.SupersededCopies);
+        .Select(sibling => new SupersededRetry(sibling.Dot, sibling.WriteId.AsFirst()))
+        .Concat(record.SupersededCopies.Where(copy => !copy.IsDeleteHorizon));
 }

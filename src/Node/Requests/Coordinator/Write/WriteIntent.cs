@@ -43,6 +43,9 @@ internal readonly struct WriteIntent
         _ => !HasContext,
     };
 
+    /// <summary>True for a delete that needs a horizon if other data centers may hold earlier writes. Timestamps order the others.</summary>
+    public bool IsBlindDelete => Request is Delete && !HasContext && !IsConditional && Policy != ConflictPolicy.LastWriteWins;
+
     /// <summary>Creates the request that asks the local replica to assign a dot and store the write.</summary>
     /// <param name="supersedes">The versions that the write supersedes.</param>
     /// <param name="context">The client's context, if any.</param>
