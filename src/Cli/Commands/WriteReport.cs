@@ -34,6 +34,8 @@ internal static class WriteReport
 
         if (response.Siblings > 0)
             terminal.Error.WriteLine($"the key now has {response.Siblings} concurrent versions; use get to read and merge them");
+        if (response.IsRemote)
+            terminal.Warn("Another data center stored this write, because the local owners could not. Local reads may miss it for now.");
     }
 
     private static void PrintJson(KvResponse response, Terminal terminal, byte[]? key) => terminal.WriteJsonLine(writer =>

@@ -12,6 +12,7 @@ internal static class HeaderNames
     public const string Siblings = "X-AkkaKv-Siblings";
     public const string UnseenReplaced = "X-AkkaKv-Unseen-Replaced";
     public const string Sloppy = "X-AkkaKv-Sloppy";
+    public const string Remote = "X-AkkaKv-Remote";
     public const string Token = "X-AkkaKv-Token";
     public const string Login = "X-AkkaKv-Authorization";
     public const string ETag = "ETag";

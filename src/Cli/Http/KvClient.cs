@@ -284,6 +284,7 @@ internal sealed class KvClient : IDisposable
             Version = Header(HeaderNames.Version),
             Cursor = Header(HeaderNames.Cursor),
             IsSloppy = Header(HeaderNames.Sloppy) == "true",
+            IsRemote = Header(HeaderNames.Remote) == "true",
             UnseenReplaced = CountIn(Header(HeaderNames.UnseenReplaced)),
             Siblings = CountIn(Header(HeaderNames.Siblings)),
             RetryAfter = response.Headers.RetryAfter?.Delta,

@@ -28,6 +28,9 @@ internal sealed record KvResponse
     /// <summary>True if a fallback node responded in place of one of the key's owners.</summary>
     public bool IsSloppy { get; init; }
 
+    /// <summary>True if another data center served the request.</summary>
+    public bool IsRemote { get; init; }
+
     /// <summary>The number of siblings that a write without a context has replaced.</summary>
     public int UnseenReplaced { get; init; }
 
@@ -101,6 +104,8 @@ internal sealed record KvResponse
             writer.WriteString("context", Context);
         if (IsSloppy)
             writer.WriteBoolean("sloppy", true);
+        if (IsRemote)
+            writer.WriteBoolean("servedRemotely", true);
     }
 
     /// <summary>Converts an error response into an exception for the user.</summary>

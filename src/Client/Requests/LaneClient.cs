@@ -14,8 +14,9 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
         Options = options;
         _http = new HttpTransport(options);
         var dialer = new LaneDialer(host => _http.LanesUseTls ? ClientTls.Copy(options.Tls, host) : null);
-        _loop = new ClientLoop(_http.Addresses, ClientSettings.Of(options), dialer, _http);
-        _requests = new RequestSender(_loop);
+        var settings = ClientSettings.Of(options);
+        _loop = new ClientLoop(_http.Addresses, settings, dialer, _http);
+        _requests = new RequestSender(_loop, settings);
     }
 
     /// <inheritdoc/>

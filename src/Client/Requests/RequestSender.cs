@@ -9,8 +9,9 @@ namespace AkkaKv.Protocol;
 /// A multi-key request is split: each key is sent to its own owner and retried independently. Lanes pack requests for the same node into
 /// one frame, so no node has to forward anything.
 /// </remarks>
-internal sealed class RequestSender(ClientLoop loop)
+internal sealed class RequestSender(ClientLoop loop, ClientSettings settings)
 {
+    private readonly bool _isPinned = !settings.AllowsDataCenterFailover;
     private readonly WriterPool _writers = new(new WriteIdSource());
     private TransactionSender? _transactions;
 
@@ -45,6 +46,7 @@ internal sealed class RequestSender(ClientLoop loop)
         if (request.Key.Length is 0 or > KeyLimits.MaximumBytes)
             return ClientLoop.Failed<T>(new KeyTooLarge(request.Key.Length, KeyLimits.MaximumBytes), throws);
         var token = Token.Of(request.Key.Span);
+        if (_isPinned) request = request with { IsPinned = true };
         (WriterPool Pool, WriteId Id)? writer = null;
         if (request is WriteRequest { WriteId: null } write)
         {
@@ -57,14 +59,21 @@ internal sealed class RequestSender(ClientLoop loop)
     }
 
     /// <summary>The fast path for a put without options. Throws on failure.</summary>
-    public Task<Written> PutAsync(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, CancellationToken cancellationToken)
+    public Task<Written> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken)
     {
-        Invariant.Assert(key.Length is > 0 and <= KeyLimits.MaximumBytes);
-        var token = Token.Of(key);
+        if (!HasFastPath(key)) return BeginAsync<Written>(new Put(key, value), throws: true, cancellationToken)!;
+        var token = Token.Of(key.Span);
         var id = _writers.Take(token);
-        return loop.SendAsync<Written>(
-            MessageKind.Put, RequestEncoder.Put(key, value, id), token, null, throws: true, cancellationToken, writer: (_writers, id))!;
+        var body = RequestEncoder.Put(key.Span, value.Span, id);
+        return loop.SendAsync<Written>(MessageKind.Put, body, token, null, throws: true, cancellationToken, writer: (_writers, id))!;
     }
+
+    /// <summary>The fast path for a get without options. Throws on failure, and returns null if the key has no value.</summary>
+    public Task<Found?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken) => HasFastPath(key)
+        ? loop.SendAsync<Found>(MessageKind.Get, RequestEncoder.Get(key.Span), Token.Of(key.Span), null, throws: true, cancellationToken)
+        : BeginAsync<Found>(new Get(key), throws: true, cancellationToken);
+
+    private bool HasFastPath(ReadOnlyMemory<byte> key) => !_isPinned && key.Length is > 0 and <= KeyLimits.MaximumBytes;
 
     /// <summary>The token at which the page starts. A cursor is a row key, which begins with a token.</summary>
     private static Token StartTokenOf(Scan scan) =>

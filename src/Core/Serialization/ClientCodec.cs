@@ -78,6 +78,7 @@ internal static class ClientCodec
             Timeout = Timeout(head),
             WantsReplicas = head.WantsReplicas,
             OmitsMetadata = head.OmitsMetadata,
+            IsPinned = head.IsPinned,
             Context = head.Context.Memory,
             R = new Consistency(wire.R),
             IsStrict = wire.IsStrict,
@@ -143,6 +144,7 @@ internal static class ClientCodec
             Warning = done.Warning,
             UnseenReplaced = (uint)done.UnseenReplaced,
             Siblings = (uint)done.Siblings,
+            IsRemote = done.IsRemote,
             Number = NumberOf(done),
         };
         wire.Replicas.AddRange(done.Replicas);
@@ -176,6 +178,7 @@ internal static class ClientCodec
             Version = found.Version,
             IsSloppy = found.IsSloppy,
             IsAgreed = found.IsAgreed,
+            IsRemote = found.IsRemote,
         };
         wire.Versions.AddRange(found.Versions.Select(ToWire));
         wire.Replicas.AddRange(found.Replicas);
@@ -187,18 +190,19 @@ internal static class ClientCodec
         wire.Context.Memory, wire.Etag, wire.Version, wire.IsSloppy)
     {
         IsAgreed = wire.IsAgreed,
+        IsRemote = wire.IsRemote,
         Replicas = [.. wire.Replicas],
     };
 
     public static Wire.NotFound ToWire(NotFound notFound)
     {
-        var wire = new Wire.NotFound { Context = Wrap(notFound.Context), IsSloppy = notFound.IsSloppy };
+        var wire = new Wire.NotFound { Context = Wrap(notFound.Context), IsSloppy = notFound.IsSloppy, IsRemote = notFound.IsRemote };
         wire.Replicas.AddRange(notFound.Replicas);
         return wire;
     }
 
     public static NotFound FromWire(Wire.NotFound wire) =>
-        new(wire.Context.Memory) { IsSloppy = wire.IsSloppy, Replicas = [.. wire.Replicas] };
+        new(wire.Context.Memory) { IsSloppy = wire.IsSloppy, IsRemote = wire.IsRemote, Replicas = [.. wire.Replicas] };
 
     public static Wire.ScanPage ToWire(ScanPage page) => new() { Rows = { page.Rows.Select(ToWire) }, Cursor = Wrap(page.Cursor) };
 
@@ -256,6 +260,7 @@ internal static class ClientCodec
             Timeout = Timeout(all),
             WantsReplicas = all.WantsReplicas,
             OmitsMetadata = all.OmitsMetadata,
+            IsPinned = all.IsPinned,
             Context = all.Context.Memory,
             W = new Consistency(own.W),
             WriteId = Id(own),
@@ -273,6 +278,7 @@ internal static class ClientCodec
             Replicas = [.. wire.Replicas],
             UnseenReplaced = (int)wire.UnseenReplaced,
             Siblings = (int)wire.Siblings,
+            IsRemote = wire.IsRemote,
         });
 
     public static ByteString ToWire(Guid bits) => ByteString.CopyFrom(bits.ToByteArray());
@@ -283,6 +289,7 @@ internal static class ClientCodec
     {
         var head = new Wire.RequestHead { Key = Wrap(request.Key), Context = Wrap(request.Context), WantsReplicas = request.WantsReplicas };
         head.OmitsMetadata = request.OmitsMetadata;
+        head.IsPinned = request.IsPinned;
         if (request.Timeout is { } timeout) head.TimeoutMilliseconds = LaneCodec.Milliseconds(timeout);
         return head;
     }

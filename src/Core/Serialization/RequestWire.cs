@@ -58,6 +58,7 @@ internal static class RequestWire
             Timeout = head.Timeout,
             WantsReplicas = head.WantsReplicas,
             OmitsMetadata = head.OmitsMetadata,
+            IsPinned = head.IsPinned,
             Context = head.Context,
             W = new Consistency(write.W),
             WriteId = write.WriteId,
@@ -98,6 +99,7 @@ internal static class RequestWire
             Timeout = head.Timeout,
             WantsReplicas = head.WantsReplicas,
             OmitsMetadata = head.OmitsMetadata,
+            IsPinned = head.IsPinned,
             Context = head.Context,
             W = new Consistency(write.W),
             WriteId = write.WriteId,
@@ -147,6 +149,7 @@ internal static class RequestWire
             Timeout = head.Timeout,
             WantsReplicas = head.WantsReplicas,
             OmitsMetadata = head.OmitsMetadata,
+            IsPinned = head.IsPinned,
             Context = head.Context,
             R = new Consistency(r),
             IsStrict = isStrict,
@@ -168,6 +171,7 @@ internal static class RequestWire
                 writer.PresentNumber(Wire.RequestHead.TimeoutMillisecondsFieldNumber, LaneCodec.Milliseconds(timeout));
             writer.Bytes(Wire.RequestHead.ContextFieldNumber, request.Context.Span);
             writer.Flag(Wire.RequestHead.OmitsMetadataFieldNumber, request.OmitsMetadata);
+            writer.Flag(Wire.RequestHead.IsPinnedFieldNumber, request.IsPinned);
             writer.Flag(Wire.RequestHead.WantsReplicasFieldNumber, request.WantsReplicas);
         }
     }
@@ -204,6 +208,8 @@ internal static class RequestWire
 
         public bool OmitsMetadata { get; private set; }
 
+        public bool IsPinned { get; private set; }
+
         public void Read(WireReader reader)
         {
             _isGiven = true;
@@ -222,6 +228,9 @@ internal static class RequestWire
                         break;
                     case (Wire.RequestHead.OmitsMetadataFieldNumber, WireType.Varint):
                         OmitsMetadata = reader.Flag();
+                        break;
+                    case (Wire.RequestHead.IsPinnedFieldNumber, WireType.Varint):
+                        IsPinned = reader.Flag();
                         break;
                     case (Wire.RequestHead.WantsReplicasFieldNumber, WireType.Varint):
                         WantsReplicas = reader.Flag();

@@ -15,6 +15,7 @@ internal static class ResponseWire
         writer.Number(Wire.WriteDone.UnseenReplacedFieldNumber, (uint)done.UnseenReplaced);
         writer.Number(Wire.WriteDone.NumberFieldNumber, (ulong)ClientCodec.NumberOf(done));
         writer.Number(Wire.WriteDone.SiblingsFieldNumber, (uint)done.Siblings);
+        writer.Flag(Wire.WriteDone.IsRemoteFieldNumber, done.IsRemote);
     }
 
     public static Written ReadWritten(WireReader reader)
@@ -26,6 +27,7 @@ internal static class ResponseWire
             Replicas = Named(parts.Replicas),
             UnseenReplaced = parts.UnseenReplaced,
             Siblings = parts.Siblings,
+            IsRemote = parts.IsRemote,
         };
     }
 
@@ -38,6 +40,7 @@ internal static class ResponseWire
             Replicas = Named(parts.Replicas),
             UnseenReplaced = parts.UnseenReplaced,
             Siblings = parts.Siblings,
+            IsRemote = parts.IsRemote,
         };
     }
 
@@ -56,6 +59,7 @@ internal static class ResponseWire
         writer.Text(Wire.Found.VersionFieldNumber, found.Version);
         writer.Flag(Wire.Found.IsSloppyFieldNumber, found.IsSloppy);
         writer.Flag(Wire.Found.IsAgreedFieldNumber, found.IsAgreed);
+        writer.Flag(Wire.Found.IsRemoteFieldNumber, found.IsRemote);
         WriteNames(ref writer, Wire.Found.ReplicasFieldNumber, found.Replicas);
     }
 
@@ -64,6 +68,7 @@ internal static class ResponseWire
         var versions = ImmutableArray.CreateBuilder<VersionedValue>(1);
         ReadOnlyMemory<byte> context = default;
         var (etag, version, isSloppy, isAgreed) = ("", "", false, false);
+        var isRemote = false;
         List<string>? replicas = null;
         while (reader.Next())
         {
@@ -87,6 +92,9 @@ internal static class ResponseWire
                 case (Wire.Found.IsAgreedFieldNumber, WireType.Varint):
                     isAgreed = reader.Flag();
                     break;
+                case (Wire.Found.IsRemoteFieldNumber, WireType.Varint):
+                    isRemote = reader.Flag();
+                    break;
                 case (Wire.Found.ReplicasFieldNumber, WireType.Bytes):
                     (replicas ??= []).Add(reader.Text());
                     break;
@@ -96,13 +104,19 @@ internal static class ResponseWire
             }
         }
 
-        return new Found(versions.DrainToImmutable(), context, etag, version, isSloppy) { IsAgreed = isAgreed, Replicas = Named(replicas) };
+        return new Found(versions.DrainToImmutable(), context, etag, version, isSloppy)
+        {
+            IsAgreed = isAgreed,
+            IsRemote = isRemote,
+            Replicas = Named(replicas),
+        };
     }
 
     public static void Write(ref WireWriter writer, NotFound notFound)
     {
         writer.Bytes(Wire.NotFound.ContextFieldNumber, notFound.Context.Span);
         writer.Flag(Wire.NotFound.IsSloppyFieldNumber, notFound.IsSloppy);
+        writer.Flag(Wire.NotFound.IsRemoteFieldNumber, notFound.IsRemote);
         WriteNames(ref writer, Wire.NotFound.ReplicasFieldNumber, notFound.Replicas);
     }
 
@@ -110,6 +124,7 @@ internal static class ResponseWire
     {
         ReadOnlyMemory<byte> context = default;
         var isSloppy = false;
+        var isRemote = false;
         List<string>? replicas = null;
         while (reader.Next())
         {
@@ -121,6 +136,9 @@ internal static class ResponseWire
                 case (Wire.NotFound.IsSloppyFieldNumber, WireType.Varint):
                     isSloppy = reader.Flag();
                     break;
+                case (Wire.NotFound.IsRemoteFieldNumber, WireType.Varint):
+                    isRemote = reader.Flag();
+                    break;
                 case (Wire.NotFound.ReplicasFieldNumber, WireType.Bytes):
                     (replicas ??= []).Add(reader.Text());
                     break;
@@ -130,7 +148,7 @@ internal static class ResponseWire
             }
         }
 
-        return new NotFound(context) { IsSloppy = isSloppy, Replicas = Named(replicas) };
+        return new NotFound(context) { IsSloppy = isSloppy, IsRemote = isRemote, Replicas = Named(replicas) };
     }
 
     private static void Write(ref WireWriter writer, VersionedValue version)
@@ -229,6 +247,9 @@ internal static class ResponseWire
                     case (Wire.WriteDone.SiblingsFieldNumber, WireType.Varint):
                         Siblings = (int)reader.Number32();
                         break;
+                    case (Wire.WriteDone.IsRemoteFieldNumber, WireType.Varint):
+                        IsRemote = reader.Flag();
+                        break;
                     default:
                         reader.Skip();
                         break;
@@ -249,5 +270,7 @@ internal static class ResponseWire
         public int UnseenReplaced { get; }
 
         public int Siblings { get; }
+
+        public bool IsRemote { get; }
     }
 }

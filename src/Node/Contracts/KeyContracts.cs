@@ -215,6 +215,9 @@ internal sealed record MultiResponseEntry
     [Description("True if a fallback node responded in place of an owner.")]
     public bool? Sloppy { get; set; }
 
+    [Description("True if another data center served the request, because the local owners could not.")]
+    public bool? ServedRemotely { get; set; }
+
     [Description("The number of siblings that a write without a context replaced.")]
     public int? UnseenReplaced { get; set; }
 

@@ -46,7 +46,7 @@ public sealed class AkkaKvClient : IAkkaKvClient
         AkkaKvSerialization.AddTo(system);
         _dialer = new AkkaDialer(system, options.Tls);
         _loop = new ClientLoop(contacts, settings, _dialer);
-        _requests = new RequestSender(_loop);
+        _requests = new RequestSender(_loop, settings);
         system.RegisterOnTermination(_loop.Close);
     }
 
@@ -109,9 +109,7 @@ public sealed class AkkaKvClient : IAkkaKvClient
     /// <summary>Stores a binary value.</summary>
     /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
     public Task<Written> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        key.Length is 0 or > KeyLimits.MaximumBytes
-            ? PutAsync(new Put(key, value), cancellationToken)
-            : _requests.PutAsync(key.Span, value.Span, cancellationToken);
+        _requests.PutAsync(key, value, cancellationToken);
 
     /// <summary>Stores a value with request options such as a context, W or a condition.</summary>
     /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
@@ -125,9 +123,7 @@ public sealed class AkkaKvClient : IAkkaKvClient
 
     /// <inheritdoc cref="GetAsync(string,CancellationToken)"/>
     public Task<Found?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
-        key.Length is 0 or > KeyLimits.MaximumBytes
-            ? GetAsync(new Get(key), cancellationToken)
-            : _loop.SendAsync<Found>(MessageKind.Get, RequestEncoder.Get(key.Span), Token.Of(key.Span), null, true, cancellationToken);
+        _requests.GetAsync(key, cancellationToken);
 
     /// <summary>Reads a key with request options such as R or a context. Returns null if the key has no value.</summary>
     /// <exception cref="AkkaKvException">The key could not be read.</exception>

@@ -14,7 +14,7 @@ internal sealed class RecordFields
     private static readonly string[] Known = ["key", "key64", "value", "value64", "contentType", "expiresAt", "ttl"];
 
     /// <summary>Fields that nodes and commands emit with a value. Only deletion markers are meaningful in another cluster.</summary>
-    private static readonly string[] Metadata = ["deleted", "version", "etag", "context", "sloppy", "status"];
+    private static readonly string[] Metadata = ["deleted", "version", "etag", "context", "sloppy", "servedRemotely", "status"];
 
     private const string Ignored = "ignored";
     private const string KeyPart = "key part";

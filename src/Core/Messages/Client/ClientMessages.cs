@@ -32,6 +32,9 @@ public abstract record ClientRequest : IClientRequest
     /// <summary>True if the caller does not use the response's context, ETag or versions, so that the node may leave them empty.</summary>
     internal bool OmitsMetadata { get; init; }
 
+    /// <summary>True if the client does not fail over, so that another data center must not serve it in place of its own.</summary>
+    internal bool IsPinned { get; init; }
+
     /// <summary>True for the node's own requests for reserved keys (<c>ReservedKeys</c>). Not serialized.</summary>
     internal bool IsFromNode { get; init; }
 
@@ -252,6 +255,12 @@ public abstract record ClientReply : IProtocolMessage
     [JsonIgnore]
     public string KeyText => Encoding.UTF8.GetString(Key.Span);
 
+    /// <summary>
+    /// True if another data center served a get, put or delete, because the local owners could not. A read can then miss local writes, and
+    /// local reads can miss a write until it is replicated. Always false from nodes before version 0.5.0.
+    /// </summary>
+    public bool IsRemote { get; init; }
+
     /// <summary>Formats the response for logs, with its key as text.</summary>
     protected virtual bool PrintMembers(StringBuilder builder)
     {
@@ -330,7 +339,7 @@ public sealed record VersionedValue(ReadOnlyMemory<byte> Value, string ContentTy
 /// <param name="Context">A write with this context supersedes exactly these versions.</param>
 /// <param name="ETag">The hash of the versions, 16 hex digits.</param>
 /// <param name="Version">The merged version vector of all versions, as text.</param>
-/// <param name="IsSloppy">True if a fallback node responded because too few owners were reachable (a sloppy quorum).</param>
+/// <param name="IsSloppy">True if a fallback node or another data center responded because too few owners did (a sloppy quorum).</param>
 public sealed record Found(
     ImmutableArray<VersionedValue> Versions, ReadOnlyMemory<byte> Context, string ETag, string Version, bool IsSloppy) : ClientReply
 {

@@ -54,10 +54,14 @@ internal static class KeyDocumentation
     public static readonly ApiParameter Sloppy =
         new(FoundResponse.SloppyHeader, "True if a fallback node responded in place of an owner, so the response may be stale.");
 
+    public static readonly ApiParameter Remote =
+        new("X-AkkaKv-Remote", "True if another data center served the request, because the local owners could not.");
+
     public static readonly ApiParameter[] ReadHeaders =
     [
         .. VersionHeaders,
         Sloppy,
+        Remote,
         new("X-AkkaKv-Expires-At", "When the value expires."),
         new("X-AkkaKv-Ttl", "The remaining TTL in seconds."),
     ];
@@ -81,6 +85,7 @@ internal static class KeyDocumentation
         Headers =
         [
             .. VersionHeaders,
+            Remote,
             new("X-AkkaKv-Warning", "A warning, for example that the key has many siblings."),
             new("X-AkkaKv-Unseen-Replaced", "The number of siblings that a write without a context replaced."),
             new("X-AkkaKv-Siblings", "The number of concurrent versions after the write, if there are several."),
@@ -94,7 +99,7 @@ internal static class KeyDocumentation
         new(300, "The key has siblings.", ApiContent.Json<KeyResponse>()) { Headers = ReadHeaders },
         new(304, "The ETag matches."),
         Invalid,
-        ApiResult.Error(404, "The key has no value.") with { Headers = [Sloppy] },
+        ApiResult.Error(404, "The key has no value.") with { Headers = [Sloppy, Remote] },
         Unavailable,
     ];
 }

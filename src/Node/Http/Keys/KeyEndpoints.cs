@@ -75,6 +75,7 @@ internal static class KeyEndpoints
 
     private static Task RespondAsync(HttpContext http, KvRequest request, ClientRequest message, ClientReply reply)
     {
+        if (reply.IsRemote) http.Response.Headers[Remote.Name] = "true";
         switch (reply)
         {
             case Found found:

@@ -94,6 +94,8 @@ internal static class MultiEndpoints
                 if (failure is VersionMismatch mismatch) Describe(json, default, mismatch.ETag, mismatch.Version);
                 break;
         }
+
+        if (reply.IsRemote) json.WriteBoolean("servedRemotely", true);
     }
 
     private static void Describe(Utf8JsonWriter json, ReadOnlyMemory<byte> context, string etag, string version)

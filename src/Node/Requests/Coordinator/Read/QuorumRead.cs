@@ -56,6 +56,9 @@ internal sealed class QuorumRead
 
     public IEnumerable<ReplicaId> Counted => _tally.Counted;
 
+    /// <summary>False for a degraded read that rests on other data centers alone.</summary>
+    public bool HasLocalResponse => _tally.Weakest.Count > 0;
+
     /// <summary>True once there is no replica left to try or to wait for.</summary>
     public bool IsExhausted => _tally.IsExhausted;
 

@@ -92,6 +92,7 @@ internal sealed class ReadOperation : Operation
     private ClientReply ResponseAt(DateTimeOffset now)
     {
         var (environment, ring) = (Coordinator.Environment, Coordinator.Ring!);
+        if (_request.IsPinned && _read.IsDegraded && !_read.HasLocalResponse) return _read.NotEnough();
         if (!_request.IsStrict && !_read.IsSloppy
             && PlainReply.ToRead(ring, _request, _row.Token, _read.PlainRecord, _read.PurgeNumber, environment.Clocks, now) is { } plain)
         {

@@ -15,6 +15,7 @@ internal sealed class CoordinatorSelector<TClient>
     // The arguments of the current call, held in fields so that the predicates need no closure.
     private RoutedRequest<TClient> _routed = null!;
     private Ring _ring = null!;
+    private bool _staysLocal;
 
     public CoordinatorSelector(RequestRouterEnvironment environment, SilenceDetector<ReplicaId> silence)
     {
@@ -76,6 +77,9 @@ internal sealed class CoordinatorSelector<TClient>
     {
         _routed = routed;
         _ring = ring;
+
+        // The search for a better response than a sloppy one is for a quorum of the local owners.
+        _staysLocal = routed.Sloppy is not null || DataCenterScope.StaysLocal(routed.Request, ring, routed.Token, _environment.Self);
     }
 
     private ReplicaId? First(Func<ReplicaId, bool> isSuitable, bool isOwnersOnly = true) => Routing.SelectCoordinator(
@@ -83,7 +87,8 @@ internal sealed class CoordinatorSelector<TClient>
 
     private bool IsEligible(ReplicaId replica) =>
         (_routed.Request is WriteRequest or StepVector ? _environment.IsReachable(replica) : _environment.IsReadable(replica))
-        && _routed.Tried?.Contains(replica) != true;
+        && _routed.Tried?.Contains(replica) != true
+        && (!_staysLocal || AreNeighbors(_environment.Self, replica));
 
     private bool IsAvoided(ReplicaId replica) =>
         _silence.IsSilent(replica) || (Overtaken.Contains(replica) && _routed.IsOrdinaryRead(_ring));

@@ -41,6 +41,7 @@ internal interface IRequestRouterPort<TClient>
 /// <para>A forwarded read of an ordinary key is hedged much sooner (<see cref="HedgePolicy"/>), and the first result wins.</para>
 /// <para>A coordinator that answers a default read with a sloppy quorum may be the only node that cannot reach the other owners, as just
 /// after its start. Unless those are known to be down, the router keeps that response while it briefly tries other coordinators.</para>
+/// <para>Owners in other data centers are tried last, and only if <see cref="DataCenterScope"/> allows it.</para>
 /// <para>A <see cref="StepVector"/> has one attempt, at the first owner. Its steps have different owners after that one, so its sender
 /// resends them one by one.</para>
 /// <para>An owner rejects a request that was routed with an outdated ring. Routing then starts over as soon as this node has the newer
@@ -239,7 +240,7 @@ internal sealed class RequestRouter<TClient>
         routed.Hedged!.Response = response;
         if (routed.Request is not Get || !IsReadResult(response)) return;
         _hedging.RecordLatency(Now - routed.ReceivedAt);
-        Finish(routed, (ClientReply)response);
+        Finish(routed, MarkIfRemote(routed, (ClientReply)response, routed.Hedged.Target));
     }
 
     private void HandleResponse(RoutedRequest<TClient> routed, IProtocolMessage response)
@@ -294,16 +295,19 @@ internal sealed class RequestRouter<TClient>
                 break;
             case ClientReply reply when SloppyReads.IsSloppy(reply) && MayFindOwnerQuorum(routed):
                 var wait = Math.Min(_environment.FailoverAfterMilliseconds, (routed.Deadline - Now) / 2);
-                routed.Sloppy ??= new SloppyResponse(reply, DueAt: Now + wait);
+                routed.Sloppy ??= new SloppyResponse(MarkIfRemote(routed, reply, routed.Target), DueAt: Now + wait);
                 TryNext(routed);
                 break;
             case ClientReply reply:
                 if (reply is not Overloaded && IsFirstForwardedRead(routed)) _hedging.RecordLatency(Now - routed.ReceivedAt);
                 if (routed is { Request: Get, Hedged: { Response: null } lost }) _selector.Overtaken.TryAdd(lost.Target, lost.Number, Now);
-                Finish(routed, reply);
+                Finish(routed, MarkIfRemote(routed, reply, routed.Target));
                 break;
         }
     }
+
+    private ClientReply MarkIfRemote(RoutedRequest<TClient> routed, ClientReply reply, ReplicaId coordinator) =>
+        DataCenterScope.Mark(reply, routed.Request, _ring!, routed.Token, _environment.Self, coordinator);
 
     private bool MayFindOwnerQuorum(RoutedRequest<TClient> routed)
     {
