@@ -1,17 +1,14 @@
-# The node and the CLI in one image.
+# The node and the CLI in one image. Docker needs BuildKit, its default builder since version 23.
 #   docker build -f docker/Dockerfile -t akkakv .
 # To build for another CPU, add --platform linux/amd64 or linux/arm64. That needs no emulator, because the last stage runs no command.
 # Override the base images with --build-arg. The runtime image needs the ASP.NET Core 10 runtime, and a shell and grep for the users job.
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
 ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
 
-# Docker's legacy builder sets neither BUILDPLATFORM nor TARGETARCH, and builds for its own machine.
-FROM --platform=${BUILDPLATFORM:-linux} ${SDK_IMAGE} AS build
+FROM --platform=$BUILDPLATFORM ${SDK_IMAGE} AS build
 ARG TARGETARCH
 # Set to true to include Petabridge.Cmd, for the pbm client (docs/operate/monitoring.md).
 ARG WITH_PETABRIDGE_CMD=false
-# Ahead-of-time compilation cuts a node's startup CPU time by a third.
-ENV BUILD_OPTIONS="--use-current-runtime -p:PublishReadyToRun=true -p:WithPetabridgeCmd=${WITH_PETABRIDGE_CMD}"
 WORKDIR /source
 # Copy the files that determine the package set first, so that the restore layer stays cached when only the source changes.
 COPY global.json Directory.Build.props Directory.Build.targets Directory.Packages.props .editorconfig ./
@@ -21,10 +18,12 @@ COPY src/Protocol/AkkaKv.Protocol.csproj src/Protocol/
 COPY src/Storage/AkkaKv.Storage.csproj src/Storage/
 COPY src/Node/AkkaKv.Node.csproj src/Node/
 COPY src/Cli/AkkaKv.Cli.csproj src/Cli/
-RUN dotnet restore src/Cli ${BUILD_OPTIONS} ${TARGETARCH:+--arch $TARGETARCH}
+RUN dotnet restore src/Cli --arch $TARGETARCH -p:PublishReadyToRun=true -p:WithPetabridgeCmd=$WITH_PETABRIDGE_CMD
 COPY src src
 COPY hocon hocon
-RUN dotnet publish src/Cli ${BUILD_OPTIONS} ${TARGETARCH:+--arch $TARGETARCH} -c Release --no-restore --no-self-contained -p:RunAnalyzers=false -o /app
+# Ahead-of-time compilation cuts a node's startup CPU time by a third.
+RUN dotnet publish src/Cli --arch $TARGETARCH -p:PublishReadyToRun=true -p:WithPetabridgeCmd=$WITH_PETABRIDGE_CMD \
+    -c Release --no-restore --no-self-contained -p:RunAnalyzers=false -o /app
 RUN mkdir /empty /commands && ln -s /app/akkakv /commands/akkakv
 
 FROM ${RUNTIME_IMAGE}

@@ -110,7 +110,7 @@ public sealed class ContainerTests
         var stages = Regex.Split(Files.Text("docker/Dockerfile"), "(?m)^FROM ")[1..];
 
         Assert.Equal(2, stages.Length);
-        Assert.StartsWith("--platform=${BUILDPLATFORM", stages[0], StringComparison.Ordinal);
+        Assert.StartsWith("--platform=$BUILDPLATFORM ", stages[0], StringComparison.Ordinal);
         Assert.Equal(2, Regex.Count(stages[0], @"(?m)^RUN dotnet .*--arch \$TARGETARCH"));
         Assert.DoesNotMatch("(?m)^RUN ", stages[1]);
     }
