@@ -86,7 +86,7 @@ export class ClusterPage {
     const isFailing = member => this.#simulated === `node ${member.name}` || this.#simulated === `rack ${rackOf(member)}`;
     const simulated = new Set(ring.present.filter(member => isFailing(member) && !down.has(member.index)).map(({ index }) => index));
     const all = new Set([...down, ...simulated]);
-    this.#health = ring.health(all, near());
+    this.#health = ring.health(all, near(), live.status.partitionsWithoutMajority !== undefined);
     this.#view.draw(ring, { down: all, simulated, chosen: ring.indexOf(this.#table.chosen), near: near() });
     patch(this.#legend, this.#legendItems());
   }
@@ -107,12 +107,8 @@ export class ClusterPage {
   /** How many more failures the cluster tolerates, after the simulated one. */
   #middle() {
     if (this.#health === null) return [];
-    const { unavailable, spare } = this.#health;
     const isSimulated = this.#simulated !== '';
-    const tolerated = `more node failure${spare === 1 ? '' : 's'} tolerated${isSimulated ? '; all keys still available' : ''}`;
-    const [figure, className, caption] = unavailable > 0
-      ? [unavailable, 'bad', `of ${number(live.ring.partitions)} partitions unavailable`]
-      : [spare, spare === 0 ? 'warn' : '', tolerated];
+    const [figure, className, caption] = tolerance(this.#health, isSimulated);
     return [
       isSimulated && h('div', { class: 'title' }, `Without ${this.#simulated.replace(/^\w+ /, '')}`),
       h('div', { class: `big ${className}` }, number(figure)),
@@ -168,27 +164,28 @@ export class ClusterPage {
   }
 }
 
-/** The health summary: icon, headline and explanation. */
-function verdict({ ring, unresponsiveSince, status }) {
+/** The health summary: icon, headline and explanation. The node decides it, so that `akkakv status` gives the same one. */
+function verdict({ unresponsiveSince, status }) {
   if (unresponsiveSince !== null) {
     return ['warning', 'Cluster status unknown', `Showing the last status from ${status.node}. Retrying every two seconds.`];
   }
 
-  const { degraded, unavailable, spare } = ring.health(downMembers(), near());
-  const all = number(ring.partitions);
-  if (unavailable > 0) {
-    const others = unavailable < ring.partitions ? ' All other keys are available.' : '';
-    return ['critical', `${number(unavailable)} of ${all} partitions unavailable`, `Too few of their replicas are reachable.${others}`];
-  }
+  // Behind a load balancer, the status can come from a node of an earlier release.
+  if (!status.health) return ['note', `${status.node} runs an earlier release`, 'See the findings for the health of the cluster.'];
+  return [status.health.level, status.health.headline, status.health.detail];
+}
 
-  const missing = `${degraded === ring.partitions ? 'all' : `${number(degraded)} of ${all}`} partitions are under-replicated`;
-  const copies = `every key has ${count(status.replicas, 'replica')}`;
-  if (spare > 0) {
-    const nodes = `${count(ring.present.length, 'node')}${ring.racks.length > 1 ? ` in ${ring.racks.length} racks` : ''}`;
-    return ['ok', 'All keys are available', degraded === 0 ? `${nodes} up; ${copies}.` : `However, ${missing}.`];
-  }
-
-  return ['warning', 'Cannot tolerate another node failure', `All keys are still available; ${degraded === 0 ? copies : missing}.`];
+/** The figure in the middle of the ring, its class and its caption. Unless a failure is simulated, the node's own counts apply. */
+function tolerance(health, isSimulated) {
+  const { ring, status } = live;
+  const partitions = `of ${number(ring.partitions)} partitions`;
+  const reported = isSimulated ? {} : status;
+  const withoutMajority = reported.partitionsWithoutMajority ?? health.withoutMajority;
+  const spare = reported.failuresSurvivable ?? health.spare;
+  if (health.unavailable > 0) return [health.unavailable, 'bad', `${partitions} unavailable`];
+  if (withoutMajority > 0) return [withoutMajority, 'bad', `${partitions} with unavailable strong keys`];
+  const caption = `more node failure${spare === 1 ? '' : 's'} tolerated${isSimulated ? '; all keys still available' : ''}`;
+  return [spare, spare === 0 ? 'warn' : '', caption];
 }
 
 /** Background maintenance across all members. */

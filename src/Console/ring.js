@@ -96,17 +96,28 @@ export class Ring {
     return this.readers[partition].some(owner => down.has(owner));
   }
 
-  /** Counts the under-replicated partitions, the unavailable partitions, and the further failures that can be tolerated. */
-  health(down, near) {
-    let [degraded, unavailable, spare] = [0, 0, Infinity];
+  /** How many more owners can fail before a partition's strong keys lose their majority; negative if they have none. */
+  #beyondMajority(partition, down) {
+    const beyond = owners => owners.filter(owner => !down.has(owner)).length - (Math.floor(owners.length / 2) + 1);
+    return Math.min(beyond(this.before[partition]), beyond(this.after[partition]));
+  }
+
+  /**
+   * Counts the partitions that are under-replicated, unavailable, or without a majority for their strong keys, and the further failures
+   * that can be tolerated.
+   */
+  health(down, near, hasStrongKeys = false) {
+    let [degraded, unavailable, withoutMajority, spare] = [0, 0, 0, Infinity];
     for (let partition = 0; partition < this.partitions; partition++) {
       const left = this.spare(partition, down, near);
+      const beyondMajority = hasStrongKeys ? this.#beyondMajority(partition, down) : Infinity;
       if (left < 0) unavailable++;
-      if (left < spare) spare = left;
+      if (beyondMajority < 0) withoutMajority++;
+      spare = Math.min(spare, left, beyondMajority);
       if (down.size > 0 && this.isUnderReplicated(partition, down)) degraded++;
     }
 
-    return { degraded, unavailable, spare: Math.max(0, spare) };
+    return { degraded, unavailable, withoutMajority, spare: Math.max(0, spare) };
   }
 
   /**

@@ -35,6 +35,7 @@ internal static class ScriptedCluster
     {
         node = NameOf(0),
         state = "serving",
+        health = new { level = "warning", headline = "Cannot tolerate another node failure", detail = "All keys are still available." },
         clusterId = "9c41d7e2-0000-4000-8000-000000000000",
         ringEpoch = 31,
         partitions = Partitions,

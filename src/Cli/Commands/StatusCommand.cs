@@ -27,6 +27,18 @@ internal static class StatusCommand
         return command;
     }
 
+    /// <summary>The headline of a verdict, as markup.</summary>
+    public static string Headline(HealthInfo health)
+    {
+        var color = health.Level switch
+        {
+            HealthInfo.Ok => "green",
+            HealthInfo.Warning => "yellow",
+            _ => "red",
+        };
+        return $"[{color}]{Markup.Escape(health.Headline)}[/]";
+    }
+
     private static ClusterStatus Parse(KvResponse response)
     {
         if (!response.IsSuccess && response.Status != HttpStatusCode.ServiceUnavailable)
@@ -43,12 +55,14 @@ internal static class StatusCommand
         }
         else
         {
+            if (status.Health is { } health)
+                console.MarkupLine($"{Headline(health)}. {Markup.Escape(health.Detail)}");
             console.MarkupLineInterpolated(
                 $"Cluster [bold]{status.ClusterId}[/], ring epoch {status.RingEpoch}, {status.Partitions} partitions");
             console.MarkupLineInterpolated(
                 $"{status.Replicas} replicas of each key; W={status.WriteQuorum}, R={status.ReadQuorum} by default");
-            // If no further failure can be tolerated, a finding reports it.
-            if (status.AllFindings is null || status.FailuresSurvivable > 0)
+            // If no further failure can be tolerated, a finding reports it. During an outage, the tolerance would contradict the verdict.
+            if (status.AllFindings is null || status is { FailuresSurvivable: > 0, Health: not { Level: HealthInfo.Critical } })
                 console.MarkupLine(Survivable(status));
             foreach (var finding in status.AllFindings ?? [.. (status.Findings ?? []).Select(text => new FindingInfo { What = text })])
                 Print(finding, console);

@@ -52,6 +52,7 @@ internal static class TopScreen
         var state = up == status.Members.Count ? $"[green]{up} nodes, all up[/]" : $"[red]{up} of {status.Members.Count} nodes up[/]";
         var more = status.FailuresSurvivable switch
         {
+            _ when status.Health is { Level: HealthInfo.Critical } outage => $"{StatusCommand.Headline(outage)}, ",
             null => "",
             0 => "[yellow]no fault tolerance[/], ",
             var count => $"{count} can fail, ",

@@ -26,6 +26,9 @@ internal sealed record ClusterStatus
     [Description("What the node needs before it can form or join a ring.")]
     public string? WaitingFor { get; set; }
 
+    [Description("Absent if the responding node runs a release before 0.5.0.")]
+    public HealthInfo? Health { get; set; }
+
     public string? ClusterId { get; set; }
 
     [Description("The version of the ring.")]
@@ -96,6 +99,22 @@ internal sealed record ClusterStatus
 
     /// <exception cref="FormatException">The JSON is not a status response.</exception>
     public static ClusterStatus Parse(ReadOnlySpan<byte> json) => ApiJson.Deserialize<ClusterStatus>(json);
+}
+
+[Description("Whether all keys, including strong keys, are available in the responding node's data center.")]
+internal sealed record HealthInfo
+{
+    public const string Ok = "ok";
+    public const string Warning = "warning";
+    public const string Critical = "critical";
+
+    [Description("ok, warning (another node failure would make keys unavailable) or critical (some keys are unavailable).")]
+    public string Level { get; set; } = "";
+
+    public string Headline { get; set; } = "";
+
+    [Description("The reason, in full sentences.")]
+    public string Detail { get; set; } = "";
 }
 
 [Description("A ring member as the responding node sees it.")]

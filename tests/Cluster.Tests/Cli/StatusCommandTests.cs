@@ -142,6 +142,22 @@ public sealed class StatusCommandTests
     }
 
     [Fact]
+    public async Task Outage_should_come_first_and_replace_the_fault_tolerance()
+    {
+        const string Health =
+            """
+            "health":{"level":"critical","headline":"All strong keys are unavailable","detail":"No majority."},"allFindings":[],"failuresSurvivable"
+            """;
+        await using var server = await ServerAsync(200, Serving.Replace("\"failuresSurvivable\"", Health, StringComparison.Ordinal));
+
+        var run = await CliRun.Of("status", "--server", server.Address.ToString());
+
+        Assert.Equal(ExitCode.Success, run.ExitCode);
+        Assert.StartsWith("All strong keys are unavailable. No majority.\n", run.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("can fail", run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Warnings_should_be_printed_without_changing_the_exit_code()
     {
         const string Warnings =

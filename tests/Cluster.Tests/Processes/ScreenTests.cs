@@ -23,6 +23,7 @@ public sealed partial class ScreenTests
 
         Assert.Equal(
             """
+            All keys are available. 3 nodes up; every key has 3 replicas.
             Cluster ID, ring epoch 1, 64 partitions
             3 replicas of each key; W=2, R=2 by default
             1 more node can fail without making any key unavailable.
@@ -77,6 +78,7 @@ public sealed partial class ScreenTests
         Assert.DoesNotContain("   at Akka.", cluster[0].Log, StringComparison.Ordinal);
         Assert.Equal(
             """
+            Cannot tolerate another node failure. All keys are still available; all partitions are under-replicated.
             Cluster ID, ring epoch 1, 64 partitions
             3 replicas of each key; W=2, R=2 by default
             n2 is down (reported by n0 and n1): WHY

@@ -78,6 +78,7 @@ internal sealed class Ring
         _names.Add(VersionActor.Agreement.Replica, "agreed");
         _names.Add(VersionActor.Restore, "restored");
         DataCenters = document.DataCenters.IsEmpty ? [""] : [.. document.DataCenters.Select(dataCenter => dataCenter.Name)];
+        Tiebreakers = DataCenters.RemoveAll(name => !RingCopies.IsTiebreaker(document, name));
         Quorums = RingCopies.QuorumsOf(document);
         Conflicts = new ConflictPolicies(document);
         Names = NameOf;
@@ -107,6 +108,9 @@ internal sealed class Ring
 
     /// <summary>The names of the data centers; a single empty name if the ring has only one.</summary>
     public ImmutableArray<string> DataCenters { get; }
+
+    /// <summary>The data centers that only complete majorities (<see cref="RingCopies.IsTiebreaker"/>).</summary>
+    public ImmutableArray<string> Tiebreakers { get; }
 
     /// <summary>The UTF-8 length of the longest <see cref="NameOf"/>.</summary>
     public int LongestNameBytes { get; }

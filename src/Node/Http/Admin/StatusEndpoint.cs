@@ -55,6 +55,7 @@ internal static class StatusEndpoint
         var findings = node.Findings.Update(view);
         return new ClusterStatus
         {
+            Health = HealthVerdict.Of(node, ring),
             ClusterId = document.ClusterId.ToString(),
             RingEpoch = document.Epoch,
             Partitions = document.Partitions.Length,

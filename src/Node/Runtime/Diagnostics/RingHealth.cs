@@ -11,17 +11,15 @@ internal static class RingHealth
     /// data center, and every available strong key with a majority; 0 without a ring. A tiebreaker reports on the other data centers.
     /// </summary>
     public static int FailuresSurvivable(NodeParts node) => node.Context.Ring is { } ring
-        ? FailuresSurvivable(ring, ring.DataCenterOf(node.Context.Self), Members(ring, node.Peers.IsReadable), Writable(node, ring))
+        ? FailuresSurvivable(ring, ring.DataCenterOf(node.Context.Self), Readable(node, ring), Writable(node, ring))
         : 0;
 
     /// <inheritdoc cref="FailuresSurvivable(NodeParts)"/>
     public static int FailuresSurvivable(Ring ring, string dataCenter, HashSet<ReplicaId> readable, HashSet<ReplicaId> writable)
     {
-        var served = RingCopies.IsTiebreaker(ring.Document, dataCenter)
-            ? ring.DataCenters.RemoveAll(name => RingCopies.IsTiebreaker(ring.Document, name))
-            : [dataCenter];
+        var served = ServedBy(ring, dataCenter);
         return Math.Max(0, ring.OwnerLists.Min(
-            list => Math.Min(served.Min(name => BeyondQuorums(Near(ring, list, name))), BeyondMajority(list.Owners))));
+            list => Math.Min(served.Min(name => BeyondQuorums(Near(ring, list.Owners, name))), BeyondMajority(list.Owners))));
 
         int BeyondQuorums(ImmutableArray<RingMember> owners) => Math.Min(
             Count(readable, owners) - ring.Quorums.Of(ring.Document.ReadQuorum, owners.Length),
@@ -69,23 +67,29 @@ internal static class RingHealth
         });
     }
 
-    /// <summary>The owners in this node's data center, or all owners if it has none.</summary>
-    private static ImmutableArray<RingMember> Near(NodeContext node, Ring ring, OwnerList list) =>
-        Near(ring, list, ring.DataCenterOf(node.Self));
+    /// <summary>The data centers on which a node reports: its own, or the larger ones if it is in a tiebreaker.</summary>
+    public static ImmutableArray<string> ServedBy(Ring ring, string dataCenter) =>
+        ring.Tiebreakers.Contains(dataCenter) ? ring.DataCenters.RemoveRange(ring.Tiebreakers) : [dataCenter];
 
-    private static ImmutableArray<RingMember> Near(Ring ring, OwnerList list, string dataCenter) =>
-        ring.In(list.Owners, dataCenter) is { IsEmpty: false } here ? here : list.Owners;
+    /// <summary>The owners in a data center, or all owners if it has none.</summary>
+    public static ImmutableArray<RingMember> Near(Ring ring, ImmutableArray<RingMember> owners, string dataCenter) =>
+        ring.In(owners, dataCenter) is { IsEmpty: false } here ? here : owners;
 
-    private static HashSet<ReplicaId> Writable(NodeParts node, Ring ring) => Members(ring, node.Reports.IsWritable);
+    public static HashSet<ReplicaId> Readable(NodeParts node, Ring ring) => Members(ring, node.Peers.IsReadable);
 
-    /// <summary>Checks each member only once, because a large ring has tens of thousands of owner lists.</summary>
-    private static HashSet<ReplicaId> Members(Ring ring, Func<ReplicaId, bool> predicate) =>
-        [.. ring.Members.Select(member => member.ReplicaId).Where(predicate)];
+    public static HashSet<ReplicaId> Writable(NodeParts node, Ring ring) => Members(ring, node.Reports.IsWritable);
 
-    private static int Count(HashSet<ReplicaId> reachable, ImmutableArray<RingMember> owners)
+    public static int Count(HashSet<ReplicaId> reachable, ImmutableArray<RingMember> owners)
     {
         var count = 0;
         foreach (var owner in owners) count += reachable.Contains(owner.ReplicaId) ? 1 : 0;
         return count;
     }
+
+    private static ImmutableArray<RingMember> Near(NodeContext node, Ring ring, OwnerList list) =>
+        Near(ring, list.Owners, ring.DataCenterOf(node.Self));
+
+    /// <summary>Checks each member only once, because a large ring has tens of thousands of owner lists.</summary>
+    private static HashSet<ReplicaId> Members(Ring ring, Func<ReplicaId, bool> predicate) =>
+        [.. ring.Members.Select(member => member.ReplicaId).Where(predicate)];
 }

@@ -1,0 +1,88 @@
+using System.Collections.Immutable;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Decides whether all keys are available. The console and <c>akkakv status</c> both show this verdict first. Pure.</summary>
+/// <param name="ring">The ring.</param>
+/// <param name="dataCenter">The data center of the node that is asked.</param>
+/// <param name="readable">The members that serve reads.</param>
+/// <param name="writable">The members that accept writes.</param>
+internal sealed class HealthVerdict(Ring ring, string dataCenter, HashSet<ReplicaId> readable, HashSet<ReplicaId> writable)
+{
+    private readonly ImmutableArray<string> _served = RingHealth.ServedBy(ring, dataCenter);
+
+    private int Partitions => ring.Document.Partitions.Length;
+
+    public static HealthInfo Of(NodeParts node, Ring ring) =>
+        new HealthVerdict(ring, ring.DataCenterOf(node.Context.Self), RingHealth.Readable(node, ring), RingHealth.Writable(node, ring))
+            .Decide();
+
+    public HealthInfo Decide()
+    {
+        var unreadable = PartitionsWhere(partition => !HasQuorum(partition, ring.Document.ReadQuorum, readable));
+        var unwritable = PartitionsWhere(partition => !HasQuorum(partition, ring.Document.WriteQuorum, writable));
+        var withoutMajority = PartitionsWhere(
+            partition => ring.Conflicts.HasStrong && ring.MajorityOf(partition).Unreachable(writable.Contains) is not null);
+        var place = _served is [{ Length: > 0 } name] ? $" in {name}" : "";
+        if (unreadable.Count > 0)
+        {
+            var detail = $"Too few of their replicas{place} are reachable.";
+            return Outage($"{ShareOf(unreadable)} unavailable", detail, unreadable, unwritable, withoutMajority);
+        }
+
+        if (unwritable.Count > 0)
+        {
+            var detail = $"Too few of their replicas{place} accept writes.";
+            return Outage($"{ShareOf(unwritable)} lack a write quorum", detail, unwritable, unwritable, withoutMajority);
+        }
+
+        if (withoutMajority.Count == 0) return Available();
+        var headline = withoutMajority.Count == Partitions
+            ? "All strong keys are unavailable"
+            : $"Strong keys are unavailable in {ShareOf(withoutMajority)}";
+        return Verdict(HealthInfo.Critical, headline, $"No majority of their replicas accepts writes. Ordinary keys are available{place}.");
+    }
+
+    private static HealthInfo Verdict(string level, string headline, string detail) =>
+        new() { Level = level, Headline = headline, Detail = detail };
+
+    /// <summary>Adds what the headline does not cover, so that no key is called available unless it is.</summary>
+    private HealthInfo Outage(string headline, string detail, HashSet<int> named, HashSet<int> unwritable, HashSet<int> withoutMajority)
+    {
+        if (!unwritable.IsSubsetOf(named)) detail += $" {ShareOf(unwritable)} lack a write quorum.";
+        if (withoutMajority.Count > 0) detail += $" Strong keys are unavailable in {ShareOf(withoutMajority)}.";
+        if (named.Count < Partitions && unwritable.IsSubsetOf(named) && withoutMajority.IsSubsetOf(named))
+            detail += " All other keys are available.";
+        return Verdict(HealthInfo.Critical, headline, detail);
+    }
+
+    private HealthInfo Available()
+    {
+        var degraded = PartitionsWhere(partition => !ring.OwnerIdsOf(partition).All(writable.Contains));
+        var replicas = degraded.Count switch
+        {
+            0 => $"every key has {Phrases.Count(ring.OwnerLists.Min(list => list.Owners.Length), "replica")}",
+            var count when count == Partitions => "all partitions are under-replicated",
+            _ => $"{ShareOf(degraded)} are under-replicated",
+        };
+        if (RingHealth.FailuresSurvivable(ring, dataCenter, readable, writable) == 0)
+            return Verdict(HealthInfo.Warning, "Cannot tolerate another node failure", $"All keys are still available; {replicas}.");
+
+        var racks = ring.Members.Select(member => (member.DataCenter, member.Rack)).Distinct().Count();
+        var nodes = Phrases.Count(readable.Count, "node") + (racks > 1 ? $" in {Phrases.Count(racks, "rack")}" : "");
+        var detail = degraded.Count == 0 ? $"{nodes} up; {replicas}." : $"However, {replicas}.";
+        return Verdict(HealthInfo.Ok, "All keys are available", detail);
+    }
+
+    /// <summary>At a tiebreaker, a quorum in any larger data center is enough, because clients fail over to it.</summary>
+    private bool HasQuorum(int partition, int quorum, HashSet<ReplicaId> available) => _served.Any(name =>
+    {
+        var owners = RingHealth.Near(ring, ring.OwnersOf(partition), name);
+        return RingHealth.Count(available, owners) >= ring.Quorums.Of(quorum, owners.Length);
+    });
+
+    private HashSet<int> PartitionsWhere(Func<int, bool> condition) => [.. Enumerable.Range(0, Partitions).Where(condition)];
+
+    private string ShareOf(HashSet<int> partitions) => FormattableString.Invariant($"{partitions.Count:N0} of {Partitions:N0} partitions");
+}
