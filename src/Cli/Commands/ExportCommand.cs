@@ -42,6 +42,8 @@ internal static class ExportCommand
         {
             var path = parsed.GetValue(file);
             var recordFormat = RecordFormatOptions.Read(parsed, format, separator) ?? NamedFormat.Of(path);
+            if (recordFormat is { Kind: FormatKind.Csv, SeparatorBytes: not [<= (byte)'~'] })
+                throw CliException.Usage("The CSV separator of an export must be one ASCII character.");
             using var connection = client.Connect(parsed, terminal);
             var query = new KeyQuery { Prefix = parsed.GetValue(prefix) ?? "" };
             var exporter = new Exporter(connection, parsed.GetValue(page), client.TimeoutOf(parsed))

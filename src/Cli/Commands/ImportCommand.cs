@@ -27,6 +27,8 @@ internal static class ImportCommand
         var separator = RecordFormatOptions.Separator();
         var encoding = Text("--encoding", "NAME", "File encoding if not UTF-8 or UTF-16, such as windows-1252");
         var key = Text("--key", "NAME", "Key field or column; without a value field, the other fields are stored as a JSON object");
+        var columns = Text("--columns", "NAME,NAME,...", "Column names of a table that has no header");
+        var header = new Option<bool>("--header") { Description = "Treat the first row as a header, even if --key is a number" };
         var template = Text("--key-template", "TEXT", "Build each key from fields, as in 'orders/{customer}/{id}'");
         var asObject = new Option<bool>("--as-object")
         {
@@ -45,7 +47,7 @@ internal static class ImportCommand
         var state = Text("--state", "FILE", $"Progress file [default: FILE{ImportState.Extension}; none for a database]");
         Option[] all =
         [
-            format, separator, encoding, dialect, escapes, truncated, key, template, asObject, ignore,
+            format, separator, encoding, dialect, escapes, truncated, columns, header, key, template, asObject, ignore,
             sql, query, table, parallel, resume, state,
         ];
         foreach (var option in all)
@@ -74,7 +76,13 @@ internal static class ImportCommand
                 Dialect = parsed.GetValue(dialect) is { } origin ? Enum.Parse<JsonDialect>(origin, ignoreCase: true) : null,
                 HasBackslashEscapes = parsed.GetValue(escapes),
                 AllowsTruncated = parsed.GetValue(truncated),
+                Columns = parsed.GetValue(columns) is { } names ? ColumnsOf(names) : null,
+                HasHeader = parsed.GetValue(header),
             };
+            if (options is { Columns: not null, HasHeader: true })
+                throw CliException.Usage("--columns and --header cannot be combined.", "To rename columns, remove the header row.");
+            if ((options.Columns is not null || options.HasHeader) && !MayBeTable(options))
+                throw CliException.Usage("--columns and --header apply only to CSV.", "For tabs, use --format csv --separator '\\t'.");
             if (options is { KeyName: not null, KeyTemplate: not null })
                 throw CliException.Usage("Specify either --key or --key-template.");
             if (options is { Dialect: not null, Format.Kind: not FormatKind.Json })
@@ -112,6 +120,17 @@ internal static class ImportCommand
     private static Option<string?> Text(string name, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName };
 
+    private static bool MayBeTable(ImportOptions options) =>
+        options is { Dialect: null, Format: null or { IsImplied: true } or { Kind: FormatKind.Csv } };
+
+    private static string[] ColumnsOf(string text)
+    {
+        var names = text.Split(',', StringSplitOptions.TrimEntries);
+        return names.Contains("")
+            ? throw CliException.Usage("--columns has an empty name.", "Name every column, and omit the unwanted ones with --ignore.")
+            : names;
+    }
+
     private static IRecordSource OpenFiles(List<string> files, ImportOptions options, Terminal terminal) => files switch
     {
         [ImportPaths.StandardInput] => new FileSource(terminal.Input, "standard input", options, terminal.Time, terminal.Error.WriteLine),
@@ -126,6 +145,8 @@ internal static class ImportCommand
             throw CliException.Usage("Specify either --query or --table.", "Example: --query 'select id as key, name as value from t'");
         if (options is not { Format: null, Encoding: null, Dialect: null, HasBackslashEscapes: false })
             throw CliException.Usage("--format, --separator, --encoding, --from and --backslash-escapes apply only to files.");
+        if (options.Columns is not null || options.HasHeader)
+            throw CliException.Usage("--columns and --header apply only to files.", "To rename a column, use AS in --query.");
         var address = sql ?? terminal.Environment(SqlAddress.EnvironmentVariable)
             ?? throw CliException.Usage($"Specify the database with {SqlAddress.Option} or {SqlAddress.EnvironmentVariable}.");
         var rows = new SqlQuery(query ?? "select * from " + table, table, isResumable);

@@ -42,8 +42,8 @@ internal static class RecordFormatOptions
             null when text is null => null,
             "json" when text is null => RecordFormat.Json,
             "json" => throw CliException.Usage("--separator applies only to CSV and TSV, not to --format json."),
-            "csv" when text is { Length: > 1 } or [> '~' or '"'] =>
-                throw CliException.Usage("The CSV separator must be one ASCII character other than a double quote."),
+            "csv" when text?.Any(each => each is '"' or '\r') == true =>
+                throw CliException.Usage("The CSV separator must not contain a double quote or a carriage return."),
             "csv" => new RecordFormat(FormatKind.Csv, text),
             _ => new RecordFormat(FormatKind.Tsv, text) { IsImplied = name is null },
         };

@@ -26,6 +26,12 @@ internal sealed record ImportOptions
 
     public bool HasBackslashEscapes { get; init; }
 
+    /// <summary>The column names of a table that has no header; null if the file names them.</summary>
+    public IReadOnlyList<string>? Columns { get; init; }
+
+    /// <summary>True if the user has confirmed that a table's first row is its header.</summary>
+    public bool HasHeader { get; init; }
+
     /// <summary>True to import an export that lacks its last record.</summary>
     public bool AllowsTruncated { get; init; }
 

@@ -54,6 +54,8 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
     /// <exception cref="CliException">The layout is unknown or ambiguous.</exception>
     public static FileLayout Of(ReadOnlySpan<byte> head, bool isWhole, string name, RecordFormat? format, RecordFields rules)
     {
+        if (rules.Options.Dialect != JsonDialect.Map && !rules.HasKey(["ModelName"]) && JsonLayout.IsWorkbenchModel(head))
+            throw WorkbenchModel(name);
         if (rules.Options.Dialect is JsonDialect.Map or JsonDialect.DynamoDb)
             return new FileLayout(RecordLayout.JsonText);
         var isExact = format?.Kind == FormatKind.Tsv;
@@ -63,9 +65,12 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
         var first = firstLine.Bytes ?? [];
         var isTable = name.EndsWith(".csv", StringComparison.OrdinalIgnoreCase) || rules.Options.HasBackslashEscapes
             || first.AsSpan().StartsWith("sep="u8);
+        var givenSeparator = format?.Separator is null ? null : format.SeparatorBytes;
+        if (rules.Options.Columns is { } columns)
+            return new FileLayout(RecordLayout.Table, givenSeparator ?? SeparatorOf(first, columns, name));
         byte[]? headerSeparator = HeaderSeparator(first, rules) is { } separator ? [(byte)separator] : null;
-        if (format?.Kind == FormatKind.Csv)
-            return new FileLayout(RecordLayout.Table, format.Separator is null ? headerSeparator : format.SeparatorBytes);
+        if (format?.Kind == FormatKind.Csv || rules.Options.HasHeader)
+            return new FileLayout(RecordLayout.Table, givenSeparator ?? headerSeparator);
         if (format?.Kind == FormatKind.Json || (format is null && JsonLayout.IsJson(first, isTable)))
             return new FileLayout(feed == '\r' ? RecordLayout.JsonText : JsonLayout.Of(first, firstLine.HasFeed || isWhole));
         if (format is null && (isTable || headerSeparator is not null))
@@ -101,6 +106,48 @@ internal sealed record FileLayout(RecordLayout Kind, byte[]? Separator = null)
     }
 
     public static bool IsBlank(ReadOnlySpan<byte> line) => line.IndexOfAnyExcept(" \t\r"u8) < 0;
+
+    /// <summary>Each of the <see cref="TableSeparators"/> that occurs outside quotes, as often as it does.</summary>
+    public static List<char> UnquotedSeparators(ReadOnlySpan<byte> row)
+    {
+        var separators = new List<char>();
+        var isQuoted = false;
+        foreach (var next in row)
+        {
+            isQuoted ^= next == '"';
+            if (!isQuoted && TableSeparators.Contains((char)next))
+                separators.Add((char)next);
+        }
+
+        return separators;
+    }
+
+    /// <summary>The error for a first row that could have any of several separators.</summary>
+    public static CliException AmbiguousSeparator(string evidence, IEnumerable<char> candidates) => new(
+        ExitCode.Failed,
+        evidence,
+        $"Use {string.Join(" or ", candidates.Select(each => $"--format csv --separator {KvJson.Display([(byte)each])}"))}.",
+        "Ambiguous");
+
+    /// <summary>The separator that splits the first line into the given columns; null if none does.</summary>
+    private static byte[]? SeparatorOf(byte[] line, IReadOnlyList<string> columns, string name)
+    {
+        var candidates = UnquotedSeparators(line).CountBy(each => each).Where(found => found.Value == columns.Count - 1)
+            .Select(found => found.Key).ToList();
+        return candidates switch
+        {
+            [] => null,
+            [var only] => [(byte)only],
+            _ => throw AmbiguousSeparator($"The separator of {name} is ambiguous.", candidates),
+        };
+    }
+
+    private static CliException WorkbenchModel(string name) => new(
+        ExitCode.Failed,
+        $"{name} is a NoSQL Workbench model, whose tables must be imported one at a time.",
+        "Extract the items of a table: jq -c '.DataModel[] | select(.TableName == \"TABLE\") | (., .TableFacets[]?) | .TableData[]?' "
+        + "FILE > items.json. Import them with --from dynamodb, and --key or --key-template.",
+        "BadInput");
 
     /// <summary>Returns the separator if the line is a header row; otherwise null.</summary>
     private static char? HeaderSeparator(byte[] line, RecordFields rules)

@@ -31,7 +31,8 @@ internal sealed record FormatAmbiguity(string Evidence, string NextStep)
         return lines.Count > 1 && columns is [> 2]
             ? new FormatAmbiguity(
                 $" has {columns[0]} columns in each line.",
-                "Use --format tsv to store everything after the first column as the value, or --key NAME if there is a header.")
+                "Use --format tsv to store everything after the first column as the value, or --key NAME if there is a header. "
+                + "Otherwise, name the columns with --columns.")
             : null;
     }
 

@@ -31,6 +31,30 @@ internal static class JsonLayout
         };
     }
 
+    /// <summary>True if the text begins like a data model of NoSQL Workbench for DynamoDB: a name, and then an array of tables.</summary>
+    public static bool IsWorkbenchModel(ReadOnlySpan<byte> head)
+    {
+        try
+        {
+            var json = new Utf8JsonReader(head, isFinalBlock: false, new JsonReaderState(Options));
+            if (!json.Read() || json.TokenType != JsonTokenType.StartObject)
+                return false;
+            while (json.Read() && json.TokenType == JsonTokenType.PropertyName)
+            {
+                if (json.ValueTextEquals("DataModel"u8))
+                    return json.Read() && json.TokenType == JsonTokenType.StartArray && head.IndexOf("\"TableName\""u8) >= 0;
+                if (!json.ValueSpan.StartsWith("Model"u8) || !json.TrySkip())
+                    return false;
+            }
+
+            return false;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
     /// <param name="line">The first line.</param>
     /// <param name="isEnded">False if the line may be incomplete.</param>
     public static RecordLayout Of(ReadOnlySpan<byte> line, bool isEnded)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.Unicode;
 using CsvHelper;
@@ -5,7 +6,7 @@ using CsvHelper;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// Reads CSV. The first row must be a header, unless there are exactly two columns, which are then the key and the value.
+/// Reads CSV. The first row must be a header, unless the user names the columns, or there are only two: the key and the value.
 /// </summary>
 internal sealed class TableRecords
 {
@@ -18,6 +19,9 @@ internal sealed class TableRecords
     private readonly RecordFields _rules;
     private readonly ImportNotices _notices;
     private readonly bool _hasSeparatorHint;
+
+    /// <summary>A separator that the parser does not support (<see cref="LongSeparatorStream"/>); otherwise null.</summary>
+    private readonly byte[]? _longSeparator;
     private (long Line, string Error) _lastError;
 
     /// <param name="input">The text of the file.</param>
@@ -33,6 +37,7 @@ internal sealed class TableRecords
         _rules = rules;
         _notices = notices;
         _hasSeparatorHint = input.Text.Head.StartsWith("sep="u8);
+        _longSeparator = layout.Separator is { Length: > 1 } ? layout.Separator : null;
     }
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -45,11 +50,12 @@ internal sealed class TableRecords
         {
             if (columns is null && !IsBlank(table))
             {
-                isMarked = ExportMarks.OfCsvHeader(table.RawRecord) == ExportMark.First;
+                isMarked = _longSeparator is null && ExportMarks.OfCsvHeader(table.RawRecord) == ExportMark.First;
                 (columns, var isHeader) = ReadHeader(table);
-                _notices.Add($"Reading {_name} as CSV ({_input.EncodingName}, separator {Display(table.Separator)}"
+                _notices.Add($"Reading {_name} as CSV ({_input.EncodingName}, separator {DisplaySeparator(table)}"
                     + (hasPadding ? ", spaces around fields trimmed" : "")
-                    + (isHeader ? ", header row)." : $", no header). {FirstRowIsData}"));
+                    + (isHeader ? ", header row)." : ", no header).")
+                    + (isHeader || _rules.Options.Columns is not null ? "" : $" {FirstRowIsData}"));
                 if (isMarked)
                     yield return new SourceItem(table.LineNumber, default, Parse: null) { Mark = ExportMark.First };
                 if (isHeader)
@@ -76,7 +82,7 @@ internal sealed class TableRecords
         while (await MoveAsync(table, cancellationToken))
         {
             if (!IsBlank(table))
-                hasPadding ??= IsPaddedHeader(table);
+                hasPadding ??= _longSeparator is null && IsPaddedHeader(table);
             if (_lastError == (table.LineNumber, TextAfterQuote) && NeedsBackslashEscapes(table))
             {
                 throw new CliException(
@@ -91,12 +97,23 @@ internal sealed class TableRecords
         return hasPadding ?? false;
     }
 
-    private CsvReader Open(Stream text, bool trim) =>
-        CsvReader.Create(_rules.Options.HasBackslashEscapes ? new BackslashEscapeStream(text) : text, Options(trim));
+    private CsvReader Open(Stream text, bool trim)
+    {
+        if (_rules.Options.HasBackslashEscapes)
+            text = new BackslashEscapeStream(text);
+        if (_longSeparator is not null)
+            text = new LongSeparatorStream(text, _longSeparator);
+        return CsvReader.Create(text, Options(trim));
+    }
 
     private CsvReaderOptions Options(bool trim) => new()
     {
-        Separator = _layout.Separator is [var one] ? (char)one : null,
+        Separator = _layout.Separator switch
+        {
+            null => null,
+            [var one] => (char)one,
+            _ => LongSeparatorStream.Comma,
+        },
         HasHeader = false,
         TrackLineNumbers = true,
         MaxRecordSize = LineReader.LimitBytes,
@@ -131,23 +148,23 @@ internal sealed class TableRecords
         var names = Enumerable.Range(0, table.FieldCount).Select(column => table.GetString(column).Trim()).ToList();
         while (names is [.., ""])
             names.RemoveAt(names.Count - 1);
+        if (_rules.Options.Columns is { } given)
+            return UseColumns([.. given], names, table);
         if (_rules.HasKey(names))
         {
+            RejectRecordAsHeader(names, table.LineNumber);
             Check(names, table.LineNumber);
             return (names, true);
         }
 
         if (_layout.Separator is null && _rules.KeyName is null && !_hasSeparatorHint
-            && UnquotedSeparators(table.RawRecord).Distinct().ToList() is { Count: > 1 } candidates)
+            && FileLayout.UnquotedSeparators(table.RawRecord).Distinct().ToList() is { Count: > 1 } candidates)
         {
-            throw new CliException(
-                ExitCode.Failed,
-                $"{_name}:{table.LineNumber} has no \"key\" column, and its separator is ambiguous.",
-                $"Use {string.Join(" or ", candidates.Select(each => $"--format csv --separator {Display(each)}"))}.",
-                "Ambiguous");
+            throw FileLayout.AmbiguousSeparator(
+                $"{_name}:{table.LineNumber} has no \"key\" column, and its separator is ambiguous.", candidates);
         }
 
-        if (names.Count == 2 && !_rules.TakesObjects)
+        if (names.Count == 2 && !_rules.TakesObjects && !_rules.Options.HasHeader)
         {
             return (["key", "value"], false);
         }
@@ -156,8 +173,48 @@ internal sealed class TableRecords
             ExitCode.Failed,
             $"{_name}:{table.LineNumber} has no column named \"{_rules.KeyName ?? "key"}\".",
             "The first line must be a header, such as key,value. Remove any title rows, or select the key column with --key NAME. "
-            + "For several key columns, use --key-template.",
+            + "For several key columns, use --key-template. Without a header, name the columns with --columns. "
+            + "For another separator, use --format csv --separator TEXT.",
             "BadInput");
+    }
+
+    /// <summary>Applies <c>--columns</c>. A first row that repeats these names is a header after all.</summary>
+    private (List<string> Columns, bool IsHeader) UseColumns(List<string> columns, List<string> cells, CsvReader table)
+    {
+        if (table.FieldCount < columns.Count || cells.Count > columns.Count)
+        {
+            throw new CliException(
+                ExitCode.Failed,
+                $"--columns has {columns.Count} names, but {_name}:{table.LineNumber} has {table.FieldCount} with the separator "
+                + $"{DisplaySeparator(table)}.",
+                "Name every column, and omit the unwanted ones with --ignore. For another separator, use --separator.",
+                "BadInput");
+        }
+
+        Check(columns, table.LineNumber);
+        return (columns, cells.Select(RecordFields.Plain).SequenceEqual(columns.Select(RecordFields.Plain)));
+    }
+
+    /// <summary>A number that is meant as a column's position can equal a cell of the first record, which would then be lost.</summary>
+    private void RejectRecordAsHeader(List<string> names, long line)
+    {
+        var keyNames = _rules.Options.KeyTemplate?.FieldNames ?? [_rules.KeyName ?? "key"];
+        if (_rules.Options.HasHeader || !keyNames.All(name => name.Trim() is { Length: > 0 } text && text.All(char.IsAsciiDigit)))
+            return;
+
+        // This is the header that pandas writes for unnamed columns.
+        var positions = names.SkipWhile(name => name.Length == 0).Index();
+        if (positions.All(column => column.Item == column.Index.ToString(CultureInfo.InvariantCulture)))
+        {
+            _notices.Add($"Warning: {_name}:{line} is taken for a header that numbers the columns. If it is a record, use --columns.");
+            return;
+        }
+
+        throw new CliException(
+            ExitCode.Failed,
+            $"{_name}:{line} has a cell \"{keyNames[0]}\", but may be a record instead of a header. Columns are selected by name.",
+            "If it is a record, name the columns, as in --columns id,name --key id. If it is a header, add --header.",
+            "Ambiguous");
     }
 
     private void Check(List<string> names, long line)
@@ -212,19 +269,5 @@ internal sealed class TableRecords
             && _rules.HasKey(names.Select(name => name.Trim(' ', '"')));
     }
 
-    private static List<char> UnquotedSeparators(ReadOnlySpan<byte> row)
-    {
-        var separators = new List<char>();
-        var isQuoted = false;
-        foreach (var next in row)
-        {
-            isQuoted ^= next == '"';
-            if (!isQuoted && FileLayout.TableSeparators.Contains((char)next))
-                separators.Add((char)next);
-        }
-
-        return separators;
-    }
-
-    private static string Display(char separator) => KvJson.Display([(byte)separator]);
+    private string DisplaySeparator(CsvReader table) => KvJson.Display(_layout.Separator ?? [(byte)table.Separator]);
 }

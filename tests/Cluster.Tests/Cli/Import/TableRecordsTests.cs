@@ -33,6 +33,77 @@ public sealed class TableRecordsTests
         Assert.Equal(("text/plain", new DateTimeOffset(2026, 12, 18, 19, 29, 4, TimeSpan.Zero)), (row.Versions[0].ContentType, row.Versions[0].ExpiresAt));
     }
 
+    [Theory]
+    [InlineData("1,Ann,x\n2,\"Bo, Jr\",y\n", null)]
+    [InlineData("1\tAnn\tx\n2\tBo, Jr\ty", null)]
+    [InlineData("ID;Name;Note\n1;Ann;x\n2;Bo, Jr;y", null)]
+    [InlineData("1##Ann##x\r\n\r\n2##Bo, Jr##\r\n", "##")]
+    [InlineData("1§\"Ann\"§x\n2§Bo, Jr§y", "§")]
+    public async Task Columns_option_should_name_the_columns_of_every_record(string text, string? separator)
+    {
+        var format = separator is null ? null : new RecordFormat(FormatKind.Tsv, separator) { IsImplied = true };
+        var options = new ImportOptions { Columns = ["id", "name", "note"], KeyName = "id", IgnoredFields = ["note"], Format = format };
+
+        Assert.Equal("""1={"name":"Ann"} 2={"name":"Bo, Jr"}""", (await ReadSource.OfAsync(text, options: options)).Text);
+    }
+
+    [Theory]
+    [InlineData("a,1,x\n", "--columns has 2 names")]
+    [InlineData("a\n", "--columns has 2 names")]
+    [InlineData("a\t1,5\n", "is ambiguous")]
+    public async Task Columns_that_do_not_fit_should_be_rejected(string text, string expected)
+    {
+        var failure = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(text, options: new() { Columns = ["key", "value"] }));
+
+        Assert.Contains(expected, failure.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1,Ann\n2,Bo\n")]
+    [InlineData("7\t1\tAnn\n8\t2\tBo\n")]
+    [InlineData("1,2,3\n4,5,6\n")]
+    public async Task Numeric_key_name_should_not_turn_the_first_record_into_a_header(string text)
+    {
+        var failure = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(text, options: new() { KeyName = "1" }));
+
+        Assert.Contains("--columns", failure.NextStep, StringComparison.Ordinal);
+        Assert.Single((await ReadSource.OfAsync(text, options: new() { KeyName = "1", HasHeader = true })).Rows);
+    }
+
+    [Fact]
+    public async Task Header_that_numbers_the_columns_should_be_accepted_with_a_warning()
+    {
+        var read = await ReadSource.OfAsync("0,1\na,b\n", options: new() { KeyName = "0" });
+
+        Assert.Equal("""a={"1":"b"}""", read.Text);
+        Assert.Contains(read.Notices, notice => notice.StartsWith("Warning", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Long_separator_should_be_found_across_reads_and_not_inside_quotes()
+    {
+        var rows = string.Concat(Enumerable.Repeat("a#1##5\" pipe, #\n\"b##\"##\"x\n\"\"y\"\"\"\nc##\"1\",2\n", 2_000));
+
+        var read = await ReadSource.OfAsync($"key##value\n{rows}", options: new() { Format = new RecordFormat(FormatKind.Csv, "##") });
+
+        var expected = Enumerable.Repeat("a#1=5\" pipe, # b##=x\n\"y\" (unexpected text after a closing quote)", 2_000);
+        Assert.Equal(string.Join(' ', expected), read.Text);
+        Assert.Equal([2, 3, 5], read.Records.Take(3).Select(each => each.Line));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Workbench_model_should_be_rejected_with_the_next_step(bool isDynamoDb)
+    {
+        const string Model = """{"ModelName":"shop","ModelMetadata":{},"DataModel":[{"TableName":"t","TableData":[{"PK":{"S":"a"}}]}]}""";
+        var options = isDynamoDb ? new ImportOptions { Dialect = JsonDialect.DynamoDb, KeyName = "PK" } : null;
+
+        var failure = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(Model, options: options));
+
+        Assert.Contains(".TableData[]", failure.NextStep, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Import_should_read_two_unnamed_columns_as_key_and_value_with_a_notice()
     {
