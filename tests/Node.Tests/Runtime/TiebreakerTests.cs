@@ -46,6 +46,46 @@ public sealed class TiebreakerTests
         Assert.Equal([false, false, false], DataCenterLoss.Of(planned)!.Select(loss => loss.StopsStrongKeys || loss.StopsRingChanges));
     }
 
+    [Theory]
+    [InlineData("n1", true, true)]
+    [InlineData("n1", false, false)]
+    [InlineData("n1 n2", true, false)]
+    [InlineData("n1 n5", true, false)]
+    [InlineData("n2 n5", false, true)]
+    public void Backup_should_skip_the_tiebreaker_only_if_it_can_read_all_second_copies(string down, bool hasSecondCopies, bool isComplete)
+    {
+        var ring = new Ring(Found(Layout));
+        var unreadable = Named(ring, down).ToDictionary(member => member, _ => "down");
+
+        var why = ExportQuorum.WhyIncomplete(ring, 0, unreadable, _ => hasSecondCopies);
+        var plan = LocalExport.Plan(ring, "east", member => !unreadable.ContainsKey(member), new(unreadable.Keys), _ => hasSecondCopies);
+
+        Assert.Equal((isComplete, !isComplete), (why is null, plan.IsRequired));
+    }
+
+    [Theory]
+    [InlineData(Layout, "east", "", "", "ok: All keys are available. 7 nodes in 3 racks up; every key has 7 replicas.")]
+    [InlineData(Layout, "east", "n1", "", "ok: All keys are available. However, all partitions are under-replicated.")]
+    [InlineData(Layout, "central", "n2 n3 n4", "", "warning: Cannot tolerate another node failure. All keys are still available;")]
+    [InlineData(Layout, "central", "n2 n3 n4 n5 n6 n7", "", "critical: 16 of 16 partitions unavailable.")]
+    [InlineData(Layout, "east", "n3 n4", "", "critical: 16 of 16 partitions unavailable. Too few of their replicas in east are reachable.")]
+    [InlineData("east east east west west west", "east", "n4 n5 n6", "", "critical: All strong keys are unavailable.")]
+    [InlineData("east east east west west west", "east", "n4 n5", "n6", "critical: All strong keys are unavailable.")]
+    [InlineData("east east east", "", "", "n2 n3", "critical: 16 of 16 partitions lack a write quorum.")]
+    public void Health_verdict_should_cover_ordinary_and_strong_keys(string layout, string asked, string down, string full, string expected)
+    {
+        var ring = new Ring(Found(layout));
+        var readable = MembersOutside(ring, "").Except(Named(ring, down)).ToHashSet();
+
+        var health = new HealthVerdict(ring, asked, readable, [.. readable.Except(Named(ring, full))]).Decide();
+
+        Assert.StartsWith(expected, $"{health.Level}: {health.Headline}. {health.Detail}", StringComparison.Ordinal);
+        Assert.DoesNotContain("All other keys", health.Detail, StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<ReplicaId> Named(Ring ring, string names) =>
+        ring.Members.Where(member => names.Split(' ').Contains(member.Name)).Select(member => member.ReplicaId);
+
     private static HashSet<ReplicaId> MembersOutside(Ring ring, string dataCenter) =>
         [.. ring.Members.Where(member => member.DataCenter != dataCenter).Select(member => member.ReplicaId)];
 

@@ -79,7 +79,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
         Receive<Pruned>(OnPruned);
     }
 
-    private sealed record Compared(int Partition, ReplicaId Peer, ExchangeReport Report) : INoSerializationVerificationNeeded;
+    private sealed record Compared(int Partition, ReplicaId Peer, long RingEpoch, ExchangeReport Report)
+        : INoSerializationVerificationNeeded;
 
     private sealed class Served : INoSerializationVerificationNeeded;
 
@@ -203,6 +204,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
     private void OnTick()
     {
         if (!_node.Settings.Repair.IsEnabled) return;
+        _peers.Features.SoleCopies.Check(hasHints: _disk.Hints.Targets.Count > 0);
         BeginScrub();
         BeginExchange();
         BeginPruning();
@@ -282,14 +284,14 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
                 report = new ExchangeReport { Outcome = ExchangeOutcome.Failed, Detail = e.Message };
             }
 
-            self.Tell(new Compared(partition, peer, report), self);
+            self.Tell(new Compared(partition, peer, ring.Epoch, report), self);
         });
     }
 
     private void OnCompared(Compared compared)
     {
         _isComparing = false;
-        var (partition, peer, report) = compared;
+        var (partition, peer, ringEpoch, report) = compared;
         if (report.Outcome == ExchangeOutcome.Mended)
         {
             _log.Info(
@@ -301,6 +303,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
             _log.Debug("Failed to compare partition {0} with {1}: {2}", partition, _node.Ring?.NameOf(peer), report.Detail);
             return;
         }
+
+        _peers.Features.SoleCopies.OnCompared(partition, peer, ringEpoch);
 
         // Start the next exchange immediately if one is due. Exchanges are rate-limited, so a pause would only lengthen the round.
         BeginExchange();

@@ -37,6 +37,9 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
     /// <summary>False to withhold <see cref="NodeFeature.Transactions"/> for as long as the ring does not require it.</summary>
     public bool AllowsTransactions { get; init; } = true;
 
+    /// <summary>Withholds <see cref="NodeFeature.SecondCopies"/> until they are ruled out.</summary>
+    public SoleCopies SoleCopies { get; init; } = new(self, peerProgress, starts: 0);
+
     /// <summary>The features that this node reports as a member.</summary>
     public ImmutableArray<NodeFeature> Reported => Supported.RemoveAll(IsWithheld);
 
@@ -58,7 +61,11 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
             : null);
 
     /// <summary>Sets the current ring.</summary>
-    public void Use(RingDocument ring) => _ring = ring;
+    public void Use(RingDocument ring)
+    {
+        _ring = ring;
+        SoleCopies.Use(ring);
+    }
 
     /// <summary>Records the features of a node outside the ring. Members report theirs when their lanes open.</summary>
     public void Note(LaneHello hello)
@@ -122,8 +129,12 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
                 + $"{string.Join(", ", lacking)}. Upgrade them and retry.";
     }
 
-    private bool IsWithheld(NodeFeature feature) =>
-        feature == NodeFeature.Transactions && !AllowsTransactions && _ring?.Features.Contains(feature) != true;
+    private bool IsWithheld(NodeFeature feature) => feature switch
+    {
+        NodeFeature.Transactions => !AllowsTransactions && _ring?.Features.Contains(feature) != true,
+        NodeFeature.SecondCopies => !SoleCopies.AreRuledOut,
+        _ => false,
+    };
 
     private List<string> Lacking(IEnumerable<RingMember> members, NodeFeature feature) =>
         [.. members.Where(member => member.IsPresent && !Knows(member.ReplicaId, feature)).Select(member => member.Name)];

@@ -167,6 +167,17 @@ internal sealed class PeerProgressFile
         }
     }
 
+    /// <summary>Records those of this node's own features that its next start must know (<see cref="SoleCopies"/>).</summary>
+    public void NoteOwn(ReplicaId self, ulong starts, ImmutableArray<NodeFeature> features)
+    {
+        lock (_gate)
+        {
+            if (_peers.TryGetValue(self, out var before) && before.Starts == starts && before.Features.SequenceEqual(features)) return;
+            _peers[self] = new PeerMemory(starts, 0, [], []) { Features = features };
+            _isChanged = true;
+        }
+    }
+
     /// <summary>True if the file should be written now.</summary>
     public bool IsSaveDue => Volatile.Read(ref _isChanged) && _time.GetElapsedTime(Volatile.Read(ref _savedAt)) >= SaveInterval;
 

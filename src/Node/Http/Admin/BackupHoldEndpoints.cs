@@ -48,9 +48,12 @@ internal static class BackupHoldEndpoints
         HttpContext http, NodeParts node, long id, DateTimeOffset now, Func<List<ListedBackup>, List<ListedBackup>> change)
     {
         // A quorum in each data center overlaps every read quorum that a journal may use. A local backup covers only local journals.
-        var (readLevel, writeLevel) = LocalBackups.ExportOf(http, node) is null
-            ? (Consistency.Quorum, Consistency.EachQuorum)
-            : (Consistency.LocalQuorum, Consistency.LocalQuorum);
+        var (readLevel, writeLevel) = LocalBackups.ExportOf(http, node) switch
+        {
+            null => (Consistency.Quorum, Consistency.EachQuorum),
+            var local when node.Context.Ring!.Tiebreakers.Contains(local.DataCenter) => (Consistency.One, Consistency.One),
+            _ => (Consistency.LocalQuorum, Consistency.LocalQuorum),
+        };
         var read = new Get(RunningBackups.Key.ToArray()) { IsFromNode = true, R = readLevel, IsStrict = true };
         var reply = await HttpDoor.AskAsync(http, read, null).ConfigureAwait(false);
         bool? isHeld = null;

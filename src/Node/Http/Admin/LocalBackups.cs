@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
@@ -16,7 +17,9 @@ internal static class LocalBackups
     {
         var (ring, peers) = (node.Context.Ring!, node.Peers);
         if (ring.DataCenters.Length < 2) return null;
-        var plan = LocalExport.Plan(ring, ring.DataCenterOf(node.Context.Self), peers.IsReachable, peers.Liveness.Down);
+        var plan = LocalExport.Plan(
+            ring, ring.DataCenterOf(node.Context.Self), peers.IsReachable, peers.Liveness.Down,
+            member => peers.Features.Knows(member, NodeFeature.SecondCopies));
         return plan with { LagMs = (long?)peers.Lag.LongestInboundLag()?.TotalMilliseconds };
     }
 

@@ -7,6 +7,8 @@ namespace AkkaKv.Node;
 /// A write is acknowledged by W distinct nodes of one data center. With a sloppy quorum these can be any members, not only owners, and each
 /// fallback node later passes its copy to a different owner. A copy is therefore readable if fewer than W members of that data center are
 /// not. Strong keys are never held by fallback nodes, and need a majority of the owners instead.
+/// <para>A tiebreaker's writes have a second copy on any one member of a larger data center (<see cref="TiebreakerQuorums"/>). The
+/// tiebreaker may therefore be unreadable while all of those members are readable.</para>
 /// </remarks>
 internal static class ExportQuorum
 {
@@ -16,9 +18,11 @@ internal static class ExportQuorum
     /// <param name="ring">The ring.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="unreadable">The members that were not read, each with the reason.</param>
+    /// <param name="hasSecondCopies">Whether a member last reported <see cref="NodeFeature.SecondCopies"/>.</param>
     /// <param name="local">Limits the check to the writes that one data center has acknowledged; null for all.</param>
     public static string? WhyIncomplete(
-        Ring ring, int partition, IReadOnlyDictionary<ReplicaId, string> unreadable, LocalExport? local = null)
+        Ring ring, int partition, IReadOnlyDictionary<ReplicaId, string> unreadable, Func<ReplicaId, bool> hasSecondCopies,
+        LocalExport? local = null)
     {
         var entry = ring.PartitionAt(partition);
         var missing = ring.Document.Members.Where(member => unreadable.ContainsKey(member.ReplicaId)).ToList();
@@ -27,6 +31,7 @@ internal static class ExportQuorum
             var owners = Math.Min(OwnersIn(entry.Owners, dataCenter.Key), OwnersIn(entry.Target, dataCenter.Key));
             // A data center that is being added or removed has no quorum of its own.
             if (owners == 0) continue;
+            if (HaveCopiesElsewhere(ring, entry, missing) && dataCenter.All(member => hasSecondCopies(member.ReplicaId))) continue;
             var copies = ring.Quorums.Of(ring.Document.WriteQuorum, owners);
             if (dataCenter.Count() >= copies)
             {
@@ -48,5 +53,15 @@ internal static class ExportQuorum
 
         string Describe(IEnumerable<RingMember> members) =>
             string.Join(", ", members.Select(member => $"{member.Name} ({unreadable[member.ReplicaId]})"));
+    }
+
+    /// <summary>True if only tiebreakers are missing, and the ring lets no write be acknowledged by their missing members alone.</summary>
+    private static bool HaveCopiesElsewhere(Ring ring, Partition entry, List<RingMember> missing)
+    {
+        if (!missing.TrueForAll(member => TiebreakerQuorums.NeedsSecondCopy(ring.Document, entry, member.DataCenter))) return false;
+
+        // Members of a tiebreaker that do not own the partition can be the fallback nodes of another data center's write.
+        var fallbacks = missing.Except(ring.MembersAt(entry.Owners)).Count();
+        return fallbacks < ring.Document.WriteQuorum;
     }
 }

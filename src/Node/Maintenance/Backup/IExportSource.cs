@@ -18,6 +18,9 @@ internal interface IExportSource : IRowSource
 
     bool IsReachable(ReplicaId replica);
 
+    /// <summary>True if a member last reported <see cref="NodeFeature.SecondCopies"/>.</summary>
+    bool HasSecondCopies(ReplicaId replica);
+
     /// <summary>Sends a request, which a replica rejects if the partition has changed since the given ring.</summary>
     Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation);
 

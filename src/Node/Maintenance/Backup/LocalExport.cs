@@ -15,13 +15,18 @@ internal sealed record LocalExport(string DataCenter, string Mode)
     /// <param name="dataCenter">The data center.</param>
     /// <param name="isReachable">Whether a member can be read now.</param>
     /// <param name="down">The members that have been down for a while.</param>
-    public static LocalBackupInfo Plan(Ring ring, string dataCenter, Func<ReplicaId, bool> isReachable, DownMembers down)
+    /// <param name="hasSecondCopies">Whether a member last reported <see cref="NodeFeature.SecondCopies"/>.</param>
+    public static LocalBackupInfo Plan(
+        Ring ring, string dataCenter, Func<ReplicaId, bool> isReachable, DownMembers down, Func<ReplicaId, bool> hasSecondCopies)
     {
         var remote = ring.Members.Where(member => ring.DataCenterOf(member) != dataCenter).Select(member => member.ReplicaId).ToList();
         var remoteDown = remote.Where(down.Contains).ToDictionary(member => member, _ => "down");
         var partitions = Enumerable.Range(0, ring.Document.Partitions.Length).ToList();
-        var isRequired = remoteDown.Count > 0
-            && partitions.Exists(partition => ExportQuorum.WhyIncomplete(ring, partition, remoteDown) is not null);
+        // The second copies of a tiebreaker's writes can be on any other member, including a local one.
+        var areOthersReadable = ring.Members.Select(member => member.ReplicaId).Except(remoteDown.Keys).All(isReachable)
+            && ring.Document.Partitions.All(partition => partition.Holders.All(holder => ring.Document.Members[holder].IsPresent));
+        var isRequired = remoteDown.Count > 0 && partitions.Exists(partition =>
+            ExportQuorum.WhyIncomplete(ring, partition, remoteDown, member => areOthersReadable && hasSecondCopies(member)) is not null);
         return new LocalBackupInfo { DataCenter = dataCenter, Mode = ChooseMode(), IsRequired = isRequired };
 
         string ChooseMode()

@@ -343,7 +343,8 @@ internal sealed class RangeRead
     private void RequireQuorum()
     {
         if (_unreadable.IsEmpty) return;
-        if (ExportQuorum.WhyIncomplete(Ring, Partition, _unreadable, Local) is { } why) throw new ExportException(why);
+        if (ExportQuorum.WhyIncomplete(Ring, Partition, _unreadable, _source.HasSecondCopies, Local) is { } why)
+            throw new ExportException(why);
         Local?.RequireCommittedValues(Ring, Partition, owner => !_unreadable.ContainsKey(owner));
     }
 

@@ -27,6 +27,8 @@ internal sealed class NodeExportSource(
 
     public bool IsReachable(ReplicaId replica) => parts.Peers.IsReachable(replica);
 
+    public bool HasSecondCopies(ReplicaId replica) => parts.Peers.Features.Knows(replica, NodeFeature.SecondCopies);
+
     public IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation)
     {
         request = request with { Work = WorkClass.Backup };

@@ -27,6 +27,7 @@ internal sealed class PeerHandshake(
     // The time and progress of the latest hello, and whether the peer has responded to it.
     private long _sentAt;
     private ImmutableArray<StoreProgress> _reported = [];
+    private bool _hasReportedSecondCopies;
     private bool _isReportConfirmed;
 
     /// <summary>The number of this node's event loops.</summary>
@@ -44,7 +45,8 @@ internal sealed class PeerHandshake(
 
     /// <summary>True if even an idle lane must send another hello.</summary>
     public bool HasNews =>
-        !MaySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(disk.Progress) || node.Clocks.NeedsRoundTrip(peer.ReplicaId);
+        !MaySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(disk.Progress) || node.Clocks.NeedsRoundTrip(peer.ReplicaId)
+        || _hasReportedSecondCopies != peers.Features.SoleCopies.AreRuledOut;
 
     public void RequireHello() => _isReportConfirmed = false;
 
@@ -57,6 +59,7 @@ internal sealed class PeerHandshake(
         if (Session == 0) Session = LaneSessions.NewSession();
         var hello = Hello(Session) with { SentAt = Monotonic.Milliseconds(node.Time) };
         (_sentAt, _reported, _isReportConfirmed) = (hello.SentAt, hello.Stores, false);
+        _hasReportedSecondCopies = hello.Features.Contains(NodeFeature.SecondCopies);
         address.Lane.Tell(hello, lane);
     }
 

@@ -71,6 +71,8 @@ internal sealed class FakeExportSource : IExportSource
 
     public int StreamedRows { get; private set; }
 
+    public bool HasSecondCopies(ReplicaId replica) => false;
+
     public void BeforeStep(int step, Action change) => _events[step] = change;
 
     public void Store(string key, byte[] record, params ReplicaId[] members)

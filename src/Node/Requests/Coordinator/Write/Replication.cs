@@ -31,6 +31,9 @@ internal sealed class Replication
     private QuorumRequirement _requirement = null!;
     private bool _isStrict;
 
+    /// <summary>True if the requirement includes a copy outside the coordinator's tiebreaker (<see cref="TiebreakerQuorums"/>).</summary>
+    private bool _needsSecondCopy;
+
     /// <summary>True if replicas must report versions that the write does not supersede (<see cref="UnseenVersions"/>).</summary>
     private bool _collectsUnseen;
 
@@ -151,7 +154,14 @@ internal sealed class Replication
         var isBecomingStrong = ring.Conflicts.IsBecomingStrong(_key.Span);
         var level = write.Request.W;
         if (isBecomingStrong && level != Consistency.All && level != Consistency.EachQuorum) level = Consistency.Quorum;
-        _requirement = ring.RequirementOf(_partition, level, ring.Document.WriteQuorum, ring.DataCenterOf(Self), isWrite: true);
+        var dataCenter = ring.DataCenterOf(Self);
+        var ofLevel = ring.RequirementOf(_partition, level, ring.Document.WriteQuorum, dataCenter, isWrite: true);
+        _requirement = TiebreakerQuorums.WithSecondCopy(ofLevel, ring, _partition, dataCenter);
+        _needsSecondCopy = !ReferenceEquals(_requirement, ofLevel);
+
+        // A backup announces itself to every data center, and must not depend on a tiebreaker.
+        if (level == Consistency.EachQuorum && _key.Span.SequenceEqual(RunningBackups.Key))
+            _requirement = TiebreakerQuorums.WithoutUnreachable(_requirement, ring, _coordinator.Environment.IsReachable);
         _isStrict = write.Request.IsStrict || isBecomingStrong;
         _tally.Reset(_owners, _requirement);
         for (var slot = 0; slot < _owners.Length; slot++)
@@ -172,7 +182,9 @@ internal sealed class Replication
     public NotEnoughReplicas? CheckAvailability()
     {
         if (_reachable == All && IsOwner && _requirement.CanBeMet) return null;
-        return _requirement.Unreachable(MayRespond) is not { } shortfall ? null : _isStrict ? shortfall : CheckAvailabilityWithFallbacks();
+        var shortfall = _requirement.Unreachable(MayRespond);
+        if (shortfall is not null && !_isStrict) shortfall = CheckAvailabilityWithFallbacks();
+        return _needsSecondCopy && shortfall is { DataCenter: "" } ? shortfall with { Cause = TiebreakerQuorums.NoSecondCopy } : shortfall;
     }
 
     private NotEnoughReplicas? CheckAvailabilityWithFallbacks()
@@ -353,12 +365,15 @@ internal sealed class Replication
 
     private string DataCenterOf(ReplicaId replica) => _ring.DataCenterOf(replica);
 
+    private bool IsInTiebreaker(ReplicaId replica) => _ring.Tiebreakers.Contains(DataCenterOf(replica));
+
     /// <summary>
     /// True if a fallback node can count toward the level in place of an owner. Clients choose a level that spans data centers to survive
-    /// the loss of one, so the copy must then be in the owner's data center.
+    /// the loss of one, so the copy must then be in the owner's data center. A second copy must be outside the tiebreakers.
     /// </summary>
     private bool CountsFor(ReplicaId fallback, ReplicaId owner)
     {
+        if (_needsSecondCopy && IsInTiebreaker(fallback) && !IsInTiebreaker(owner)) return false;
         var level = _requirement.Level;
         var spansDataCenters = level == Consistency.EachQuorum || level == Consistency.Quorum || level == Consistency.All;
         return !spansDataCenters || DataCenterOf(fallback) == DataCenterOf(owner);
