@@ -42,6 +42,7 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
         }
 
         await DeleteUnusedAsync(latest, cancellation);
+        await new BackupLabels(repository).UpdateAsync(held, cancellation);
         return expired;
     }
 
@@ -55,11 +56,14 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
                 await repository.Target.DeleteAsync(name, token);
             });
 
-    /// <summary>A backup counts toward the limit only once this run has read all of it.</summary>
+    /// <summary>A backup counts toward the limit only once this run has read all of it, or has found it to be archived.</summary>
     private async Task<IReadOnlyList<string>> FindExpiredAsync(BackupManifest latest, int keep, CancellationToken cancellation)
     {
         if (await AreAllNeededAsync(latest, keep, cancellation)) return [];
         var backups = (await BackupSummary.ListAsync(repository, checksFiles: false, cancellation)).ToList();
+        foreach (var unknown in backups.Where(backup => backup is { IsArchived: true, ClusterId: null }))
+            warn($"Backup {unknown.Id} is kept, because it is archived and its cluster is unknown. To delete it, remove its manifest.");
+
         // Damage can only reduce what expires, so most runs need to read nothing.
         if (Retention.Expired(backups, latest.ClusterId, keep).Count == 0) return [];
         var restore = await source.ReadRestoreAsync(cancellation);
@@ -99,7 +103,7 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
                 || ((await repository.OpenAsync(ids[^keep], cancellation)).Manifests[^1] is var full
                     && (full.Id, full.ClusterId) == (ids[0], latest.ClusterId));
         }
-        catch (CliException e) when (e.Error is BackupRepository.DamagedError or BackupRepository.WrongKeyError)
+        catch (CliException e) when (BackupRepository.IsManifestUnusable(e))
         {
             return false;
         }

@@ -9,16 +9,17 @@ internal sealed record BackupParent(BackupChain Chain, BackupManifest Previous, 
 {
     public static string FullBackupWarning(CliException failure) => $"{failure.Message} The new backup is therefore a full backup.";
 
-    /// <summary>Returns null if the cluster has no backup, if a full backup is due, or if the chain is damaged.</summary>
+    /// <summary>Returns null if the cluster has no backup, if a full backup is due, or if the chain is damaged or archived.</summary>
     /// <param name="repository">The target.</param>
     /// <param name="ids">Its backups, oldest first.</param>
     /// <param name="cluster">The cluster.</param>
     /// <param name="keep">The number of backups to keep; null for all.</param>
-    /// <param name="warn">Receives a message if the chain is damaged.</param>
+    /// <param name="scrubBytes">See <see cref="ChainScrub.LimitBytes"/>.</param>
+    /// <param name="warn">Receives a message if the chain is damaged or archived.</param>
     /// <param name="cancellation">Cancels the reads.</param>
     public static async Task<BackupParent?> FindAsync(
-        BackupRepository repository, IReadOnlyList<string> ids, ClusterMetadata cluster, int? keep, Action<string> warn,
-        CancellationToken cancellation)
+        BackupRepository repository, IReadOnlyList<string> ids, ClusterMetadata cluster, int? keep, long? scrubBytes,
+        Action<string> warn, CancellationToken cancellation)
     {
         try
         {
@@ -33,7 +34,8 @@ internal sealed record BackupParent(BackupChain Chain, BackupManifest Previous, 
                 var incrementals = ids.Count(other => BackupId.Order.Compare(other, latest.Manifests[^1].Id) > 0);
                 if (ChainPolicy.Choose(latest.Manifests, incrementals, keep, cluster.Time) is not var (skipped, level)) return null;
                 var chain = latest.Without(skipped);
-                var scrubbedTo = await new ChainScrub(repository).RunAsync(chain, latest.Manifest, cluster.Time, cancellation);
+                var scrub = new ChainScrub(repository) { LimitBytes = scrubBytes };
+                var scrubbedTo = await scrub.RunAsync(chain, latest.Manifest, cluster.Time, cancellation);
                 return new BackupParent(chain, latest.Manifest, level, scrubbedTo);
             }
         }

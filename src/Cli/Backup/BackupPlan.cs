@@ -16,12 +16,13 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
     /// <param name="cluster">The cluster.</param>
     /// <param name="isFull">True if the backup must not build on another one.</param>
     /// <param name="keep">The number of backups to keep; null for all.</param>
+    /// <param name="scrubBytes">See <see cref="ChainScrub.LimitBytes"/>.</param>
     /// <param name="now">The local time.</param>
     /// <param name="warn">Receives a message if the previous backup is damaged or discarded.</param>
     /// <param name="cancellation">Cancels the reads.</param>
     public static async Task<BackupPlan> ChooseAsync(
-        BackupRepository repository, ClusterMetadata cluster, bool isFull, int? keep, DateTimeOffset now, Action<string> warn,
-        CancellationToken cancellation)
+        BackupRepository repository, ClusterMetadata cluster, bool isFull, int? keep, long? scrubBytes, DateTimeOffset now,
+        Action<string> warn, CancellationToken cancellation)
     {
         var ids = await repository.ListIdsAsync(cancellation);
         await repository.CheckKeyAsync(ids, cancellation);
@@ -34,7 +35,7 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
             && ids.All(id => BackupId.Order.Compare(id, found.Id) < 0)
                 ? found
                 : null;
-        var parent = isFull ? null : await BackupParent.FindAsync(repository, ids, cluster, keep, warn, cancellation);
+        var parent = isFull ? null : await BackupParent.FindAsync(repository, ids, cluster, keep, scrubBytes, warn, cancellation);
         // Resuming would give up the parent's hashes too, and so read all of the remaining data.
         if (checkpoint is { ParentId: not null } && !HasValidHashes(checkpoint, cluster) && HasValidHashes(parent?.Previous, cluster))
             checkpoint = null;

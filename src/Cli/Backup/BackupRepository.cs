@@ -12,6 +12,7 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
 {
     public const string DamagedError = "BackupDamaged";
     public const string WrongKeyError = "WrongBackupKey";
+    public const string ArchivedError = "BackupArchived";
 
     private const string ForeignAdvice = "If the target's other backups have the key that you use, remove this file instead.";
 
@@ -25,8 +26,19 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
         ExitCode.Failed, $"Backup {id} is damaged: {problem}.",
         "Run `akkakv backup verify` to find an intact backup, and create a new one with --full.", DamagedError);
 
+    public static CliException Incomplete(string id) => Damaged(id, "a file is missing or has the wrong size");
+
     /// <summary>A bad sector must not stop all further backups. If the whole target has failed, the next write fails too.</summary>
-    public static bool IsUnreadable(CliException failure) => failure.Error is DamagedError or "TargetFailed";
+    public static bool IsUnreadable(CliException failure) => failure.Error is DamagedError or ArchivedError or "TargetFailed";
+
+    /// <summary>True if reading a manifest has failed because of that file, and not because of the target.</summary>
+    public static bool IsManifestUnusable(CliException failure) => failure.Error is DamagedError or WrongKeyError or ArchivedError;
+
+    public CliException Archived(string id) => new(
+        ExitCode.Failed, $"Backup {id} cannot be read, because the storage service has archived its files.",
+        $"Restore {target.Location}/{ManifestName(id)} and the objects in {target.Location}/{FolderOf(id)}/ from the archive "
+        + "(aws s3api restore-object), and likewise the backups that it builds on. Wait until they are available, and try again.",
+        ArchivedError);
 
     /// <summary>The IDs of the completed backups, oldest first.</summary>
     public async Task<IReadOnlyList<string>> ListIdsAsync(CancellationToken cancellation) =>
@@ -103,6 +115,10 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
         {
             throw Damaged(id, $"{ManifestName(id)} cannot be read, because {e.Message.TrimEnd('.')}");
         }
+        catch (ArchivedObjectException)
+        {
+            throw Archived(id);
+        }
     }
 
     /// <summary>Commits a backup.</summary>
@@ -111,7 +127,7 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
 
     public Task DeleteManifestAsync(string id, CancellationToken cancellation) => target.DeleteAsync(ManifestName(id), cancellation);
 
-    /// <summary>The progress of an unfinished backup; null if there is none or it is damaged.</summary>
+    /// <summary>The progress of an unfinished backup; null if there is none, or it is damaged or archived.</summary>
     public async Task<BackupManifest?> ReadCheckpointAsync(CancellationToken cancellation)
     {
         try
@@ -119,7 +135,7 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
             var bytes = await target.ReadAsync(CheckpointName, ManifestCodec.MaximumBytes, cancellation);
             return bytes is not null && Decode(CheckpointName, bytes) is { CompletedAt: null } checkpoint ? checkpoint : null;
         }
-        catch (InvalidDataException)
+        catch (Exception e) when (e is InvalidDataException or ArchivedObjectException)
         {
             return null;
         }
@@ -150,6 +166,10 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
     /// <summary>The segments that have a file which is missing or has the wrong size. Reads no files.</summary>
     public Task<IReadOnlyList<BackupSegment>> FindIncompleteAsync(BackupManifest manifest, CancellationToken cancellation) =>
         FindChangedAsync(manifest, DateTimeOffset.MaxValue, cancellation);
+
+    /// <summary>True if a listing shows that one of the backup's own files is archived. Reads no files.</summary>
+    public async Task<bool> HasArchivedFilesAsync(BackupManifest manifest, CancellationToken cancellation) =>
+        target.IsObjectStore && (await target.ListAsync(FolderOf(manifest.Id), cancellation)).Any(file => file.IsArchived);
 
     /// <summary>Like <see cref="FindIncompleteAsync"/>, but also finds files that were modified after a time.</summary>
     public async Task<IReadOnlyList<BackupSegment>> FindChangedAsync(
@@ -228,6 +248,10 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
         catch (InvalidDataException e)
         {
             throw Damaged(id, $"{FileName(id, file)} cannot be read, because {e.Message.TrimEnd('.')}");
+        }
+        catch (ArchivedObjectException)
+        {
+            throw Archived(id);
         }
     }
 }

@@ -8,7 +8,7 @@ internal sealed record BackupSummary(string Id)
 
     public string? ParentId { get; init; }
 
-    /// <summary>Null if the manifest is damaged, in which case the other properties are unknown too.</summary>
+    /// <summary>Null if the manifest is damaged, or archived without a label. The other properties are then unknown too.</summary>
     public Guid? ClusterId { get; init; }
 
     public DateTimeOffset StartedAt { get; init; }
@@ -22,14 +22,17 @@ internal sealed record BackupSummary(string Id)
     /// <summary>Why the backup cannot be restored; null if no damage has been found.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>True if files of the backup, or of one that it builds on, were found to be archived.</summary>
+    public bool IsArchived { get; init; }
+
     /// <inheritdoc cref="BackupManifest.PartialReason"/>
     public string? PartialReason { get; init; }
 
     /// <inheritdoc cref="BackupManifest.Local"/>
     public LocalScope? Local { get; init; }
 
-    /// <summary>True if the backup is neither damaged nor partial.</summary>
-    public bool IsComplete => Problem is null && PartialReason is null;
+    /// <summary>True if the backup is neither unknown, damaged nor partial. It may be archived.</summary>
+    public bool IsComplete => ClusterId is not null && Problem is null && PartialReason is null;
 
     private CliException? WrongKey { get; init; }
 
@@ -63,21 +66,20 @@ internal sealed record BackupSummary(string Id)
 
     /// <summary>Summarizes a target's backups, oldest first. Reads only their manifests.</summary>
     /// <param name="repository">The target.</param>
-    /// <param name="checksFiles">True to also report files that are missing or have the wrong size.</param>
+    /// <param name="checksFiles">True to also report files that are missing, archived or of the wrong size.</param>
     /// <param name="cancellation">Cancels the reads.</param>
     public static async Task<IReadOnlyList<BackupSummary>> ListAsync(
         BackupRepository repository, bool checksFiles, CancellationToken cancellation)
     {
-        var (summaries, intact) = (new List<BackupSummary>(), new HashSet<string>());
+        var (summaries, intact) = (new List<BackupSummary>(), new Dictionary<string, BackupSummary>());
+        var labels = new Lazy<Task<Dictionary<string, BackupSummary>>>(() => new BackupLabels(repository).ReadAsync(cancellation));
         foreach (var ids in (await repository.ListIdsAsync(cancellation)).Chunk(ParallelReads))
         {
-            var read = await Task.WhenAll(ids.Select(id => ReadAsync(repository, id, checksFiles, cancellation)));
+            var read = await Task.WhenAll(ids.Select(id => ReadAsync(repository, id, checksFiles, labels, cancellation)));
             foreach (var backup in read.OfType<BackupSummary>())
             {
-                summaries.Add(backup.ParentId is { } parent && !intact.Contains(parent)
-                    ? backup with { Problem = $"Backup {backup.Id} needs {parent}, which is missing or damaged." }
-                    : backup);
-                if (summaries[^1].Problem is null) intact.Add(backup.Id);
+                summaries.Add(backup.ParentId is { } parent ? backup.BuildingOn(intact.GetValueOrDefault(parent)) : backup);
+                if (summaries[^1].Problem is null) intact.Add(backup.Id, summaries[^1]);
             }
         }
 
@@ -88,16 +90,27 @@ internal sealed record BackupSummary(string Id)
             : summaries;
     }
 
+    /// <param name="parent">The backup's parent; null if it is missing or damaged.</param>
+    private BackupSummary BuildingOn(BackupSummary? parent) => parent is null
+        ? this with { Problem = $"Backup {Id} needs {ParentId}, which is missing or damaged." }
+        : this with { IsArchived = IsArchived || parent.IsArchived };
+
     /// <summary>Returns null if a concurrent run has deleted the backup.</summary>
     private static async Task<BackupSummary?> ReadAsync(
-        BackupRepository repository, string id, bool checksFiles, CancellationToken cancellation)
+        BackupRepository repository, string id, bool checksFiles, Lazy<Task<Dictionary<string, BackupSummary>>> labels,
+        CancellationToken cancellation)
     {
         try
         {
             if (await repository.ReadManifestAsync(id, cancellation) is not { } manifest) return null;
-            return checksFiles && await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..]
-                ? Of(manifest) with { Problem = BackupRepository.Damaged(id, "a file is missing or has the wrong size").Message }
-                : Of(manifest);
+            if (!checksFiles) return Of(manifest);
+            return await repository.FindIncompleteAsync(manifest, cancellation) is [_, ..]
+                ? Of(manifest) with { Problem = BackupRepository.Incomplete(id).Message }
+                : Of(manifest) with { IsArchived = await repository.HasArchivedFilesAsync(manifest, cancellation) };
+        }
+        catch (CliException e) when (e.Error == BackupRepository.ArchivedError)
+        {
+            return (await labels.Value).GetValueOrDefault(id, new BackupSummary(id)) with { IsArchived = true };
         }
         catch (CliException e) when (e.Error == BackupRepository.DamagedError)
         {

@@ -5,21 +5,29 @@ namespace AkkaKv.Cli;
 /// that a listing shows to have changed, and the next share of the others, in which it would find silent corruption.
 /// </summary>
 /// <param name="repository">The target.</param>
-/// <param name="minimumBytes">The least that a run reads. A smaller chain is read completely.</param>
+/// <param name="minimumBytes">The default share in a bucket, where downloads cost money, and the least in a directory.</param>
 internal sealed class ChainScrub(BackupRepository repository, long minimumBytes = 32 * 1024 * 1024)
 {
-    /// <summary>The shares of the runs within this time add up to the whole chain.</summary>
+    /// <summary>In a directory, the default shares of the runs within this time add up to the whole chain.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromHours(12);
+
+    /// <summary>The share of each run, rounded up to a whole segment; null for the default.</summary>
+    public long? LimitBytes { get; init; }
 
     /// <summary>Returns the position from which the next run continues.</summary>
     /// <param name="chain">The chain.</param>
     /// <param name="previous">The latest backup, which need not be in the chain.</param>
     /// <param name="now">The cluster's time.</param>
     /// <param name="cancellation">Cancels the reads.</param>
-    /// <exception cref="CliException">A file is damaged.</exception>
+    /// <exception cref="CliException">A file is damaged or archived.</exception>
     public async Task<string?> RunAsync(BackupChain chain, BackupManifest previous, DateTimeOffset now, CancellationToken cancellation)
     {
-        var budget = Math.Max(minimumBytes, chain.StoredBytes * ((now - previous.StartedAt) / Period));
+        foreach (var backup in chain.Manifests)
+        {
+            if (await repository.HasArchivedFilesAsync(backup, cancellation)) throw repository.Archived(backup.Id);
+        }
+
+        var budget = LimitBytes ?? DefaultBytes(chain, now - previous.StartedAt);
         if (budget >= chain.StoredBytes)
         {
             await chain.VerifyAsync(onBytes: null, cancellation);
@@ -40,8 +48,11 @@ internal sealed class ChainScrub(BackupRepository repository, long minimumBytes 
         }
 
         await SegmentCheck.RunAsync(repository, segments, onBytes: null, cancellation);
-        return PositionOf(share[^1].Segment);
+        return share is [.., var last] ? PositionOf(last.Segment) : previous.ScrubbedTo;
     }
+
+    private long DefaultBytes(BackupChain chain, TimeSpan elapsed) =>
+        repository.Target.IsObjectStore ? minimumBytes : Math.Max(minimumBytes, (long)(chain.StoredBytes * Math.Min(1, elapsed / Period)));
 
     private static string PositionOf(BackupSegment segment) => segment.Files.First().Sha256;
 }

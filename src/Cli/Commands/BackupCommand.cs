@@ -30,6 +30,7 @@ internal static class BackupCommand
     {
         writer.WriteString("id", backup.Id);
         if (backup.Problem is not null) writer.WriteString("problem", backup.Problem);
+        if (backup.IsArchived) writer.WriteBoolean("archived", true);
         if (backup.PartialReason is not null) writer.WriteString("partialReason", backup.PartialReason);
         if (backup.ClusterId is not { } cluster) return;
         writer.WriteString("clusterId", cluster);

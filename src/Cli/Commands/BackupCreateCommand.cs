@@ -1,12 +1,14 @@
 using System.CommandLine;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
 internal static class BackupCreateCommand
 {
     private const string Description =
-        "Create a backup. It contains every write that was acknowledged before it began, or else it fails or states what it may lack, "
-        + "as when another data center is down. If the target has an earlier backup of the cluster, only the changes are copied. "
+        "Create a backup. It contains every write that was acknowledged before it began, or else the command fails. If it can take "
+        + "only a partial backup, as when another data center is down, it states what that may lack and exits with 7. "
+        + "If the target has an earlier backup of the cluster, only the changes are copied. "
         + "An interrupted backup resumes when you run the command again.";
 
     public static Command Create(Terminal terminal, BackupEnvironment environment)
@@ -16,14 +18,24 @@ internal static class BackupCreateCommand
             "--keep", "Delete older backups, except this many intact ones and those they build on", 1, 100_000, 0);
         keep.DefaultValueFactory = null;
         var full = new Option<bool>("--full") { Description = "Store all keys, without building on an earlier backup" };
-        var strict = new Option<bool>("--strict") { Description = "Exit with 1 if the backup is partial, and so may lack keys" };
+        var partial = new Option<bool>("--allow-partial") { Description = "Exit with 0 instead of 7 if the backup is partial" };
+        var strict = new Option<bool>("--strict") { Description = "Exit with 1 instead of 7 if the backup is partial, also with --local" };
+        var scrub = new Option<string?>("--scrub")
+        {
+            Description = "How much of the earlier backups to read and check in this run, such as 1GiB or 0 "
+                + "[default: 32MiB in a bucket; in a directory, enough to cover them every 12 hours]",
+            HelpName = "SIZE",
+        };
         var local = new Option<bool>("--local") { Description = "Take a partial backup from the server's data center if another is slow" };
-        var command = new Command("create", Description) { location, keep, full, strict, local };
+        var command = new Command("create", Description) { location, keep, full, partial, strict, local, scrub };
         var key = new BackupKeyOption(command);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each request, including retries");
 
         command.SetAction(async (parsed, cancellation) =>
         {
+            if (parsed.GetValue(partial) && parsed.GetValue(strict))
+                throw CliException.Usage("--allow-partial and --strict cannot be combined.");
+            var scrubBytes = ScrubBytesOf(parsed.GetValue(scrub));
             using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
             using var connection = client.Connect(parsed, terminal);
             var repository = new BackupRepository(target, key.Read(parsed));
@@ -47,13 +59,15 @@ internal static class BackupCreateCommand
             var isRecorded = manifest.Local is not null || await report.TryAsync(
                 "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
             report.Finished(manifest, isResumed, deleted, target.Location);
-            var isAcceptable = manifest.PartialReason is null || !parsed.GetValue(strict);
-            return (int)(isRecorded && isClean && isAcceptable ? ExitCode.Success : ExitCode.Failed);
+            if (!isRecorded || !isClean) return (int)ExitCode.Failed;
+            if (manifest.PartialReason is null) return (int)ExitCode.Success;
+            if (parsed.GetValue(strict)) return (int)ExitCode.Failed;
+            return (int)(parsed.GetValue(partial) || source.PrefersLocal ? ExitCode.Success : ExitCode.Partial);
 
             async Task<(BackupManifest, bool)> PlanAndRunAsync(ClusterMetadata current)
             {
                 var first = await BackupPlan.ChooseAsync(
-                    repository, current, parsed.GetValue(full), kept, terminal.Time.GetUtcNow(), report.Warn, cancellation);
+                    repository, current, parsed.GetValue(full), kept, scrubBytes, terminal.Time.GetUtcNow(), report.Warn, cancellation);
                 return await new SnapshotBackup(source, terminal.Time, report.Warn).RunAsync(first, RunAsync, cancellation);
             }
 
@@ -69,6 +83,14 @@ internal static class BackupCreateCommand
             }
         });
         return command;
+    }
+
+    private static long? ScrubBytesOf(string? text)
+    {
+        if (text is null) return null;
+        return Quantity.TryBytes(text, out var bytes)
+            ? bytes
+            : throw CliException.Usage($"--scrub is '{text}', which is not a size.", "For example, use 256MiB, 10GiB or 0.");
     }
 
     private static CliException NoLocalBackups() => new(
@@ -101,7 +123,7 @@ internal static class BackupCreateCommand
             }
             catch (CliException e) when (e.Error != BackupRepository.DamagedError)
             {
-                Warn($"The backup is complete, but {consequence}. {e.Message}");
+                Warn($"The backup was created, but {consequence}. {e.Message}");
                 return false;
             }
         }
@@ -122,7 +144,8 @@ internal static class BackupCreateCommand
                 return;
             }
 
-            terminal.WriteLine($"Created {(manifest.ParentId is null ? "full" : "incremental")} backup {manifest.Id} in {location}: "
+            var type = manifest.PartialReason is not null ? "partial" : manifest.ParentId is null ? "full" : "incremental";
+            terminal.WriteLine($"Created {type} backup {manifest.Id} in {location}: "
                 + $"{manifest.Keys:N0} {(manifest.Keys == 1 ? "key" : "keys")}, {Units.Bytes(manifest.StoredBytes)} written.");
             var writes = manifest.Local is { } local ? $"write of an ordinary key that data center {local.DataCenter}" : "write";
             terminal.WriteLine($"It contains every {writes} acknowledged before {Units.Moment(manifest.StartedAt)}.");

@@ -43,6 +43,7 @@ internal static class BackupListCommand
         {
             var type = backup.Problem is not null ? "[red]damaged[/]"
                 : backup.PartialReason is not null ? "[yellow]partial[/]"
+                : backup.IsArchived ? "archived"
                 : backup.ParentId is null ? "full"
                 : "incremental";
             var duration = Units.Seconds(Math.Max(0, (backup.CompletedAt - backup.StartedAt).TotalSeconds));

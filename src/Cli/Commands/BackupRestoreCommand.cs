@@ -85,7 +85,11 @@ internal static class BackupRestoreCommand
         if (!latest.ComparesKeys && !report.Options.Overwrite)
             yield return "Nodes of an earlier release can replace keys that clients create during a restore.";
         foreach (var unreadable in backups.Where(backup => backup.ClusterId is null))
-            yield return $"{unreadable.Problem} It may be from another cluster than the latest backup.";
+        {
+            var problem = unreadable.Problem ?? $"Backup {unreadable.Id} is archived.";
+            yield return $"{problem} It may be from another cluster than the latest backup.";
+        }
+
         if (UnfinishedRestore.Of(latest) is { } unfinished && !report.IsRepeat)
         {
             yield return $"An earlier restore of backup {unfinished.BackupName} did not finish. Its keys may still be missing, unless "

@@ -5,7 +5,8 @@ namespace AkkaKv.Cli;
 internal static class BackupVerifyCommand
 {
     private const string Description =
-        "Check backups for truncation and corruption. Reads every byte, needs no running cluster, and exits with 1 if it finds damage.";
+        "Check backups for truncation and corruption. Reads every byte, and needs no running cluster. Exits with 1 if it finds damage, "
+        + "or cannot read an archived backup.";
 
     public static Command Create(Terminal terminal, BackupEnvironment environment)
     {
@@ -30,22 +31,32 @@ internal static class BackupVerifyCommand
                 terminal, parsed.GetValue(json), verifying, () => ((double)done / total, $"{Units.Bytes(done)} checked"));
             var results = await verifying;
             if (parsed.GetValue(json)) PrintJson(results, terminal);
-            else Print(results, terminal);
-            return (int)(results.All(backup => backup.Problem is null) ? ExitCode.Success : ExitCode.Failed);
+            else Print(results, repository, terminal);
+            return (int)(results.TrueForAll(IsIntact) ? ExitCode.Success : ExitCode.Failed);
         });
         return command;
     }
 
-    private static void Print(List<BackupSummary> results, Terminal terminal)
+    private static bool IsIntact(BackupSummary backup) => backup is { Problem: null, IsArchived: false };
+
+    private static void Print(List<BackupSummary> results, BackupRepository repository, Terminal terminal)
     {
-        foreach (var backup in results) terminal.WriteLine(backup.Problem ?? $"Backup {backup.Id} is intact.");
+        foreach (var backup in results)
+        {
+            var state = backup.IsArchived ? "archived, and was not checked" : "intact";
+            terminal.WriteLine(backup.Problem ?? $"Backup {backup.Id} is {state}.");
+        }
+
         BackupCommand.WarnOfPartial(results, terminal);
+        if (results.Find(backup => backup is { Problem: null, IsArchived: true }) is not { } oldest) return;
+        var failure = repository.Archived(oldest.Id);
+        terminal.Warn(failure.Message, $"{failure.NextStep} To check only a newer backup, use --id.");
     }
 
     private static void PrintJson(List<BackupSummary> results, Terminal terminal) => terminal.WriteJsonLine(writer =>
     {
         writer.WriteStartObject();
-        writer.WriteBoolean("intact", results.All(backup => backup.Problem is null));
+        writer.WriteBoolean("intact", results.TrueForAll(IsIntact));
         BackupCommand.WriteArray(writer, "backups", results, backup =>
         {
             writer.WriteStartObject();

@@ -143,7 +143,7 @@ public sealed class BackupScheduleTests : IDisposable
         var repository = new BackupRepository(_target);
         await using var held = await _target.LockAsync(CancellationToken.None);
         var cluster = await _cluster.DescribeAsync(null, CancellationToken.None);
-        var first = await BackupPlan.ChooseAsync(repository, cluster, false, null, cluster.Time, _cluster.Warnings.Add, CancellationToken.None);
+        var first = await BackupPlan.ChooseAsync(repository, cluster, false, null, null, cluster.Time, _cluster.Warnings.Add, CancellationToken.None);
         _target.Objects[$"data/{parent.Id}/{parent.Segments[^1].States!.Sha256}"][^1] ^= 1;
 
         var (manifest, _) = await new SnapshotBackup(_cluster, _cluster.Time, _cluster.Warnings.Add).RunAsync(

@@ -33,7 +33,7 @@ public sealed class LocalBackupTests : IDisposable
         var created = await cluster.RunAsync("backup", "create", _folder.Path, "--timeout", "10s", "--strict");
 
         Assert.Equal(ExitCode.Failed, created.ExitCode);
-        Assert.Contains("Created full backup", created.Text, StringComparison.Ordinal);
+        Assert.Contains("Created partial backup", created.Text, StringComparison.Ordinal);
         AssertStatesLimits(created);
         await cluster.SendAsync<Deleted>(new Delete("before"));
         var local = await BackUpAsync(cluster, "isolated");
@@ -60,6 +60,23 @@ public sealed class LocalBackupTests : IDisposable
         await cluster.StartNodeAsync(1, Hocon);
         await cluster.UntilUpAsync(2);
         Assert.Equal(IdOf(complete), (await BackUpAsync(cluster, expectedMode: null)).GetProperty("parentId").GetString());
+    }
+
+    [Fact]
+    public async Task Stopped_tiebreaker_should_not_prevent_a_complete_backup_unless_another_node_is_down_too()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(
+            ["west", "west", "east", "east", "central"], """cluster { replicas = 2, replicas-by-data-center = ["central=1"] }""");
+        await cluster.PutAsync(("key", "value"));
+        await cluster.StopNodeAsync(4);
+        await cluster.UntilUpAsync(4);
+
+        var complete = await BackUpAsync(cluster, expectedMode: null);
+        await cluster.StopNodeAsync(3);
+        var partial = await cluster.RunAsync("backup", "create", _folder.Path, "--timeout", "10s");
+
+        Assert.Equal((1, 0), (complete.GetProperty("keys").GetInt32(), complete.GetProperty("warnings").GetArrayLength()));
+        Assert.Equal(ExitCode.Partial, partial.ExitCode);
     }
 
     [Fact]
@@ -185,7 +202,7 @@ public sealed class LocalBackupTests : IDisposable
 
     private async Task<JsonElement> BackUpAsync(InProcessCluster cluster, string? expectedMode, params string[] options)
     {
-        var backup = await cluster.JsonAsync(["backup", "create", _folder.Path, "--timeout", "10s", .. options]);
+        var backup = await cluster.JsonAsync(["backup", "create", _folder.Path, "--timeout", "10s", "--allow-partial", .. options]);
         Assert.Equal(expectedMode, backup.TryGetProperty("local", out var local) ? local.GetProperty("mode").GetString() : null);
         return backup;
     }

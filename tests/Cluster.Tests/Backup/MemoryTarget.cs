@@ -12,6 +12,14 @@ internal sealed class MemoryTarget(TimeProvider time) : IBackupTarget
 
     public ConcurrentDictionary<string, byte[]> Objects { get; } = new();
 
+    public bool IsObjectStore { get; init; }
+
+    /// <summary>The objects that cannot be read.</summary>
+    public HashSet<string> Archived { get; } = [];
+
+    /// <summary>False for archive tiers that a listing does not show.</summary>
+    public bool ListsArchived { get; set; } = true;
+
     public ConcurrentQueue<string> Reads { get; } = new();
 
     /// <summary>The number of writes and deletions so far.</summary>
@@ -22,11 +30,15 @@ internal sealed class MemoryTarget(TimeProvider time) : IBackupTarget
 
     public Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<StoredObject>>([.. Objects.Where(stored => stored.Key.StartsWith(folder + "/", StringComparison.Ordinal))
-            .Select(stored => new StoredObject(stored.Key, stored.Value.Length, _modified.GetValueOrDefault(stored.Key)))]);
+            .Select(stored => new StoredObject(stored.Key, stored.Value.Length, _modified.GetValueOrDefault(stored.Key))
+            {
+                IsArchived = ListsArchived && Archived.Contains(stored.Key),
+            })]);
 
     public Task<byte[]?> ReadAsync(string name, int limitBytes, CancellationToken cancellation)
     {
         Reads.Enqueue(name);
+        if (Archived.Contains(name) && Objects.ContainsKey(name)) throw new ArchivedObjectException(name);
         return Objects.GetValueOrDefault(name) is var content && content?.Length > limitBytes
             ? throw new InvalidDataException("it is too large")
             : Task.FromResult(content);

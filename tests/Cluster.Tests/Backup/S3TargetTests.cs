@@ -153,6 +153,19 @@ public sealed class S3TargetTests
         Assert.Contains("AWS_CA_BUNDLE", failure.NextStep, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Archived_object_should_be_recognized_in_a_listing_and_when_it_is_read()
+    {
+        var contents = "<Contents><Key>prod/data/a</Key><StorageClass>DEEP_ARCHIVE</StorageClass></Contents>"
+            + "<Contents><Key>prod/data/b</Key><StorageClass>GLACIER_IR</StorageClass></Contents>";
+        using var target = Open(request => request.RequestUri!.Query.Length > 0
+            ? Reply(HttpStatusCode.OK, $"<ListBucketResult><Name>bucket</Name>{contents}</ListBucketResult>")
+            : Reply(HttpStatusCode.Forbidden, "<Error><Code>InvalidObjectState</Code><Message>Archived.</Message></Error>"));
+
+        Assert.Equal([true, false], (await target.ListAsync("data", CancellationToken.None)).Select(listed => listed.IsArchived));
+        await Assert.ThrowsAsync<ArchivedObjectException>(() => target.ReadAsync("data/a", 100, CancellationToken.None));
+    }
+
     private static HttpResponseMessage Reply(HttpStatusCode status, string body = "") =>
         new(status) { Content = new StringContent(body, Encoding.UTF8, "application/xml") };
 

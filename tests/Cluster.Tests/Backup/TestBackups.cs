@@ -79,7 +79,7 @@ internal sealed class TestBackups : IBackupSource
         var repository = new BackupRepository(target, Key);
         await using var held = await target.LockAsync(CancellationToken.None);
         var cluster = await DescribeAsync(null, CancellationToken.None);
-        var first = await BackupPlan.ChooseAsync(repository, cluster, isFull, keep, Time.GetUtcNow(), Warnings.Add, CancellationToken.None);
+        var first = await BackupPlan.ChooseAsync(repository, cluster, isFull, keep, scrubBytes: null, Time.GetUtcNow(), Warnings.Add, CancellationToken.None);
         var cleanup = new BackupCleanup(this, repository, held, Warnings.Add);
         var (manifest, _) = await new SnapshotBackup(this, Time, Warnings.Add).RunAsync(first, async plan =>
         {

@@ -59,7 +59,7 @@ public sealed class DataCenterManualTests(ITestOutputHelper output)
     private static async Task BackUpWestAsync(WanCluster cluster)
     {
         using var folder = new TemporaryFolder();
-        var backup = await cluster.RunAsync("west", "backup", "create", folder["backups"], "--json");
+        var backup = await cluster.RunAsync("west", "backup", "create", folder["backups"], "--allow-partial", "--json");
         Assert.Equal("west", backup.Json.GetProperty("local").GetProperty("dataCenter").GetString());
         cluster.Log("west has taken a local backup");
     }

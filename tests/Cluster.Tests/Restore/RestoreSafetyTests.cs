@@ -89,7 +89,7 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
         if (isAborted) await _user.Cluster.JsonAsync("backup", "restore", "--abort");
         Assert.Equal(isAborted, await _user.UnfinishedRestoreAsync() is null);
 
-        Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None, "--full", "--keep", "1")).ExitCode);
+        Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None, "--full", "--keep", "1", "--allow-partial")).ExitCode);
 
         Assert.Equal(ExitCode.Success, (await RestoreAsync(isAborted ? ["--id", _id, "--overwrite"] : ["--id", _id])).ExitCode);
         Assert.Equal(_backedUp, await _user.Cluster.RowsAsync());
@@ -173,7 +173,8 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
     {
         if (cluster == "replaced") await _user.ReplaceClusterAsync();
         if (cluster == "interrupted") await InterruptAsync();
-        Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None, "--full", "--keep", cluster == "emptied" ? "2" : "1")).ExitCode);
+        var created = await _user.CreateAsync(Fault.None, "--full", "--keep", cluster == "emptied" ? "2" : "1");
+        Assert.Equal(cluster == "interrupted" ? ExitCode.Partial : ExitCode.Success, created.ExitCode);
 
         var refused = await RestoreAsync();
 
@@ -192,13 +193,15 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
     }
 
     [Fact]
-    public async Task Strict_backup_should_fail_only_if_it_is_partial()
+    public async Task Partial_backup_should_succeed_only_if_an_option_accepts_it()
     {
         Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None, "--strict")).ExitCode);
         await InterruptAsync("--id", _id);
 
         Assert.Equal(ExitCode.Failed, (await _user.CreateAsync(Fault.None, "--strict")).ExitCode);
-        Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None)).ExitCode);
+        Assert.Equal(ExitCode.Partial, (await _user.CreateAsync(Fault.None)).ExitCode);
+        Assert.Equal(ExitCode.Success, (await _user.CreateAsync(Fault.None, "--allow-partial")).ExitCode);
+        Assert.Equal(ExitCode.Usage, (await _user.CreateAsync(Fault.None, "--allow-partial", "--strict")).ExitCode);
     }
 
     private Task<CliRun> RestoreAsync(params string[] options) => _user.RestoreAsync(Fault.None, Fault.None, options);

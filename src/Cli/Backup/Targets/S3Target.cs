@@ -61,6 +61,8 @@ internal sealed class S3Target : IBackupTarget
 
     public string Location => _address.ToString();
 
+    public bool IsObjectStore => true;
+
     public async Task<IReadOnlyList<StoredObject>> ListAsync(string folder, CancellationToken cancellation)
     {
         var objects = new List<StoredObject>();
@@ -68,9 +70,7 @@ internal sealed class S3Target : IBackupTarget
         do
         {
             var page = await RunAsync("list", folder, token => ListPageAsync(request, token), cancellation);
-            objects.AddRange((page.S3Objects ?? []).Select(listed => new StoredObject(
-                listed.Key[_address.Prefix.Length..], listed.Size ?? 0,
-                listed.LastModified?.ToUniversalTime() ?? DateTimeOffset.MinValue)));
+            objects.AddRange((page.S3Objects ?? []).Select(ObjectOf));
             request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
         }
         while (request.ContinuationToken is not null);
@@ -94,6 +94,10 @@ internal sealed class S3Target : IBackupTarget
             catch (AmazonS3Exception e) when (IsMissingObject(e))
             {
                 return null;
+            }
+            catch (AmazonS3Exception e) when (e.ErrorCode == "InvalidObjectState")
+            {
+                throw new ArchivedObjectException(name);
             }
             catch (IOException) when (attempt < Retries)
             {
@@ -140,6 +144,13 @@ internal sealed class S3Target : IBackupTarget
     /// <summary>A bucket with Object Lock rejects uploads that have no checksum.</summary>
     [SuppressMessage("Security", "CA5351", Justification = "The S3 protocol requires MD5, which only detects corruption in transit.")]
     private static string DigestOf(ReadOnlySpan<byte> content) => Convert.ToBase64String(MD5.HashData(content));
+
+    private StoredObject ObjectOf(S3Object listed)
+    {
+        var modified = listed.LastModified?.ToUniversalTime() ?? DateTimeOffset.MinValue;
+        var isArchived = listed.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE";
+        return new StoredObject(listed.Key[_address.Prefix.Length..], listed.Size ?? 0, modified) { IsArchived = isArchived };
+    }
 
     /// <summary>The SDK reads any successful response as a listing, which would make a wrong endpoint look like an empty target.</summary>
     private async Task<ListObjectsV2Response> ListPageAsync(ListObjectsV2Request request, CancellationToken cancellation)

@@ -157,18 +157,19 @@ internal sealed class BackupModel(BackupOperator user, Random random)
         var run = await user.CreateAsync(fault ?? Fault.None, options);
 
         _history.Add($"create {string.Join(' ', options)} (fault: {fault}): {run.ExitCode} {run.Text}{run.Error}".TrimEnd());
-        Require(fault is not null || run.ExitCode == ExitCode.Success, "A backup failed without a fault.");
+        var isCreated = run.ExitCode == (restoring is null ? ExitCode.Success : ExitCode.Partial);
+        Require(isCreated || (fault is not null && run.ExitCode != ExitCode.Success), "A backup has the wrong exit code.");
         var after = await user.InspectAsync("verify");
         var created = after.SingleOrDefault(backup => before.All(old => old.Id != backup.Id));
         _attempts.Add(rows);
-        if (run.ExitCode == ExitCode.Success) Require(created?.Id == run.Json.GetProperty("id").GetString(), "The new backup is missing.");
+        if (isCreated) Require(created?.Id == run.Json.GetProperty("id").GetString(), "The new backup is missing.");
         if (created is not null)
         {
             Require(created.IsIntact, "The new backup cannot be restored.");
             Require(created.IsPartial == restoring is not null, "A backup must be partial if and only if a restore was unfinished.");
             _damaged.Remove(created.Id);
             _contents[created.Id] = run.Output.Length > 0 && !run.Json.GetProperty("resumed").GetBoolean() ? [rows] : [.. _attempts];
-            if (run.ExitCode == ExitCode.Success) _attempts.Clear();
+            if (isCreated) _attempts.Clear();
         }
 
         var intact = before.Append(created).OfType<ListedBackup>().Where(backup => backup.IsIntact).ToList();
