@@ -81,6 +81,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     public NodeFeatures Features { get; } = new(context.Self, peerProgress, context.Settings.Security, context.Settings.Redis is not null)
     {
         AllowsTransactions = context.Settings.AllowsTransactions,
+        SoleCopies = new SoleCopies(context.Self, peerProgress, disk.Directory.Starts),
     };
 
     /// <summary>Finalizes an upgrade, given the members' current versions and reachability.</summary>
