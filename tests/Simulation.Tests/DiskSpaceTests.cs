@@ -47,6 +47,50 @@ public sealed class DiskSpaceTests(ITestOutputHelper output)
         Assert.Equal(["A", "B", "C"], _cluster.HoldersOf(key));
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    public void Full_owner_should_receive_its_deletes_and_keep_lagging_by_the_values(int dataCenters, bool areRanges)
+    {
+        var cluster = new ScriptedCluster(3 * dataCenters, dataCenters);
+        var (simulation, writer) = (cluster.Simulation, cluster["A"]);
+        var full = simulation.Nodes.Last(node => node != writer && (dataCenters == 1 || node.DataCenter != writer.DataCenter));
+        simulation.HasMerkleTrees = areRanges;
+        foreach (var node in simulation.Nodes)
+        {
+            cluster.TakeDown(node.Name);
+            cluster.BringBack(node.Name);
+        }
+
+        var (deleted, added) = (KeysOf(full, "keyOld"), KeysOf(full, "keyNew"));
+        foreach (var key in deleted) cluster.Send<Written>("A", cluster.Put(key, "old"));
+        cluster.Settle();
+        if (areRanges) simulation.HintLimitBytes = 0;
+        cluster.TakeDown(full.Name);
+        foreach (var key in added) cluster.Send<Written>("A", cluster.Put(key, "new"));
+        foreach (var key in deleted) cluster.Send<Deleted>("A", cluster.Delete(key));
+        cluster.Settle();
+        cluster.BringBack(full.Name);
+        full.Space.Set(full.Id, SpaceLevel.Critical);
+
+        simulation.HandsOver = true;
+        foreach (var node in simulation.Nodes) node.LookAfterHints();
+        simulation.RunUntil(
+            () => deleted.TrueForAll(key => full.Disk.RowOf(key)!.Record.Siblings is [{ IsTombstone: true }]), "the deletes arrive");
+        Assert.All(added, key => Assert.Null(full.Disk.RowOf(key)));
+        Assert.Contains(simulation.Nodes, node => node.Replica.Hints.PendingSince(full.Id) is not null);
+
+        full.Space.Set(full.Id, SpaceLevel.Normal);
+        cluster.HandOver();
+        Assert.All(added, key => Assert.NotNull(full.Disk.RowOf(key)));
+        Assert.All(simulation.Nodes, node => Assert.Empty(node.Replica.Hints.Targets));
+
+        List<string> KeysOf(SimNode owner, string prefix) =>
+            [.. Enumerable.Range(0, 40).Select(number => prefix + number).Where(key => simulation.OwnersOf(key).Contains(owner))];
+    }
+
     [Fact]
     public void Fullest_owner_should_leave_an_overwrite_to_the_others()
     {

@@ -173,9 +173,10 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
         if (Now < window.NextAt) return;
         _running.Add(target);
         var report = await _handoff.RunAsync(target, _node.Id, _node.Ring, new LeafShape(16), window, default);
-        if (report.Failure is null) report = report with { Failure = await _copies.SettleRangesAsync(target) };
+        if (report.Failure is null && window.SkipsValues) report = report with { Failure = await _copies.SettleRangesAsync(target) };
         _running.Remove(target);
         if (report.Records > 0) Simulation.Checker.Cover("handed over");
+        if (report.WasTargetFull) window.TargetWasFull(Now);
         if (report.Failure is not null) window.Failed(Now, Simulation.Chance.Between(0, 100) / 100.0);
         LookAfter();
     }

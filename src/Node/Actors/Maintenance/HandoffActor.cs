@@ -176,8 +176,9 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
 
     private void BeginRun(Ring ring, ReplicaId target, long now)
     {
-        var isMember = ring.MemberOf(target) is not null;
-        if (_remote.ShouldWait(ring, target) || (isMember && !_peers.IsReachable(target))) return;
+        var isAway = ring.MemberOf(target) is not null && !_peers.IsReachable(target);
+        if (isAway) _windows.GetValueOrDefault(target)?.TargetIsUnreachable();
+        if (_remote.ShouldWait(ring, target) || isAway) return;
         if (!_windows.TryGetValue(target, out var window))
         {
             window = new HandoffWindow(_node.Settings.Hints.WindowBytes / _handoff.StreamsTo(target, ring), BackOffMilliseconds);
@@ -194,7 +195,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             try
             {
                 report = await _handoff.RunAsync(target, _node.Self, ring, shape, window, stopping).ConfigureAwait(false);
-                if (report.Failure is null && withRanges)
+                if (report.Failure is null && withRanges && window.SkipsValues)
                     report = report with { Failure = await _copies.SettleRangesAsync(ring, target, stopping).ConfigureAwait(false) };
             }
             catch (Exception e)
@@ -224,6 +225,7 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
                 ended.Report.Withheld, name, ended.Report.Because);
         }
 
+        if (ended.Report.WasTargetFull) _windows[ended.Target].TargetWasFull(Now);
         if (ended.Report.Failure is not { } failure) return;
         if (RowDelivery.IsContentError(failure))
         {

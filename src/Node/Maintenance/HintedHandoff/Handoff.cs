@@ -52,6 +52,8 @@ internal readonly record struct HandoffReport(long Records, ReplicaRefusal? Fail
     /// <summary>The values that were skipped because a recipient had no space for them. Their hints remain pending.</summary>
     public long Skipped { get; init; }
 
+    public bool WasTargetFull => Skipped > 0 || RowDelivery.IsSpaceError(Failure);
+
     public HandoffReport Add(HandoffReport later) =>
         new(Records + later.Records, Failure ?? later.Failure, Withheld + later.Withheld, Withheld > 0 ? Because : later.Because)
         {

@@ -15,6 +15,7 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
     /// <summary>The pause between two runs that skip values, as a multiple of the first one's duration.</summary>
     private const int SkipPauseMultiple = 10;
     private const long LeastSkipPauseMilliseconds = 1000;
+    private const long MostSkipPauseMilliseconds = 5 * 60_000;
 
     private int _failures;
     private long _runBeganAt;
@@ -31,7 +32,8 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
 
     /// <summary>
     /// True if the current run skips the values that a full target rejects, to deliver the deletes behind them. That sends every pending
-    /// value in vain, so the runs in between end at the first rejection. They only detect that the target has space again.
+    /// value in vain, so the runs in between end at the first rejection, and leave out the range hints. They only detect that the target
+    /// has space again.
     /// </summary>
     public bool SkipsValues { get; private set; }
 
@@ -46,7 +48,8 @@ internal sealed class HandoffWindow(int maximumBytes, long backOff)
     /// <param name="now">Monotonic milliseconds.</param>
     public void TargetWasFull(long now)
     {
-        if (SkipsValues) _skipsAgainAt = now + Math.Max(LeastSkipPauseMilliseconds, SkipPauseMultiple * (now - _runBeganAt));
+        if (!SkipsValues) return;
+        _skipsAgainAt = now + Math.Clamp(SkipPauseMultiple * (now - _runBeganAt), LeastSkipPauseMilliseconds, MostSkipPauseMilliseconds);
     }
 
     /// <summary>The target is missing new deletes, which the next run must deliver.</summary>

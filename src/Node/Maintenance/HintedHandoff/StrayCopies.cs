@@ -118,8 +118,11 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         var ranges = new ConcurrentQueue<HintedRange>(hints.RangesOf(target));
         var streams = Enumerable.Range(0, Math.Min(Remote?.StreamsTo(ring, target) ?? 1, RemoteRangesAtOnce));
         var results = await Task.WhenAll(streams.Select(_ => SettleNextAsync(ring, target, ranges, cancellation))).ConfigureAwait(false);
-        return results.OfType<ReplicaRefusal>().OrderBy(RowDelivery.IsContentError).FirstOrDefault();
+        return results.OfType<ReplicaRefusal>().OrderBy(ConcernsSomeRecords).FirstOrDefault();
     }
+
+    private static bool ConcernsSomeRecords(ReplicaRefusal refusal) =>
+        RowDelivery.IsContentError(refusal) || RowDelivery.IsSpaceError(refusal);
 
     private bool IsWriter(Ring ring, int partition) => ring.WriteOwnerIdsOf(partition).Contains(self);
 
@@ -130,7 +133,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         while (ranges.TryDequeue(out var range))
         {
             if (await SettleAsync(ring, target, range, cancellation).ConfigureAwait(false) is not { } refusal) continue;
-            if (!RowDelivery.IsContentError(refusal)) return refusal;
+            if (!ConcernsSomeRecords(refusal)) return refusal;
             withheld ??= refusal;
         }
 
@@ -162,17 +165,21 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         {
             if (await side.SettleStoresAsync(cancellation).ConfigureAwait(false) is ReplicaRefusal notSettled) return notSettled;
 
+            ReplicaRefusal? noSpace = null;
+
             // The range may date from a ring with a different partition count.
             for (var partition = ring.PartitionOf(range.First); partition <= ring.PartitionOf(range.Last); partition++)
             {
                 using var turn = Remote is null ? null : await Remote.TakeTurnAsync(ring, partition, target).ConfigureAwait(false);
                 var recipients = HintRecipients.Of(ring, partition, target, self);
-                var isLast = partition == ring.PartitionOf(range.Last);
+                var isLast = partition == ring.PartitionOf(range.Last) && noSpace is null;
                 var refusal = await GiveAndRemoveAsync(ring, partition, recipients, () => Given(isLast), cancellation)
                     .ConfigureAwait(false);
-                if (refusal is not null) return refusal;
+                if (RowDelivery.IsSpaceError(refusal)) noSpace = refusal;
+                else if (refusal is not null) return refusal;
             }
 
+            if (noSpace is not null) return noSpace;
             await side.RemoveRangeAsync(target, range).ConfigureAwait(false);
             isSettled = true;
             return null;
@@ -193,13 +200,17 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         Ring ring, int partition, ImmutableArray<ReplicaId> recipients, Action given, CancellationToken cancellation)
     {
         using var before = side.TakeSnapshot();
+        ReplicaRefusal? noSpace = null;
         foreach (var recipient in recipients)
         {
             var report = await SendMissingAsync(ring, partition, recipient, cancellation).ConfigureAwait(false);
-            if (report.Outcome == ExchangeOutcome.Failed)
-                return new ReplicaRefusal(report.Refusal ?? RefusalReason.Unreachable, report.Detail);
+            if (report.Outcome != ExchangeOutcome.Failed) continue;
+            var refusal = new ReplicaRefusal(report.Refusal ?? RefusalReason.Unreachable, report.Detail);
+            if (!RowDelivery.IsSpaceError(refusal)) return refusal;
+            noSpace = refusal;
         }
 
+        if (noSpace is not null) return noSpace;
         if (HintRecipients.HaveChanged(ring, partition, NewestRing()))
             return new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed");
         given();
