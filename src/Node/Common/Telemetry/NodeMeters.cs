@@ -118,6 +118,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> SloppyReads => field ??= _meter.CreateCounter<long>(
         "akkakv.reads.sloppy", "{read}", "Degraded reads, which a sloppy quorum answered and which may be stale");
 
+    public Counter<long> RemoteRequests => field ??= _meter.CreateCounter<long>(
+        "akkakv.requests.remote", "{request}", "Gets, puts and deletes that another data center served in place of this node's");
+
     public Counter<long> WritesOverdue => field ??= _meter.CreateCounter<long>(
         "akkakv.writes.overdue", "{write}", "Delayed writes returned to their sender because they could replace a later write");
 

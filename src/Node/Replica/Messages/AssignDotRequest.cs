@@ -71,7 +71,7 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     /// <summary>True for a delete that must also remove versions that other data centers have not replicated yet.</summary>
     public bool HasHorizon { get; set; }
 
-    /// <summary>How far <see cref="Now"/> is ahead of the peers' clocks. Set only in clusters whose deletes leave horizons.</summary>
+    /// <summary>How far <see cref="Now"/> is ahead of the clocks that horizons come from. Set only with several data centers.</summary>
     public long ClockLeadMilliseconds { get; set; }
 
     /// <summary>

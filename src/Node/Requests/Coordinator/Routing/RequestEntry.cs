@@ -71,6 +71,7 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
     public ClientReply Complete(IProtocolMessage? request, ClientReply reply, Ring ring)
     {
         if (SloppyReads.IsSloppy(reply)) environment.Meters.SloppyReads.Add(1);
+        if (reply.IsRemote) environment.Meters.RemoteRequests.Add(1);
         if (PacedKeys.IsEvidence(reply) && request is ClientRequest single)
             environment.Admission.Paced.Observe(Token.Of(single.Key.Span), reply);
         return reply switch

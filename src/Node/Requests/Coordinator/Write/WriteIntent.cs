@@ -43,8 +43,8 @@ internal readonly struct WriteIntent
         _ => !HasContext,
     };
 
-    /// <summary>True for a delete that needs a horizon if other data centers may hold earlier writes. Timestamps order the others.</summary>
-    public bool IsBlindDelete => Request is Delete && !HasContext && !IsConditional && Policy != ConflictPolicy.LastWriteWins;
+    /// <summary>True for a delete that must also remove the versions that its client has not read.</summary>
+    public bool IsBlindDelete => Request is Delete && !HasContext && !IsConditional;
 
     /// <summary>Creates the request that asks the local replica to assign a dot and store the write.</summary>
     /// <param name="supersedes">The versions that the write supersedes.</param>

@@ -107,6 +107,8 @@ internal sealed class WriteOperation : Operation
 
     private SpaceLevel QuorumSpace => Environment.Space.LevelOf(_replication.Requirement);
 
+    private bool SpansDataCenters => Ring.DataCenters.Length > 1;
+
     private bool IsOwner => GroupMasks.SlotOf(_owners.AsSpan(), Self) >= 0;
 
     public WriteOperation Reset(ulong ticket, Ring ring, long deadline, WriteRequest request)
@@ -255,10 +257,10 @@ internal sealed class WriteOperation : Operation
             RespondAndEnd(failure);
         }
         else if (!_write.IsConditional && _write.Request is Delete && hasQuorum && Observed.Record is null && !_write.Id.IsRetry
-            && _assigned is null && NeedsRead())
+            && _assigned is null && NeedsRead() && !SpansDataCenters)
         {
             // R replicas have no record, so a tombstone would supersede nothing. A retry needs one anyway: it keeps the first attempt, if
-            // that runs late, from deleting a later write.
+            // that runs late, from deleting a later write. So does a key that another data center may have written.
             RespondAndEnd(WriteResponses.NothingToDelete(Ring, _write, _read.Counted));
         }
         else
@@ -318,11 +320,22 @@ internal sealed class WriteOperation : Operation
         var request = CreateDotRequest();
         request.QuorumSpace = QuorumSpace;
         if (ProtectedSince() is { } since) request.ProtectedSince = since;
+        if (SpansDataCenters && _write.Policy != ConflictPolicy.LastWriteWins) OrderAcrossDataCenters(request);
         Coordinator.Send(this, Self, _replication.PlanLocalHints() is { Count: > 0 } hints ? request with { HintsFor = hints } : request);
     }
 
     private AssignDotRequest CreateDotRequest() =>
         _write.CreateDotRequest(_supersedes ?? VersionVector.Empty, _context, Observed, _unseen, Environment.Clocks);
+
+    /// <summary>Local quorums miss the writes of other data centers, so time decides which of those a delete removes.</summary>
+    private void OrderAcrossDataCenters(AssignDotRequest request)
+    {
+        request.HasHorizon = _write.IsBlindDelete && Environment.AllNodesSupport(NodeFeature.DeleteHorizons);
+
+        // After the clocks have been set back, earlier deletes have horizons in the future.
+        var lead = Environment.Clocks.LeadMilliseconds;
+        request.ClockLeadMilliseconds = lead > 0 ? lead : Math.Min(lead, -Environment.Clocks.FutureTimestampsMilliseconds);
+    }
 
     /// <summary>If the write is overdue and replaces versions that its client has not read, the time at which it was sent.</summary>
     private long? ProtectedSince()
