@@ -133,6 +133,24 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Fact]
+    public void Stamp_from_clocks_that_were_days_ahead_should_spread_neither_to_clients_nor_to_other_keys()
+    {
+        const ulong Forgotten = 1UL << 60;
+        _router.Ring = new Ring(_ring with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
+        var ids = new WriteIdSource { Time = new NodeClock(_events) };
+        _router.Accept(new Put(_key, "v") { WriteId = ids.NextStamp() }, 1, remaining: null);
+        Answer(A, new StaleWrite(Forgotten));
+        Assert.Contains("over a day ahead", Assert.IsType<BadRequest>(_replies[1]).Message, StringComparison.Ordinal);
+
+        _replies.Clear();
+        Put();
+        Answer(A, new StaleWrite(Forgotten));
+        Answer(A, new Written(ReadOnlyMemory<byte>.Empty, "", ""));
+        Put();
+        Assert.True(_sent.Peek().Id!.Value.Number <= ids.NextStamp().Number);
+    }
+
+    [Fact]
     public void Write_whose_key_became_strong_should_get_a_new_id_unless_it_may_have_been_applied()
     {
         var strong = new Ring(_ring with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>Writes log lines in order on its own thread, so that a stalled log reader or disk blocks no other thread. Thread-safe.</summary>
+/// <summary>Writes log lines in order on its own thread, so that a stalled log blocks no other thread. Thread-safe.</summary>
 /// <remarks>
 /// A full queue drops lines until it is half empty, and then reports their number at the position of the gap. The thread ends when it is
 /// idle, so the queue needs no disposal.

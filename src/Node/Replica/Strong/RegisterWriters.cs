@@ -65,6 +65,18 @@ internal sealed class RegisterWriters(TimeProvider time)
     /// <param name="now">Unix time in milliseconds.</param>
     public static bool IsTooFarAhead(ulong stamp, long now) => stamp > HybridTimestamp.Of(now).Value + MaximumLead;
 
+    /// <summary>
+    /// Returns an error if a key requires a stamp that <see cref="Validate"/> would reject; otherwise null. A client would adopt that
+    /// stamp, and then fail to write any strong key.
+    /// </summary>
+    public BadRequest? ExplainIfUnreachable(StaleWrite stale)
+    {
+        if (stale.Stamp < Now + MaximumLead) return null;
+        var hours = new HybridTimestamp(stale.Stamp - Now - MaximumLead).UnixMilliseconds / TimeSpan.MillisecondsPerHour + 1;
+        return new BadRequest(FormattableString.Invariant(
+            $"The key has seen write IDs from clocks that were over a day ahead. For {hours} h, it accepts only writes without an ID."));
+    }
+
     /// <summary>Returns a new write ID.</summary>
     public WriteId Take()
     {

@@ -277,6 +277,9 @@ internal sealed class RequestRouter<TClient>
                 routed.Request = write with { WriteId = _writers.NextAfter(write.WriteId!.Value, late.Stamp) };
                 Route(routed);
                 break;
+            case StaleWrite late when !routed.IsUncertain && _writers.ExplainIfUnreachable(late) is { } blocked:
+                Finish(routed, blocked);
+                break;
             // This owner wrote nothing, and another may be able to serve the request. All owners bear the cost of a hot key.
             case NotReady or StaleRing or Overloaded { IsForOneKey: false } or NotEnoughReplicas or ClockOff:
                 routed.Failure = (RequestFailure)response;
