@@ -34,7 +34,7 @@ public sealed class PbmNode : IAsyncLifetime
         builder.Services.AddAkka(AkkaKvHosting.SystemName, (akka, services) =>
         {
             var node = services.GetRequiredService<NodeParts>();
-            AkkaKvHosting.Configure(akka, node, seeds: []);
+            AkkaKvHosting.Configure(akka, node);
             PbmHosting.Add(akka, node);
         });
         _host = builder.Build();

@@ -138,6 +138,7 @@ internal sealed record DevPlan
           cluster {
             seed-nodes = [{{string.Join(", ", Enumerable.Range(0, _founders).Select(other => Quote(NodeAt(other).SeedAddress)))}}]
             expect = {{_founders}}
+            founding-delay = 0s
             replicas = {{Replicas}}
             write-quorum = {{Quorum}}
             read-quorum = {{Quorum}}

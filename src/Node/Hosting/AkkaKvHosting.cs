@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
@@ -101,7 +100,7 @@ public static class AkkaKvHosting
     /// <summary>An embedded node has only one actor system, so its Redis listener starts and stops with that system.</summary>
     private static void ConfigureEmbedded(AkkaConfigurationBuilder builder, NodeParts node)
     {
-        Configure(builder, node, SeedsOf(node.Context.Settings));
+        Configure(builder, node);
         builder.AddSetup(new EmbeddedClientSetup(new NodeClient(node)));
         builder.AddStartup(async (system, _) =>
         {
@@ -149,8 +148,8 @@ public static class AkkaKvHosting
         });
     }
 
-    /// <summary>Configures a node's actor system to join the Akka cluster through the given seed nodes (host:port).</summary>
-    internal static void Configure(AkkaConfigurationBuilder builder, NodeParts node, IEnumerable<string> seeds)
+    /// <summary>Configures a node's actor system. Akka gets its seed nodes later, from <see cref="JoinActor"/>.</summary>
+    internal static void Configure(AkkaConfigurationBuilder builder, NodeParts node)
     {
         var settings = node.Context.Settings;
         // If the operating system chose the port, reuse it after an actor system restart, because the ring advertises it to peers.
@@ -165,6 +164,8 @@ public static class AkkaKvHosting
                 .WithExtension<TlsFailureGuardProvider>();
         }
 
+        // The node's seeds replace any that the application has given to Akka.
+        if (!settings.Cluster.SeedNodes.IsEmpty) builder.AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend);
         var roles = (builder.Configuration.HasValue ? builder.Configuration.Value.GetStringList(RolesPath, []) : [])
             .Concat(settings.Config.GetStringList(RolesPath, [])).Append(Role).Distinct().ToList();
         builder
@@ -183,10 +184,7 @@ public static class AkkaKvHosting
             .AddHocon(AkkaKvPersistence.DefaultConfig(), HoconAddMode.Append)
             .AddHocon(EnvelopeSerializer.Config.WithFallback(TracingMailbox.Registration), HoconAddMode.Append)
             .WithRemoting(remote)
-            .WithClustering(new ClusterOptions
-            {
-                SeedNodes = [.. seeds.Select(seed => $"{settings.AkkaScheme}://{SystemName}@{seed}")],
-            })
+            .WithClustering()
             .WithSingleton<FounderActor>(
                 "akkakv-claimant", (_, _, _) => FounderActor.Props(node.Context, node.Disk, node.Peers, node.Lifecycle),
                 new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
@@ -237,10 +235,4 @@ public static class AkkaKvHosting
         node.Traffic.Descriptors.Settle();
         node.Traffic.Router.Use(path.Routers);
     }
-
-    /// <summary>The Akka cluster's seed nodes. A node with none configured is its own seed and forms a new cluster.</summary>
-    internal static ImmutableArray<string> SeedsOf(NodeSettings settings) =>
-        settings.Cluster.SeedNodes.IsEmpty && settings.RemotePort != 0
-            ? [$"{settings.PublicHost}:{(settings.PublicPort != 0 ? settings.PublicPort : settings.RemotePort)}"]
-            : settings.Cluster.SeedNodes;
 }

@@ -18,19 +18,14 @@ internal sealed class NodeSystem
     public ActorSystem System { get; }
 
     /// <summary>Starts an actor system, which joins the Akka cluster.</summary>
-    /// <param name="node">The node.</param>
-    /// <param name="loggers">The process's loggers.</param>
-    /// <param name="seeds">The nodes to join through, as host:port. If this node is the first of them, it may form a new cluster.</param>
-    /// <param name="cancellationToken">Cancels the start.</param>
-    public static async Task<NodeSystem> StartAsync(
-        NodeParts node, ILoggerFactory loggers, IEnumerable<string> seeds, CancellationToken cancellationToken)
+    public static async Task<NodeSystem> StartAsync(NodeParts node, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.AddAkka(AkkaKvHosting.SystemName, akka =>
         {
-            AkkaKvHosting.Configure(akka, node, seeds);
+            AkkaKvHosting.Configure(akka, node);
             // The system is terminated directly only after it has left the Akka cluster or been downed, so Akka must not try to leave
             // again.
             akka.AddHocon("akka.coordinated-shutdown.run-by-actor-system-terminate = off", HoconAddMode.Prepend);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 
 namespace AkkaKv.Node;
@@ -49,11 +48,8 @@ internal sealed class NodeSystems : IAsyncDisposable
     public Task WhenEnded { get; }
 
     /// <summary>Starts the first actor system.</summary>
-    public static async Task<NodeSystems> StartAsync(NodeParts node, ILoggerFactory loggers, CancellationToken cancellationToken)
-    {
-        var seeds = AkkaKvHosting.SeedsOf(node.Context.Settings);
-        return new(node, loggers, await NodeSystem.StartAsync(node, loggers, seeds, cancellationToken).ConfigureAwait(false));
-    }
+    public static async Task<NodeSystems> StartAsync(NodeParts node, ILoggerFactory loggers, CancellationToken cancellationToken) =>
+        new(node, loggers, await NodeSystem.StartAsync(node, loggers, cancellationToken).ConfigureAwait(false));
 
     /// <summary>Leaves the Akka cluster and terminates the current actor system.</summary>
     public async ValueTask DisposeAsync()
@@ -79,12 +75,12 @@ internal sealed class NodeSystems : IAsyncDisposable
         await _node.Traffic.Router.WithdrawAsync(GracePeriod).ConfigureAwait(false);
         await _system.AbandonAsync().ConfigureAwait(false);
         _node.Context.Meters.Rejoins.Add(1);
-        await _node.Lifecycle.RestartAsync().ConfigureAwait(false);
+        await _node.Lifecycle.RestartAsync(downed).ConfigureAwait(false);
         for (var attempt = 1; ; attempt++)
         {
             try
             {
-                _system = await NodeSystem.StartAsync(_node, _loggers, SeedsFor(downed), CancellationToken.None).ConfigureAwait(false);
+                _system = await NodeSystem.StartAsync(_node, _loggers, CancellationToken.None).ConfigureAwait(false);
                 _log.LogInformation("The new actor system has started");
                 return;
             }
@@ -103,18 +99,5 @@ internal sealed class NodeSystems : IAsyncDisposable
                     $"{e.GetBaseException().Message}. Restart the node.", e);
             }
         }
-    }
-
-    /// <summary>
-    /// The seed nodes for rejoining. This node is a seed only if it is the ring's only member; otherwise it could form a second cluster.
-    /// </summary>
-    private ImmutableArray<string> SeedsFor(NodeDowned downed)
-    {
-        var others = (_node.Context.Ring?.Members ?? []).Where(member => member.ReplicaId != _node.Context.Self).ToList();
-        var through = others.Where(member => downed.Through.Contains(member.ReplicaId)).ToList();
-        return others.Count == 0
-            ? AkkaKvHosting.SeedsOf(_node.Context.Settings)
-            : [.. (through.Count > 0 ? through : others).Select(_node.Peers.Addresses.Of)
-                .Select(at => FormattableString.Invariant($"{at.Host}:{at.Port}"))];
     }
 }

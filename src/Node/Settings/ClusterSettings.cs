@@ -35,6 +35,9 @@ public sealed record ClusterSettings
     /// <summary>True if join requests are committed automatically, without an operator.</summary>
     public bool AutoCommit { get; init; }
 
+    /// <summary>How long an empty node waits for the members of an existing cluster to call before it founds a new one.</summary>
+    internal TimeSpan FoundingDelay { get; init; }
+
     /// <summary>How long a member may be down before it is replaced automatically; null for never.</summary>
     internal TimeSpan? ReplaceAfter { get; init; }
 
@@ -56,6 +59,7 @@ public sealed record ClusterSettings
             Replicas = replicas,
             ReplicasByDataCenter = ReadReplicasByDataCenter(read),
             Expect = read.Number("akkakv.cluster.expect", 1, 1000),
+            FoundingDelay = read.Duration("akkakv.cluster.founding-delay", TimeSpan.Zero, TimeSpan.FromMinutes(10)),
             Partitions = read.Number("akkakv.cluster.partitions", 8, 65536),
             WriteQuorum = read.Number("akkakv.cluster.write-quorum", 1, most, Replicas),
             ReadQuorum = read.Number("akkakv.cluster.read-quorum", 1, most, Replicas),

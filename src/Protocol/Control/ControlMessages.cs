@@ -26,7 +26,7 @@ public sealed record RingQuery(MemberCard Card) : IControlMessage;
 /// <summary>A node's ring.</summary>
 /// <param name="Card">The sender.</param>
 /// <param name="Ring">Its decided ring, encoded; empty if it has none.</param>
-/// <param name="ConnectedMembers">How many members of that ring have an open lane with the sender, itself included.</param>
+/// <param name="ConnectedMembers">Always 0. An earlier release stops if a node of another cluster reports more than its own.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record RingAnswer(MemberCard Card, byte[] Ring, int ConnectedMembers) : IControlMessage;
 

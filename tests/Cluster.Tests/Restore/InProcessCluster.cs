@@ -85,7 +85,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
               node { name = n{{node}}, data-directory = "{{DataDirectoryOf(node)}}" }
               remote.port = {{_firstPort + (2 * node)}}
               http.port = {{_firstPort + (2 * node) + 1}}
-              cluster { seed-nodes = [{{string.Join(", ", seeds)}}], expect = {{_founders}}, partitions = 16 }
+              cluster { seed-nodes = [{{string.Join(", ", seeds)}}], expect = {{_founders}}, partitions = 16, founding-delay = 0s }
               {{(_founders == 1 ? "cluster { replicas = 1, write-quorum = 1, read-quorum = 1 }" : "")}}
               {{(_dataCenters.Length > 0 ? $"node.data-center = {_dataCenters[node]}" : "")}}
               log-level = error

@@ -10,7 +10,7 @@ internal sealed class TestNode : IAsyncDisposable
     private const string Fast =
         """
         akkakv.http.port = 0
-        akkakv.cluster.partitions = 64
+        akkakv.cluster { partitions = 64, founding-delay = 0s }
         akkakv.lanes { heartbeat-interval = 50ms, silence-limit = 3s }
         akkakv.liveness { interval = 50ms, suspect-after = 3s, trust-after = 200ms }
         akkakv.request.failover-after = 3s

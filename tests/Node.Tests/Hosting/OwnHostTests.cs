@@ -137,7 +137,7 @@ public sealed class OwnHostTests
         (node.Name, node.DataDirectory, node.Port) = ("alone", directory["data"], LoopbackPorts.Reserve());
         (node.ExpectedNodes, node.Replicas, node.WriteQuorum, node.ReadQuorum) = (1, 1, 1, 1);
         node.Hocon = """
-            akkakv.cluster { partitions = 8, consistency.strong = ["lock/"] }
+            akkakv.cluster { partitions = 8, founding-delay = 0s, consistency.strong = ["lock/"] }
             akka.cluster.periodic-tasks-initial-delay = 10ms
             """;
     };

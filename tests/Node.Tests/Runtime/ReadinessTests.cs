@@ -92,7 +92,7 @@ public sealed class ReadinessTests : IDisposable
             return IoFault.None;
         };
         using var node = new LoneNode(files: files);
-        var readiness = new Readiness(node.Parts.Context, node.Parts.Disk, node.Parts.Peers);
+        var readiness = new Readiness(node.Parts.Context, node.Parts.Disk, node.Parts.Peers, node.Parts.Lifecycle.ForeignNodes);
         Assert.NotNull(readiness.Missing(NodePhase.Serving));
         node.Time.Advance(TimeSpan.FromSeconds(11));
         Assert.Equal("it is loading the indexes of its tables", readiness.Missing(NodePhase.Serving));

@@ -12,7 +12,8 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <code>
 /// Tick          feeds lane and Akka state to Liveness, reports changed verdicts, and sends the heartbeats that are due
-/// SignOfLife    a member's heartbeat -> Liveness; a reply, unless the member gets regular heartbeats
+/// SignOfLife    a member's heartbeat -> Liveness; a reply, unless the member gets regular heartbeats;
+///               without a ring: MemberCalled -> the ring keeper
 /// </code>
 /// </remarks>
 internal sealed class LivenessActor : ReceiveActor, IWithTimers
@@ -138,6 +139,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
 
     private void OnHeartbeat(SignOfLife heartbeat)
     {
+        if (_node.Ring is null) Context.ActorSelection(RingKeeperActor.Path).Tell(new MemberCalled(Sender.Path.Address));
         var now = Now;
         var lateness = _liveness.OnHeartbeat(heartbeat, now);
         if (_liveness.LatestOf(heartbeat.Replica) is { } latest) _peers.Space.Set(latest.Replica, latest.Space);

@@ -10,11 +10,13 @@ namespace AkkaKv.Node;
 /// on disk before any other node learns of it. A ring is too, unless the disk refuses it (<see cref="RingStorage"/>).
 /// </summary>
 /// <remarks>
-/// <para>A node that has a ring starts with it, even alone, and never helps to create another. Two clusters never mix: a node stops with an
-/// error if it meets a node of another cluster that has more connected members than its own.</para>
+/// <para>A node that has a ring starts with it, even alone, and never helps to create another. It ignores and reports the nodes of other
+/// clusters (<see cref="ForeignNodes"/>). An empty node also polls the nodes that call it, and chooses its cluster with a
+/// <see cref="ClusterSearch"/>.</para>
 /// <code>
 /// RingQuery                  -> RingAnswer
 /// RingAnswer                 adopts a newer ring; detects another cluster
+/// MemberCalled               without a ring: asks the member for its ring
 /// RingPrepare, RingAccept    -> the vote on the first ring, or RingDecided if a ring exists
 /// EpochPrepare, EpochAccept  -> the vote on the next ring, or RingDecided if this node already has that ring
 /// RingDecided                writes the ring to disk, then uses it
@@ -68,9 +70,13 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly HashSet<Address> _responded = [];
     private readonly SilentNodes<Address> _silent = new();
     private readonly RemovedCallers _removed = new();
+
+    /// <summary>The seed nodes other than this one.</summary>
+    private readonly List<NodeAddress> _seeds;
+    private readonly ClusterSearch _search;
     private readonly long _startedAt;
     private bool _isCorrecting;
-    private bool _hasCheckedRedisRules;
+    private bool _hasCheckedSettings;
     private long _ticks;
 
     public RingKeeperActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RingChanges changes)
@@ -81,20 +87,23 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _life = life;
         _changes = changes;
         _vote = disk.Directory.ReadVote();
-        _startedAt = Monotonic.Milliseconds(node.Time);
+        _startedAt = Now;
+        _seeds = [.. node.Settings.Cluster.SeedNodes.Select(NodeAddress.Parse).Except([NodeAddress.Of(_cluster.SelfAddress)])];
+        _search = new ClusterSearch(life.Card(), _seeds, _startedAt + (long)node.Settings.Cluster.FoundingDelay.TotalMilliseconds);
         if (node.Ring is null && disk.Ring.Outdated is { } outdated) _outdated = new(node.Self, outdated, disk.Ring.RequiredEpoch);
         Receive<Tick>(_ => OnTick());
         Receive<RetrySave>(_ => OnRetrySave());
         Receive<RingQuery>(OnQuery);
         Receive<RingAnswer>(OnResponse);
+        Receive<MemberCalled>(call => OnCalled(call.Caller));
         Receive<RingPrepare>(prepare => Vote(() => _vote.Prepare(prepare)));
         Receive<RingAccept>(accept => Vote(() => _vote.Accept(accept)));
         Receive<EpochPrepare>(OnEpoch);
         Receive<EpochAccept>(OnEpoch);
-        Receive<RingBehind>(behind => Context.ActorSelection(new RootActorPath(behind.Peer) + Path).Tell(new RingQuery(_life.Card())));
+        Receive<RingBehind>(behind => Poll(behind.Peer));
         Receive<LaneHello>(_peers.Features.Note);
         Receive<CorrectionEnded>(OnCorrected);
-        Receive<RingDecided>(decided => OnRing(RingCodec.Decode(decided.Ring), Sender.Path.Address.ToString()));
+        Receive<RingDecided>(decided => OnDecided(RingCodec.Decode(decided.Ring)));
     }
 
     private sealed class RetrySave;
@@ -106,6 +115,13 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private long Now => Monotonic.Milliseconds(_node.Time);
+
+    /// <summary>Null until this node has been a member.</summary>
+    private Guid? OwnClusterId => _node.Ring?.Document.ClusterId ?? _disk.Directory.ClusterId;
+
+    private string FirstRing => $"{_node.Settings.Cluster.Expect} nodes to form the first ring";
+
     public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RingChanges changes) =>
         Akka.Actor.Props.Create(() => new RingKeeperActor(node, disk, peers, life, changes));
 
@@ -114,7 +130,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     {
         if (_node.Ring is { } stored) Publish(stored);
         else if (_outdated is not null) AwaitCurrentRing();
-        else _life.WaitingFor = $"{_node.Settings.Cluster.Expect} nodes to form the first ring";
+        else _life.WaitingFor = FirstRing;
         if (_disk.Ring.Unsaved is not null) ScheduleSave();
         Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TimeSpan.Zero);
     }
@@ -135,15 +151,15 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void OnTick()
     {
-        var now = Monotonic.Milliseconds(_node.Time);
+        var now = Now;
         var self = _cluster.SelfAddress;
-        var seeds = _node.Settings.Cluster.SeedNodes.Select(seed => Address.Parse($"{self.Protocol}://{self.System}@{seed}"));
-        var query = new RingQuery(_life.Card());
+        if (_node.Ring is null) UpdateSearch();
+        var seedsAndCallers = (_node.Ring is null ? _seeds.Concat(_search.Callers) : _seeds).Select(At);
         // The Akka cluster may be split or not formed yet, so also query the members at their known addresses.
         var peers = _node.Ring?.Members.Where(member => member.ReplicaId != _node.Self).ToList() ?? [];
         var members = peers.SelectMany(member => new[] { _peers.Addresses.Of(member), NodeAddress.InRing(member) })
             .Concat(_outdated?.Newest.Members.Where(member => member.IsPresent).Select(NodeAddress.InRing) ?? []).Select(At);
-        var others = _cluster.State.Members.Select(member => member.Address).Concat(seeds).Concat(members)
+        var others = _cluster.State.Members.Select(member => member.Address).Concat(seedsAndCallers).Concat(members)
             .Where(address => address != self).Distinct().ToList();
         // Once there is a ring, LivenessActor closes dead connections.
         if (_node.Ring is null)
@@ -160,17 +176,18 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         // reported their ring.
         var first = (int)(_ticks++ * ReachablePolls % Math.Max(1, reached.Count));
         var sample = reached.Skip(first).Concat(reached.Take(first)).Take(isDiscovering ? 0 : ReachablePolls).ToHashSet();
-        foreach (var address in others.Where(address => !reached.Contains(address) || sample.Contains(address)))
-        {
-            var keeper = Context.ActorSelection(new RootActorPath(address) + Path);
-            SendFeatures(keeper);
-            keeper.Tell(query);
-        }
-
+        foreach (var address in others.Where(address => !reached.Contains(address) || sample.Contains(address))) Poll(address);
         CorrectAddress();
         Timers.StartSingleTimer(nameof(Tick), Tick.Instance, _node.Ring is null || isDiscovering ? TickInterval : QuietTickInterval);
 
-        Address At(NodeAddress at) => new(self.Protocol, self.System, at.Host, at.Port);
+        Address At(NodeAddress at) => at.In(self);
+    }
+
+    private void Poll(Address address)
+    {
+        var keeper = Context.ActorSelection(new RootActorPath(address) + Path);
+        SendFeatures(keeper);
+        keeper.Tell(new RingQuery(_life.Card()));
     }
 
     /// <summary>Proposes a ring with this node's address, if the node has restarted at a new one.</summary>
@@ -194,10 +211,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _logged.Correction = ended.Failure;
     }
 
-    /// <summary>Records another node and its address.</summary>
-    private void RecordNode(MemberCard card)
+    private void RecordAddress(MemberCard card)
     {
-        _peers.Waiting.Note(card);
         var replica = new ReplicaId(card.Replica);
         // While the lane to a member is open, a node with its replica ID at another address must be running on a copy of its disk.
         if (replica != _node.Self && !(_peers.States.TryGetValue(replica, out var peer) && peer.IsOpen))
@@ -206,19 +221,28 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void OnQuery(RingQuery query)
     {
-        RecordNode(query.Card);
+        RecordAddress(query.Card);
         SendFeatures(Sender);
         // Members poll every few seconds, and a ring with many partitions can take a megabyte. Omit it if the member already has it.
         var hasIt = _node.Ring is { } ring && _peers.States.TryGetValue(new ReplicaId(query.Card.Replica), out var peer)
             && peer is { IsOpen: true, IsOpenFromThere: true } && peer.RingEpoch >= ring.Epoch;
-        Sender.Tell(new RingAnswer(_life.Card(), hasIt ? [] : Encoded(), _peers.ConnectedMembers));
+        Sender.Tell(new RingAnswer(_life.Card(), hasIt ? [] : Encoded(), ConnectedMembers: 0));
         ReconnectIfUnheard(query.Card);
+        OnCalled(Sender.Path.Address);
+    }
+
+    /// <summary>A node without a ring asks its callers for theirs, because its seeds may lead to no member.</summary>
+    private void OnCalled(Address caller)
+    {
+        if (_node.Ring is not null || caller.HasLocalScope || caller == _cluster.SelfAddress) return;
+        if (!_search.Called(NodeAddress.Of(caller), Now)) return;
+        Poll(caller);
+        UpdateSearch();
     }
 
     private void ReconnectIfUnheard(MemberCard caller)
     {
-        var now = Monotonic.Milliseconds(_node.Time);
-        if (_node.Ring is not { } ring || !_removed.OnQuery(ring, new ReplicaId(caller.Replica), now)) return;
+        if (_node.Ring is not { } ring || !_removed.OnQuery(ring, new ReplicaId(caller.Replica), Now)) return;
         if (OutgoingConnections.Of(Context.System).CloseUnlessNew(caller.Host, caller.Port))
             _log.Info("{0} has not learned that it was removed from the ring; reopening the Akka connection to it", caller.Name);
     }
@@ -237,28 +261,75 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void OnResponse(RingAnswer response)
     {
-        _responded.Add(Sender.Path.Address);
-        RecordNode(response.Card);
-        if (response.Ring.Length > 0 && !response.Ring.AsSpan().SequenceEqual(Encoded())) OnOtherRing(response);
+        var sender = Sender.Path.Address;
+        _responded.Add(sender);
+        var isNews = response.Ring.Length > 0 && !response.Ring.AsSpan().SequenceEqual(Encoded());
+        var theirs = isNews ? RingCodec.Decode(response.Ring) : null;
+        if (_node.Ring is null)
+        {
+            var sharesAkka = _cluster.State.Members.Any(member => member.Address == sender);
+            _search.Responded(NodeAddress.Of(sender), response.Card, theirs, sharesAkka, Now);
+            UpdateSearch();
+        }
+
+        if (theirs is not null && !IsOwn(theirs))
+        {
+            ReportForeign(response.Card, theirs);
+            return;
+        }
+
+        _life.ForeignNodes.Forget(NodeAddress.Of(sender));
+        RecordAddress(response.Card);
+        // Once there is a ring, a node counts as waiting only if it asks to join, because it may be part of another cluster.
+        if (_node.Ring is null) _peers.Waiting.Note(response.Card);
+        if (theirs is not null) OnRing(theirs, response.Card.Name);
         _outdated?.Responded(new ReplicaId(response.Card.Replica));
         UseOutdatedIfNewest();
     }
 
-    private void OnOtherRing(RingAnswer response)
+    /// <summary>A decision that was meant for a former user of this node's address is ignored.</summary>
+    private void OnDecided(RingDocument decided)
     {
-        var theirs = RingCodec.Decode(response.Ring);
-        if (_node.Ring is { } own && own.Document.ClusterId != theirs.ClusterId && response.ConnectedMembers > _peers.ConnectedMembers)
+        if (IsOwn(decided)) OnRing(decided, Sender.Path.Address.ToString());
+    }
+
+    private bool IsOwn(RingDocument ring) => OwnClusterId is { } own
+        ? own == ring.ClusterId
+        : _life.Search?.ClusterId == ring.ClusterId || ring.Members.Any(member => member.ReplicaId == _node.Self);
+
+    private void UpdateSearch()
+    {
+        var outcome = _search.Evaluate(Now);
+        // A node that has only lost its ring knows its cluster.
+        if (OwnClusterId is not null) return;
+        if (outcome.WaitingFor != _life.Search?.WaitingFor) _life.WaitingFor = outcome.WaitingFor ?? FirstRing;
+        _life.Search = outcome;
+    }
+
+    private void ReportForeign(MemberCard card, RingDocument theirs)
+    {
+        // An empty node may still choose that cluster.
+        if (OwnClusterId is null && _life.Search is not { WaitingFor: null }) return;
+        var address = NodeAddress.Of(Sender.Path.Address);
+        var foreign = new ForeignNode(card.Name, address, theirs.ClusterId)
         {
-            var reason =
-                $"The data directory {_node.Settings.DataDirectory} belongs to the cluster {own.Document.ClusterId}, but " +
-                $"'{response.Card.Name}' ({response.Card.Host}:{response.Card.Port}) and its peers belong to the cluster " +
-                $"{theirs.ClusterId}. Start this node with the correct data directory, or with the seed nodes of its own cluster.";
-            _log.Error(reason);
-            _life.Refuse(reason);
+            ExpectsThisNode = OwnClusterId is not null && _seeds.Contains(address)
+                && ClusterSearch.Lists(theirs.Members.Where(member => member.IsPresent), _life.Card()),
+        };
+        if (_node.Ring is null && OwnClusterId is { } own)
+            _life.WaitingFor = $"its ring: this node belongs to the cluster {own}, but {card.Name} belongs to {theirs.ClusterId}";
+        if (!_life.ForeignNodes.Note(foreign)) return;
+        if (OwnClusterId is not { } clusterId)
+        {
+            _log.Warning(
+                "Ignoring the node {0}, which belongs to the cluster {1}. To join that cluster, list only its members in " +
+                "akkakv.cluster.seed-nodes", foreign, theirs.ClusterId);
             return;
         }
 
-        OnRing(theirs, response.Card.Name);
+        var finding = ForeignNodeFindings.Of(foreign, _node.Settings.Name, clusterId);
+        if (foreign.ExpectsThisNode) _log.Error("{0} {1}", finding.What, finding.NextStep);
+        else _log.Warning("{0} {1}", finding.What, finding.NextStep);
     }
 
     private void Vote(Func<IControlMessage> vote)
@@ -272,6 +343,10 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
         // This node belongs to a cluster and has only lost its ring, so it must not help to create another cluster.
         if (_disk.Directory.ClusterId is not null) return;
+        UpdateSearch();
+        // The founder asks for its own vote first, so only it has to wait for the founding delay.
+        var isFounder = Sender.Path.Address.HasLocalScope;
+        if (_life.Search is not { MayVote: true } search || (isFounder && !search.MayFound)) return;
         var response = vote();
         if (TryStoreVote(_vote, DataDirectory.FirstEpoch) is null) Sender.Tell(response);
         else _life.WaitingFor = $"its disk: {_logged.Vote}";
@@ -293,7 +368,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         if (isChanged && TryStoreVote(_next.Acceptor, _next.Epoch) is { } failure) Abstain(failure);
         else if (response is not null) Sender.Tell(response);
         // The proposer has a newer ring, which this node must fetch before it can vote. The proposer will retry.
-        else Context.ActorSelection(new RootActorPath(Sender.Path.Address) + Path).Tell(new RingQuery(_life.Card()));
+        else Poll(Sender.Path.Address);
     }
 
     /// <summary>Returns null once the vote is durable; otherwise the failure, as a clause.</summary>
@@ -321,13 +396,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void OnRing(RingDocument document, string source)
     {
-        if (_node.Ring is { } own && (own.Document.ClusterId != document.ClusterId || own.Document.Epoch >= document.Epoch)) return;
-        if (_disk.Directory.ClusterId is { } mine && mine != document.ClusterId)
-        {
-            _life.WaitingFor = $"its ring: this node belongs to the cluster {mine}, but {source} belongs to {document.ClusterId}";
-            return;
-        }
-
+        if (_node.Ring?.Epoch >= document.Epoch) return;
         if (_outdated?.Offer(document) == false) return;
         _outdated = null;
         if (NodeFeatures.Obstacle(document, _node.Settings.Security) is { } obstacle)
@@ -397,15 +466,23 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void Publish(Ring ring)
     {
         if (_node.Ring is null) _life.BeginRingDelivery();
-        if (!_hasCheckedRedisRules) CheckRedisRules(ring);
+        if (!_hasCheckedSettings) CheckSettings(ring);
         _life.Use(ring);
         Context.Parent.Tell(new RingChanged(ring));
+    }
+
+    /// <summary>Warns about settings that have no effect, because the ring takes precedence.</summary>
+    private void CheckSettings(Ring ring)
+    {
+        _hasCheckedSettings = true;
+        CheckRedisRules(ring);
+        if (ring.MemberOf(_node.Self) is not { State: RingMemberState.Member } member) return;
+        foreach (var mismatch in PlacementMismatch.Of(_life.Card(), member)) _log.Warning("{0}", mismatch);
     }
 
     /// <summary>Only a new cluster gets the rule automatically, because making existing keys strong changes their availability.</summary>
     private void CheckRedisRules(Ring ring)
     {
-        _hasCheckedRedisRules = true;
         var missing = ConflictRuleSettings.MissingRedisRules(ring.Document.ConflictRules, _node.Settings.Redis).ToList();
         if (missing.Count == 0) return;
         _log.Warning(
@@ -419,6 +496,10 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         return _encoded.Bytes;
     }
 }
+
+/// <summary>A member of some ring has sent a heartbeat to this node, which has no ring.</summary>
+/// <param name="Caller">The member's address.</param>
+internal sealed record MemberCalled(Address Caller) : INoSerializationVerificationNeeded;
 
 /// <summary>Tells the local proposer that this node cannot vote.</summary>
 /// <param name="Reason">The reason, as a clause.</param>

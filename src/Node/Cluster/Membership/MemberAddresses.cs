@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Akka.Actor;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -9,6 +10,17 @@ internal readonly record struct NodeAddress(string Host, int Port)
 {
     /// <summary>The address of a member in the ring document.</summary>
     public static NodeAddress InRing(RingMember member) => new(member.Host, member.Port);
+
+    public static NodeAddress Of(Address system) => new(system.Host ?? "", system.Port ?? 0);
+
+    /// <summary>Parses host:port as Akka does, so that the result can be compared with <see cref="Of"/>.</summary>
+    public static NodeAddress Parse(string text) => Of(Address.Parse($"akka.tcp://node@{text}"));
+
+    /// <summary>The address of the actor system here, with the protocol and name of the local one.</summary>
+    public Address In(Address local) => new(local.Protocol, local.System, Host, Port);
+
+    /// <summary>Compares without case, because Akka converts host names to lowercase, and the ring does not.</summary>
+    public bool IsSameAs(NodeAddress other) => Port == other.Port && string.Equals(Host, other.Host, StringComparison.OrdinalIgnoreCase);
 }
 
 /// <summary>

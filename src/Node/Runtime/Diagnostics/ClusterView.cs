@@ -9,6 +9,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The nodes waiting to join the ring.</summary>
     public ImmutableArray<WaitingNode> Waiting { get; init; } = [];
 
+    /// <summary>The nodes of other clusters at the addresses of members and seeds.</summary>
+    public ImmutableArray<ForeignNode> ForeignNodes { get; init; } = [];
+
     /// <summary>The members that the node cannot reach.</summary>
     public ImmutableArray<AbsentMember> Absent { get; init; } = [];
 
@@ -80,6 +83,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
         return new ClusterView(context.Settings.Name, ring)
         {
             Waiting = peers.Waiting.Outside(ring),
+            ForeignNodes = node.Lifecycle.ForeignNodes.Current,
             Absent =
             [
                 .. ring.Members.Where(member => member.ReplicaId != context.Self && !peers.IsReachable(member.ReplicaId))

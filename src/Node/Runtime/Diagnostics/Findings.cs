@@ -21,7 +21,7 @@ internal static class Findings
 
     public static IEnumerable<Finding> Of(ClusterView view) =>
     [
-        .. DataCenterFindings.Outages(view),
+        .. DataCenterFindings.Outages(view), .. ForeignNodeFindings.Of(view),
         .. Keys(view), .. Members(view), .. Disks(view), .. RestoreFindings.Of(view), .. Clocks(view), .. Failures(view),
         .. Copies(view.Ring.Document), .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view),
         .. DataCenterFindings.Lags(view), .. ReplacementFindings.Of(view), .. ScalingFindings.Of(view), .. Waiting(view),

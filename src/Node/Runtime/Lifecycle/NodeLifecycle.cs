@@ -32,6 +32,7 @@ internal sealed class NodeLifecycle
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<NodeStartException> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string _waitingFor = "its actor system to start";
+    private volatile SearchOutcome? _search;
     private volatile bool _isStopping;
     private volatile bool _isDraining;
     private volatile bool _isDeliveringFirstRing;
@@ -40,7 +41,8 @@ internal sealed class NodeLifecycle
     public NodeLifecycle(NodeContext context, NodeDisk disk, PeerTable peers)
     {
         (_context, _disk, _peers) = (context, disk, peers);
-        _readiness = new Readiness(context, disk, peers);
+        ForeignNodes = new ForeignNodes(context.Time);
+        _readiness = new Readiness(context, disk, peers, ForeignNodes);
         LeaveDrain = new LeaveDrain(context);
         // Each node has a different seed, so nodes that were downed together do not rejoin at the same moment.
         RejoinBackoff = new RejoinBackoff(context.Settings.Membership, new Random((int)(context.Self.Value ^ disk.Directory.Starts)));
@@ -62,6 +64,19 @@ internal sealed class NodeLifecycle
         get => _waitingFor;
         set => _waitingFor = value;
     }
+
+    /// <summary>The state of an empty node's search for its cluster; null before it begins. Written by the ring keeper.</summary>
+    public SearchOutcome? Search
+    {
+        get => _search;
+        set => _search = value;
+    }
+
+    /// <summary>The nodes of other clusters at the addresses of members and seeds. Written by the ring keeper.</summary>
+    public ForeignNodes ForeignNodes { get; }
+
+    /// <summary>Why the previous actor system was replaced; null while the first one runs.</summary>
+    public NodeDowned? LastDowning { get; private set; }
 
     /// <summary>The port on which other nodes reach this one; 0 until the first actor system listens.</summary>
     public int PublicPort { get; set; }
@@ -208,8 +223,9 @@ internal sealed class NodeLifecycle
     /// Prepares for a new actor system after the old one has terminated. On completion, every write that the old actors submitted to a
     /// store is durable.
     /// </summary>
-    public async Task RestartAsync()
+    public async Task RestartAsync(NodeDowned downed)
     {
+        LastDowning = downed;
         await _disk.RestartAsync().ConfigureAwait(false);
         _peers.Restart();
         _downed = new TaskCompletionSource<NodeDowned>(TaskCreationOptions.RunContinuationsAsynchronously);

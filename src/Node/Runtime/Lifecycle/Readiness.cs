@@ -26,7 +26,7 @@ namespace AkkaKv.Node;
 /// waits for that restart, for at most <see cref="RejoinTimeout"/>.</para>
 /// <para>Polled once per interval by <see cref="LivenessActor"/>, and by the HTTP API. Thread-safe.</para>
 /// </remarks>
-internal sealed class Readiness(NodeContext node, NodeDisk disk, PeerTable peers)
+internal sealed class Readiness(NodeContext node, NodeDisk disk, PeerTable peers, ForeignNodes foreignNodes)
 {
     /// <summary>After this time, a node becomes ready even if it cannot reach some members, and serves what it can.</summary>
     private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(10);
@@ -47,6 +47,7 @@ internal sealed class Readiness(NodeContext node, NodeDisk disk, PeerTable peers
     public string? Missing(NodePhase phase)
     {
         if (node.Ring?.MemberOf(node.Self) is { State: RingMemberState.Leaving }) return "it is leaving the ring";
+        if (WrongDirectory() is { } mismatch) return mismatch;
         if (_wasReady) return null;
         lock (_gate)
         {
@@ -69,6 +70,12 @@ internal sealed class Readiness(NodeContext node, NodeDisk disk, PeerTable peers
             return null;
         }
     }
+
+    /// <summary>Keeps a load balancer from sending the clients of one cluster to the data of another.</summary>
+    private string? WrongDirectory() =>
+        foreignNodes.Current.FirstOrDefault(foreign => foreign.ExpectsThisNode) is { } seed && peers.ConnectedMembers <= 1
+            ? $"its data directory belongs to another cluster than its seed node {seed}"
+            : null;
 
     private bool MustRejoin(Ring ring) => _akka is { } akka && ring.Members.Select(member => member.ReplicaId)
         .Any(peer => peer != node.Self && DowningDetector.IsElsewhere(akka, peer, peers.Liveness.LatestOf(peer)));

@@ -4,7 +4,7 @@ namespace AkkaKv.Node.Tests;
 public sealed class RefusedStartTests
 {
     [Fact]
-    public async Task Node_with_another_clusters_directory_should_be_rejected_without_affecting_the_others()
+    public async Task Node_with_another_clusters_directory_should_report_it_without_affecting_the_others()
     {
         await using var cluster = await TestCluster.StartAsync();
         await using var other = await TestCluster.StartAsync();
@@ -14,18 +14,20 @@ public sealed class RefusedStartTests
 
         await using var stray = new TestNode("n3", other[2].DataDirectory, cluster[2].Port, cluster.Nodes.Select(node => node.Port));
         await stray.StartAsync();
-        var stopped = stray.Running.WhenStopped;
 
-        var refusal = await Assert.ThrowsAsync<NodeStartException>(() => Eventually.CompletesAsync(stopped, "the stray node has stopped"));
-        Assert.Contains(other[2].DataDirectory, refusal.Message, StringComparison.Ordinal);
-        Assert.Contains($"belongs to the cluster {otherId}", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains($"its peers belong to the cluster {id}", refusal.Message, StringComparison.Ordinal);
+        await Eventually.HoldsAsync(
+            async () => (await stray.Http.GetAsync("/cluster/status")).Text is var status
+                && status.Contains("wrong-directory", StringComparison.Ordinal) && status.Contains(id, StringComparison.Ordinal),
+            "the stray node reports its directory");
+        Assert.Equal(503, (int)(await stray.Http.GetAsync("/health/ready")).Status);
+        Assert.Equal(otherId, await ClusterIdAsync(stray));
         foreach (var node in cluster.Nodes.Take(2))
         {
             Assert.Equal(204, (int)(await node.Http.PutAsync("/kv/still", node.Name)).Status);
             Assert.Equal(id, await ClusterIdAsync(node));
         }
 
+        await stray.StopAsync();
         await cluster[2].StartAsync();
         await cluster.ConnectedAsync();
         Assert.Equal(id, await ClusterIdAsync(cluster[2]));
@@ -39,15 +41,15 @@ public sealed class RefusedStartTests
         await other.StopAllAsync();
         await using var cluster = new TestCluster();
         var seeds = cluster.Nodes.Select(node => node.Port);
-        await using var stray = new TestNode("n3", other[2].DataDirectory, LoopbackPorts.Reserve(), seeds);
+        await using var stray = new TestNode("n3", other[2].DataDirectory, cluster[2].Port, seeds);
         await stray.StartAsync();
         await cluster[0].StartAsync();
         await NamesAsync(cluster[0]);
 
-        await Task.WhenAll(cluster[1].StartAsync(), cluster[2].StartAsync());
+        await cluster[1].StartAsync();
 
-        foreach (var node in cluster.Nodes) await NamesAsync(node);
-        Assert.All(cluster.Nodes, node => Assert.False(node.Running.WhenServing.IsCompleted));
+        await NamesAsync(cluster[1]);
+        Assert.All(cluster.Nodes.Take(2), node => Assert.False(node.Running.WhenServing.IsCompleted));
 
         Task NamesAsync(TestNode node) => Eventually.HoldsAsync(
             async () => (await node.Http.GetAsync("/kv/x")).Text is var text

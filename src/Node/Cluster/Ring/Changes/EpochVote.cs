@@ -38,7 +38,9 @@ internal sealed class EpochVote
         isChanged = false;
         var epoch = request is EpochPrepare prepared ? prepared.Epoch : ((EpochAccept)request).Epoch;
         if (epoch <= ring.Epoch) return new RingDecided(RingCodec.Encode(ring));
-        if (epoch > ring.Epoch + 1) return null;
+        var ballot = request is EpochPrepare first ? first.Prepare.Ballot : ((EpochAccept)request).Accept.Ballot;
+        // A proposer from another cluster can reach this node at a reused address.
+        if (epoch > ring.Epoch + 1 || !ring.Members.Any(member => member.ReplicaId.Value == ballot.Proposer)) return null;
         if (Epoch != epoch) (Epoch, Acceptor) = (epoch, new RingAcceptor(_self));
         var response = request switch
         {
