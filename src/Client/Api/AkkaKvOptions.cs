@@ -15,6 +15,12 @@ public sealed class AkkaKvOptions
     /// </summary>
     public IList<string> Endpoints { get; set => Set(out field, value); } = new List<string>();
 
+    /// <summary>
+    /// The only cluster that the client may use, as <c>akkakv status</c> shows it. An endpoint can also end in <c>;ClusterId=ID</c>. If it
+    /// is null, the client keeps the cluster that it finds first, unless all endpoints come to belong to one other cluster.
+    /// </summary>
+    public Guid? ClusterId { get; set => Set(out field, value); }
+
     /// <summary>The user that the client logs in as; null for an anonymous client.</summary>
     public string? User { get; set => Set(out field, value); }
 
@@ -63,7 +69,12 @@ public sealed class AkkaKvOptions
     internal AkkaKvOptions Connected()
     {
         var copy = (AkkaKvOptions)MemberwiseClone();
-        copy.Endpoints = Endpoints.ToArray().AsReadOnly();
+        var parsed = Endpoints.Select(ConnectionString.Parse).ToList();
+        var clusterIds = parsed.Select(text => text.ClusterId).Append(ClusterId).Where(id => id is not null).Distinct().ToList();
+        if (clusterIds.Count > 1)
+            throw new ArgumentException($"The options name different clusters: {string.Join(" and ", clusterIds)}. Set ClusterId once.");
+        copy.ClusterId = clusterIds.FirstOrDefault();
+        copy.Endpoints = parsed.Select(text => text.Endpoints).ToArray().AsReadOnly();
         copy._isConnected = true;
         return copy;
     }

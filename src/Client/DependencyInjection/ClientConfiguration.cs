@@ -12,6 +12,8 @@ internal sealed class ClientConfiguration
 
     public string[]? Endpoints { get; set; }
 
+    public Guid? ClusterId { get; set; }
+
     public string? User { get; set; }
 
     public string? Password { get; set; }
@@ -56,6 +58,7 @@ internal sealed class ClientConfiguration
     private void ApplyTo(AkkaKvOptions options)
     {
         if (Endpoints is not null) options.Endpoints = Endpoints;
+        options.ClusterId = ClusterId;
         options.User = User;
         options.Password = Password;
         options.Timeout = Timeout ?? options.Timeout;

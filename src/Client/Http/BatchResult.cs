@@ -4,7 +4,7 @@ namespace AkkaKv.Protocol;
 internal abstract record BatchResult
 {
     /// <summary>A node responded to every request.</summary>
-    public sealed record Completed(Guid ClusterId, long RingEpoch) : BatchResult;
+    public sealed record Completed(long RingEpoch) : BatchResult;
 
     /// <summary>A proxy or a node of an earlier release rejected the size of the body. Nothing was executed.</summary>
     public sealed record TooLarge : BatchResult
@@ -21,5 +21,9 @@ internal abstract record BatchResult
     /// <summary>Some requests have no response.</summary>
     /// <param name="Reason">A clause for error messages.</param>
     /// <param name="MayHaveExecuted">False only if it is certain that no node executed them.</param>
-    public sealed record Failed(string Reason, bool MayHaveExecuted) : BatchResult;
+    public sealed record Failed(string Reason, bool MayHaveExecuted) : BatchResult
+    {
+        /// <summary>True if the node belongs to another cluster than the one that the batch named.</summary>
+        public bool IsFromOtherCluster { get; init; }
+    }
 }

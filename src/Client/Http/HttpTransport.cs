@@ -80,12 +80,16 @@ internal sealed class HttpTransport : IDisposable
     }
 
     /// <summary>Sends a batch, and passes each response on as it arrives.</summary>
-    public async Task<BatchResult> PostAsync(string address, IReadOnlyList<LaneItem> batch, Action<LaneItem> received, bool blocks = false)
+    public async Task<BatchResult> PostAsync(
+        string address, Guid? clusterId, IReadOnlyList<LaneItem> batch, Action<LaneItem> received, bool blocks = false)
     {
         using var timeout = new CancellationTokenSource(batch.Max(item => item.Remaining) + ResponseGrace);
         try
         {
-            using var response = await SendAsync(address, batch, blocks, timeout.Token).ConfigureAwait(false);
+            using var response = await SendAsync(address, clusterId, batch, blocks, timeout.Token).ConfigureAwait(false);
+            // A node of an earlier release executes the batch anyway, but its responses do not count.
+            if (Mismatch(address, clusterId, response) is { } mismatch)
+                return new BatchResult.Failed(mismatch, MayHaveExecuted: response.IsSuccessStatusCode) { IsFromOtherCluster = true };
             if (response.IsSuccessStatusCode)
                 return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
 
@@ -113,8 +117,14 @@ internal sealed class HttpTransport : IDisposable
     }
 
     /// <summary>Streams the replies to an encoded <see cref="WatchKeys"/>. The last one is a failure, even after a cancellation.</summary>
+    /// <param name="address">The endpoint.</param>
+    /// <param name="clusterId">The client's cluster.</param>
+    /// <param name="body">The request.</param>
+    /// <param name="reachedOtherCluster">Called if the endpoint responds for another cluster.</param>
+    /// <param name="cancellationToken">Ends the watch.</param>
     public async IAsyncEnumerable<ClientReply> WatchAsync(
-        string address, byte[] body, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string address, Guid? clusterId, byte[] body, Action reachedOtherCluster,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         silence.CancelAfter(WatchStartTimeout);
@@ -136,8 +146,14 @@ internal sealed class HttpTransport : IDisposable
             {
                 if (reader is not null) return await reader.ReadAsync().ConfigureAwait(false);
                 var watch = new LaneItem(1, MessageKind.WatchKeys, TimeSpan.Zero, body);
-                var response = await SendAsync(address, [watch], blocks: false, silence.Token).ConfigureAwait(false);
+                var response = await SendAsync(address, clusterId, [watch], blocks: false, silence.Token).ConfigureAwait(false);
                 reader = new HttpWatchReader(response, silence);
+                if (Mismatch(address, clusterId, response) is { } mismatch)
+                {
+                    reachedOtherCluster();
+                    return NotReady.Unreachable(mismatch);
+                }
+
                 if (response.IsSuccessStatusCode) return await reader.ReadAsync().ConfigureAwait(false);
                 var error = await ReadNodeErrorAsync(response, silence.Token).ConfigureAwait(false);
                 return DenialOf(response, error) ?? NotReady.Unreachable(Describe(address, response, error));
@@ -157,15 +173,25 @@ internal sealed class HttpTransport : IDisposable
     }
 
     private async Task<HttpResponseMessage> SendAsync(
-        string address, IReadOnlyList<LaneItem> batch, bool blocks, CancellationToken cancellationToken)
+        string address, Guid? clusterId, IReadOnlyList<LaneItem> batch, bool blocks, CancellationToken cancellationToken)
     {
         var endpoint = _endpoints[address];
         using var request = endpoint.CreateRequest(HttpMethod.Post, endpoint.BatchUri, _credentials);
+        if (clusterId is not null) request.Headers.Add(BatchFormat.ClusterIdHeader, clusterId.ToString());
         request.Content = new ReadOnlyMemoryContent(BatchFormat.Encode(batch));
         request.Content.Headers.ContentType = new MediaTypeHeaderValue(BatchFormat.ContentType);
         var client = blocks && IsDirect(request.RequestUri!) ? _blocking : _batches;
         return await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Describes a response from another cluster; null for any other response.</summary>
+    private static string? Mismatch(string address, Guid? clusterId, HttpResponseMessage response) =>
+        clusterId is not null && Guid.TryParse(HeaderOf(response, BatchFormat.ClusterIdHeader), out var other) && other != clusterId
+            ? $"{address} belongs to another cluster ({other}, not {clusterId})"
+            : null;
+
+    private static string? HeaderOf(HttpResponseMessage response, string name) =>
+        response.Headers.TryGetValues(name, out var values) ? values.First() : null;
 
     /// <summary>True unless requests for this address must go through a forward proxy.</summary>
     private bool IsDirect(Uri uri) =>
@@ -203,17 +229,15 @@ internal sealed class HttpTransport : IDisposable
     private static async Task<BatchResult> ReceiveAsync(
         HttpResponseMessage response, int expected, Action<LaneItem> received, CancellationToken cancellationToken)
     {
-        if (!Guid.TryParse(Header(BatchFormat.ClusterIdHeader), out var clusterId)
-            || !long.TryParse(Header(BatchFormat.RingEpochHeader), CultureInfo.InvariantCulture, out var ringEpoch))
+        if (!Guid.TryParse(HeaderOf(response, BatchFormat.ClusterIdHeader), out _)
+            || !long.TryParse(HeaderOf(response, BatchFormat.RingEpochHeader), CultureInfo.InvariantCulture, out var ringEpoch))
         {
             throw new InvalidDataException("it is not an AkkaKv node");
         }
 
         var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
         while (await BatchFormat.ReadAsync(body, cancellationToken).ConfigureAwait(false) is { } item && expected-- > 0) received(item);
-        return expected == 0 ? new BatchResult.Completed(clusterId, ringEpoch) : throw new InvalidDataException("the batch is incomplete");
-
-        string? Header(string name) => response.Headers.TryGetValues(name, out var values) ? values.First() : null;
+        return expected == 0 ? new BatchResult.Completed(ringEpoch) : throw new InvalidDataException("the batch is incomplete");
     }
 
     /// <summary>An HTTPS endpoint is never bypassed in plaintext, and encrypted lanes require a certificate or a password.</summary>

@@ -141,6 +141,9 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     public void CancelWatch(PendingWatch watch) => Dispatch(() => _dispatcher.Watches.Cancel(watch));
 
+    /// <inheritdoc cref="ClusterLinks.ReachedOtherCluster"/>
+    public void ReachedOtherCluster(HttpLink link) => Dispatch(() => _dispatcher.Links.ReachedOtherCluster(link));
+
     /// <summary>A failed task: throws or returns the failure, as the caller asked.</summary>
     public static Task<T?> Failed<T>(RequestFailure failure, bool throws)
         where T : ClientReply =>
@@ -167,8 +170,11 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     void IClientPort.Probe(HttpLink link) => StartExchange(new HttpExchange(blocks => ProbeAsync(link, blocks), isRepeatable: true));
 
-    void IClientPort.Post(HttpLink link, IReadOnlyList<LaneItem> batch) =>
-        StartExchange(new HttpExchange(blocks => PostAsync(link, batch, blocks), isRepeatable: false));
+    void IClientPort.Post(HttpLink link, IReadOnlyList<LaneItem> batch)
+    {
+        var clusterId = _dispatcher.Links.ClusterId;
+        StartExchange(new HttpExchange(blocks => PostAsync(link, clusterId, batch, blocks), isRepeatable: false));
+    }
 
     void IClientPort.Complete(PendingRequest request, ClientReply reply)
     {
@@ -321,9 +327,10 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         _exchanges.Add(exchange);
     }
 
-    private async Task PostAsync(HttpLink link, IReadOnlyList<LaneItem> batch, bool blocks)
+    private async Task PostAsync(HttpLink link, Guid? clusterId, IReadOnlyList<LaneItem> batch, bool blocks)
     {
-        var result = await _http!.PostAsync(link.Address, batch, item => Dispatch(() => _dispatcher.Received(link, item)), blocks)
+        var result = await _http!
+            .PostAsync(link.Address, clusterId, batch, item => Dispatch(() => _dispatcher.Received(link, item)), blocks)
             .ConfigureAwait(false);
         Dispatch(() => _dispatcher.BatchEnded(link, batch, result));
     }

@@ -30,6 +30,9 @@ internal sealed record ClientSettings
     /// <summary>How long the home data center must be available before the client returns to it.</summary>
     public TimeSpan FailbackAfter => SilenceLimit * 5;
 
+    /// <inheritdoc cref="AkkaKvOptions.ClusterId"/>
+    public Guid? ClusterId { get; init; }
+
     /// <inheritdoc cref="AkkaKvOptions.DataCenter"/>
     public string? DataCenter { get; init => field = string.IsNullOrEmpty(value) ? null : value; }
 
@@ -60,6 +63,7 @@ internal sealed record ClientSettings
         Lane = new LaneSettings(),
         Time = options.TimeProvider,
         AllowsDirectConnections = !options.DisableDirectConnections,
+        ClusterId = options.ClusterId,
         DataCenter = options.DataCenter,
         AllowsDataCenterFailover = !options.DisableDataCenterFailover,
         Credentials = ClientCredentials.Of(options.User, options.Password),

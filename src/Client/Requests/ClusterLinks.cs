@@ -2,9 +2,9 @@ namespace AkkaKv.Protocol;
 
 /// <summary>A client's links to the cluster: opens and closes them, keeps the ring current, and chooses the link for a request.</summary>
 /// <remarks>
-/// <para>The configured HTTP endpoints define which cluster the client uses, and can carry every request. Lanes to the owners are an
-/// optimization. They connect in the background, and carry requests only after the node has named the same cluster ID: behind a port
-/// forward, an advertised address such as 127.0.0.1 may belong to another cluster.</para>
+/// <para>The configured HTTP endpoints define which cluster the client uses (<see cref="ClusterChoice"/>), and can carry every request.
+/// Lanes to the owners are an optimization. They connect in the background, and carry requests only after the node has named the same
+/// cluster ID: behind a port forward, an advertised address such as 127.0.0.1 may belong to another cluster.</para>
 /// <para>A client that connects through Akka has no endpoints; its contacts are lanes.</para>
 /// <para>For the same reason, the first hello of a lane contains no password. The client logs in with a second hello, once the node has
 /// named the cluster ID of an endpoint or a contact.</para>
@@ -29,13 +29,10 @@ internal sealed class ClusterLinks
     private readonly Action<NodeLink, IReadOnlyList<ulong>> _closed;
     private readonly HttpLink[] _endpoints;
     private readonly string[] _contacts;
+    private readonly ClusterChoice _cluster;
     private readonly Dictionary<string, LaneLink> _lanes = new(StringComparer.OrdinalIgnoreCase);
     private ClientOwners? _owners;
     private HashSet<LaneLink> _ownerLinks = [];
-    private Guid? _clusterId;
-
-    /// <summary>The cluster that a contact named most recently.</summary>
-    private Guid? _contactClusterId;
     private bool _allowsDirectConnections = true;
     private long _ringQueriedAt = long.MinValue / 2;
     private bool _isRingQueryPending;
@@ -55,11 +52,16 @@ internal sealed class ClusterLinks
         var byIsUrl = contacts.ToLookup(NodeLink.IsUrl);
         _endpoints = [.. byIsUrl[true].Select(address => new HttpLink(address))];
         _contacts = [.. byIsUrl[false]];
-        DataCenters = new DataCenterSelector(settings, [.. _endpoints, .. _contacts.Select(LaneTo)], hasWritesInFlight);
+        NodeLink[] configured = [.. _endpoints, .. _contacts.Select(LaneTo)];
+        _cluster = new ClusterChoice([.. configured.Distinct()], settings.ClusterId, settings.Log);
+        DataCenters = new DataCenterSelector(settings, configured, hasWritesInFlight);
         UpdateLanes(now: 0);
     }
 
     public DataCenterSelector DataCenters { get; }
+
+    /// <inheritdoc cref="ClusterChoice.Current"/>
+    public Guid? ClusterId => _cluster.Current;
 
     /// <summary>The lanes, followed by the endpoints. Replaced, never modified, when the set changes.</summary>
     public NodeLink[] All { get; private set; } = [];
@@ -72,7 +74,8 @@ internal sealed class ClusterLinks
     public bool IsConnected => All.Any(link => link.IsOpen);
 
     /// <summary>Why no usable link is open; null if one is, or if a client without endpoints has seen no error.</summary>
-    public string? OutageReason => IsConnected ? DataCenters.OutageReason
+    public string? OutageReason => _cluster.Conflict is { } conflict ? conflict
+        : IsConnected ? DataCenters.OutageReason
         : _endpoints.Length == 0 ? LaneError
         : string.Join("; ", _endpoints.Take(3).Select(link => link.FallbackLanes.Count > 0 && LaneError is { } error
             ? $"{link.Error} ({error})"
@@ -92,6 +95,7 @@ internal sealed class ClusterLinks
     /// </remarks>
     public NodeLink? Choose(Token token, NodeLink? previous, long now, bool isRead = false)
     {
+        if (_cluster.IsTentative) return null;
         NodeLink? fallback = null, slow = null;
         foreach (var link in _owners is null ? [] : _owners.Of(token))
         {
@@ -171,6 +175,7 @@ internal sealed class ClusterLinks
         }
 
         _disconnectedAt = IsConnected ? null : _disconnectedAt ?? now;
+        ConfirmCluster(now);
         RefreshAddresses(now);
         DataCenters.Tick(now);
     }
@@ -183,13 +188,12 @@ internal sealed class ClusterLinks
             link.FallbackLanes = _settings.AllowsDirectConnections ? info.Lanes : [];
             if (!IsConnected) _allowsDirectConnections = _settings.AllowsDirectConnections;
         }
-        else if (_clusterId is { } current && current != clusterId && IsConnected)
+        else if (!Accepts(link, clusterId, now))
         {
-            link.ProbeFailed($"{link.Address} belongs to another cluster");
+            link.ProbeFailed(_cluster.Mismatch(link, clusterId));
         }
         else
         {
-            UseCluster(clusterId, link, now);
             link.ProbeSucceeded(now);
             link.HasMajorityWrites = info.HasMajorityWrites;
             link.DataCenter = info.DataCenter;
@@ -201,6 +205,7 @@ internal sealed class ClusterLinks
         }
 
         UpdateLanes(now);
+        ConfirmCluster(now);
     }
 
     public void ProbeFailed(HttpLink link, string reason, long now)
@@ -209,17 +214,20 @@ internal sealed class ClusterLinks
         link.ProbeFailed(reason);
         link.FallbackLanes = [];
         UpdateLanes(now);
+        _cluster.Unreachable(link, now);
+        ConfirmCluster(now);
     }
+
+    /// <summary>Closes an endpoint that has responded for another cluster, so that it is probed again.</summary>
+    public void ReachedOtherCluster(HttpLink link) => Close(link);
 
     public void BatchEnded(HttpLink link, IReadOnlyList<LaneItem> batch, BatchResult result, long now)
     {
         if (result is BatchResult.Failed failed && link.Error != failed.Reason)
             ClientLog.EndpointUnreachable(_settings.Log, link.Address, failed.Reason);
         link.EndBatch(batch, result);
-        if (link.IsDown) Close(link);
-        if (result is not BatchResult.Completed completed) return;
-        UseCluster(completed.ClusterId, link, now);
-        if (completed.RingEpoch > RingEpoch) QueryRing(link, now);
+        if (link.IsDown || result is BatchResult.Failed { IsFromOtherCluster: true }) Close(link);
+        if (result is BatchResult.Completed completed && completed.RingEpoch > RingEpoch) QueryRing(link, now);
     }
 
     public void Welcomed(LaneWelcome welcome, LaneConnection? connection, long now)
@@ -227,14 +235,9 @@ internal sealed class ClusterLinks
         if (LaneOf(welcome.Session) is { IsOpen: false } lane)
         {
             var node = welcome.Self;
-            if (node.ClusterId != Guid.Empty && _contacts.Contains(lane.Address, StringComparer.OrdinalIgnoreCase))
-                _contactClusterId = node.ClusterId;
             // Older releases have no users.
             var credentials = node.Features.Contains(NodeFeature.AccessControl) ? _settings.Credentials : null;
-            lane.Error = _clusterId is { } id && id != node.ClusterId ? $"{lane.Address} belongs to another cluster"
-                : credentials is not null && (_clusterId ?? _contactClusterId) != node.ClusterId
-                    ? $"{lane.Address} is not known to belong to this cluster, so it was not sent the password"
-                : null;
+            lane.Error = RefusalOf(lane, node, hasPassword: credentials is not null, now);
             if (lane.Error is null)
             {
                 lane.Open(now, connection);
@@ -244,6 +247,7 @@ internal sealed class ClusterLinks
                 DataCenters.Update(All, _owners, now);
                 if (credentials is not null) _port.Send(lane, HelloOf(lane) with { Credentials = credentials.Pair });
                 if (_owners is null || node.RingEpoch > RingEpoch) QueryRing(lane, now);
+                ConfirmCluster(now);
                 return;
             }
         }
@@ -257,6 +261,7 @@ internal sealed class ClusterLinks
         if (LaneOf(refused.Session) is not { } lane) return;
         if (lane.Error is null) ClientLog.LaneUnreachable(_settings.Log, lane.Address, refused.Reason);
         lane.Error = refused.Reason;
+        _cluster.Unreachable(lane, now);
         if (lane.IsOpen) Close(lane, now);
     }
 
@@ -278,6 +283,8 @@ internal sealed class ClusterLinks
     public void QueryRing(NodeLink link, long now)
     {
         if (!_allowsDirectConnections || (_isRingQueryPending && now - _ringQueriedAt < RingQueryMilliseconds)) return;
+        // The response to a batch could arrive after the client has chosen another cluster.
+        if (_cluster.IsTentative && link is HttpLink) return;
         var query = new ClientRingQuery();
         if (link.TryEnqueue(RingQueryNumber, ProtocolCodec.KindOf(query), ProtocolCodec.Encode(query), now + RingQueryMilliseconds, now))
             (_isRingQueryPending, _ringQueriedAt) = (true, now);
@@ -300,6 +307,7 @@ internal sealed class ClusterLinks
         _isRingQueryPending = false;
         UpdateLanes(now);
         foreach (var lane in _ownerLinks.Where(lane => lane.IsReconnectDue(now, isOptional: true))) Connect(lane, now);
+        ConfirmCluster(now);
     }
 
     public void CloseAll(long now)
@@ -319,14 +327,46 @@ internal sealed class ClusterLinks
         }
     }
 
-    /// <summary>Follows an endpoint whose cluster has been replaced, as happens when a development cluster is recreated.</summary>
-    private void UseCluster(Guid clusterId, HttpLink source, long now)
+    /// <summary>Why a lane must not open to the node that has welcomed it; null if it may.</summary>
+    private string? RefusalOf(LaneLink lane, LaneHello node, bool hasPassword, long now)
     {
-        if (_clusterId == clusterId) return;
-        (_clusterId, _owners, _isRingQueryPending) = (clusterId, null, false);
+        if (node.RingEpoch == 0)
+        {
+            _cluster.Unreachable(lane, now);
+            return $"{lane.Address} is not a member of a cluster yet";
+        }
+
+        if (!Accepts(lane, node.ClusterId, now) && ClusterId is not null) return _cluster.Mismatch(lane, node.ClusterId);
+        return hasPassword && ClusterId is null
+            ? $"{lane.Address} is not known to belong to this cluster, so it was not sent the password"
+            : null;
+    }
+
+    /// <summary>Records the cluster that an address has reported. Returns true if it is the client's.</summary>
+    private bool Accepts(NodeLink link, Guid clusterId, long now)
+    {
+        var before = ClusterId;
+        _cluster.Reported(link, clusterId, IsConnected ? null : _disconnectedAt, now);
+        if (ClusterId != before) ForgetCluster(now);
+        return ClusterId == clusterId;
+    }
+
+    private void ConfirmCluster(long now)
+    {
+        if (!_cluster.IsTentative) return;
+        var before = ClusterId;
+        _cluster.Confirm(link => link is LaneLink lane && _ownerLinks.Contains(lane), now);
+        if (ClusterId != before) ForgetCluster(now);
+        if (!_cluster.IsTentative && _owners is null && Array.Find(_endpoints, link => link.IsOpen) is { } open) QueryRing(open, now);
+    }
+
+    /// <summary>Discards the ring and the links of the previous cluster.</summary>
+    private void ForgetCluster(long now)
+    {
+        (_owners, _isRingQueryPending) = (null, false);
         DataCenters.Reset();
         foreach (var lane in _lanes.Values.Where(lane => lane.IsOpen)) Close(lane, now);
-        foreach (var link in _endpoints.Where(link => link != source)) Close(link);
+        foreach (var link in _endpoints) Close(link);
         UpdateLanes(now);
     }
 
@@ -358,8 +398,11 @@ internal sealed class ClusterLinks
         _port.Hello(lane.Address, HelloOf(lane));
     }
 
-    private static LaneHello HelloOf(LaneLink lane) =>
-        new(Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords] };
+    /// <summary>A contact may lead the client to another cluster, so its hello names only a configured one.</summary>
+    private LaneHello HelloOf(LaneLink lane) =>
+        new(ExpectedAt(lane) ?? Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords] };
+
+    private Guid? ExpectedAt(LaneLink lane) => _cluster.IsConfigured(lane) ? _settings.ClusterId : ClusterId;
 
     private void Close(LaneLink lane, long now)
     {

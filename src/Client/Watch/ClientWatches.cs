@@ -126,6 +126,7 @@ internal sealed class ClientWatches(ClusterLinks links)
                 return true;
             case HttpLink endpoint:
                 watch.Link = endpoint;
+                watch.ClusterId = links.ClusterId;
                 watch.HandOverToHttp();
                 return true;
             case null when now - watch.WaitingSince >= OutageMilliseconds && links.OutageReason is { } reason:

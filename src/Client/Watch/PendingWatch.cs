@@ -22,6 +22,9 @@ internal sealed class PendingWatch(byte[] body, Token token, NodeLink? previous)
 
     public NodeLink? Link { get; set; } = previous;
 
+    /// <summary>The cluster that an attempt over HTTP must reach.</summary>
+    public Guid? ClusterId { get; set; }
+
     /// <summary>The request number on the lane; 0 while the attempt waits for a link.</summary>
     public ulong Number { get; set; }
 

@@ -8,7 +8,7 @@ internal delegate IAsyncEnumerable<ClientReply> WatchAttempt(WatchKeys request, 
 /// <summary>Joins the attempts of a watch into one sequence. After a transient failure, it resumes from the last token.</summary>
 /// <remarks>
 /// The client's timeout applies only until the first batch, so a wrong address fails like any other request, but a later outage does not
-/// end the watch.
+/// end the watch. Nor does a recreated cluster: it rejects the token, and the watch starts over with a <see cref="WatchReset"/>.
 /// </remarks>
 internal static class ResumingWatch
 {
@@ -25,6 +25,7 @@ internal static class ResumingWatch
         using var stop = new CancellationTokenSource(options.Timeout, options.TimeProvider);
         using var link = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), stop);
         var (retries, isEstablished, isCaughtUp) = (0, false, false);
+        var isResetDue = false;
         RequestFailure failure = NotReady.Unreachable("no node started the watch in time");
         while (true)
         {
@@ -41,8 +42,18 @@ internal static class ResumingWatch
 
                     if (!isEstablished) stop.CancelAfter(Timeout.InfiniteTimeSpan);
                     (request, retries, isEstablished) = (request with { ResumeToken = batch.ResumeToken }, 0, true);
+                    if (isResetDue) batch = batch with { Events = batch.Events.Insert(0, new WatchReset(WatchResetReason.ChangesLost)) };
+                    isResetDue = false;
                     yield return WithoutRepeatedCaughtUp(batch, ref isCaughtUp);
                 }
+            }
+
+            // Only the token has changed since a node accepted the request, and only another cluster rejects a node's token.
+            if (failure is BadRequest && isEstablished && !isResetDue && !cancellationToken.IsCancellationRequested)
+            {
+                request = request with { ResumeToken = "", IncludesExisting = true };
+                isResetDue = true;
+                continue;
             }
 
             if (failure.IsTransient)

@@ -31,9 +31,11 @@ internal sealed class WatchSender(ClientLoop loop, HttpTransport? http)
             loop.CancelWatch(watch);
         }
 
-        var endpoint = _previous = watch.Link!;
+        var endpoint = (HttpLink)watch.Link!;
+        _previous = endpoint;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, loop.Closing);
-        await foreach (var reply in http!.WatchAsync(endpoint.Address, watch.Body, end.Token).ConfigureAwait(false))
+        var replies = http!.WatchAsync(endpoint.Address, watch.ClusterId, watch.Body, () => loop.ReachedOtherCluster(endpoint), end.Token);
+        await foreach (var reply in replies.ConfigureAwait(false))
         {
             cancellationToken.ThrowIfCancellationRequested();
             yield return Checked(reply);

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
+using Akka.Event;
 using AkkaKv.Hosting;
 
 namespace AkkaKv.Protocol;
@@ -42,7 +43,7 @@ public sealed class AkkaKvClient : IAkkaKvClient
         ArgumentOutOfRangeException.ThrowIfLessThan(options.RequestsInFlight, 1, nameof(options));
         ArgumentOutOfRangeException.ThrowIfNegative(options.RequestsWaiting, nameof(options));
         _options = options.ToOptions(contacts);
-        var settings = options.ToSettings();
+        var settings = options.ToSettings() with { Log = new ActorSystemLogger(Logging.GetLogger(system, typeof(AkkaKvClient))) };
         AkkaKvSerialization.AddTo(system);
         _dialer = new AkkaDialer(system, options.Tls);
         _loop = new ClientLoop(contacts, settings, _dialer);

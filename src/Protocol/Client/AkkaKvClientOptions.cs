@@ -29,6 +29,12 @@ public sealed record AkkaKvClientOptions
     /// </summary>
     public TimeSpan SilenceLimit { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// The only cluster that the client may use, as <c>akkakv status</c> shows it. If it is null, the client keeps the cluster that it
+    /// finds first, unless all contacts come to belong to one other cluster.
+    /// </summary>
+    public Guid? ClusterId { get; init; }
+
     /// <inheritdoc cref="AkkaKvOptions.DataCenter"/>
     public string? DataCenter { get; init; }
 
@@ -62,6 +68,7 @@ public sealed record AkkaKvClientOptions
     internal AkkaKvOptions ToOptions(IReadOnlyList<string> contacts) => new AkkaKvOptions
     {
         Endpoints = [.. contacts],
+        ClusterId = ClusterId,
         User = User,
         Timeout = Timeout,
         RequestsInFlight = RequestsInFlight,
@@ -79,6 +86,7 @@ public sealed record AkkaKvClientOptions
         RequestsWaiting = RequestsWaiting,
         AnswerLimit = AnswerLimit,
         SilenceLimit = SilenceLimit,
+        ClusterId = ClusterId,
         DataCenter = DataCenter,
         AllowsDataCenterFailover = !DisableDataCenterFailover,
         Lane = Lane,

@@ -78,10 +78,13 @@ public sealed class AkkaKvPersistence : IExtension
 
         lock (_lock)
         {
-            var name = string.Join(',', settings.Contacts);
+            var name = $"{string.Join(',', settings.Contacts)};{settings.ClusterId}";
             if (_stores.TryGetValue(name, out var store)) return store;
             var isRemote = _system.Provider is Akka.Remote.IRemoteActorRefProvider;
-            var client = isRemote ? AkkaKvClient.Create(_system, settings.Contacts) : AkkaKvClient.Connect([.. settings.Contacts]);
+            var options = new AkkaKvClientOptions { ClusterId = settings.ClusterId };
+            var client = isRemote
+                ? AkkaKvClient.Create(_system, settings.Contacts, options)
+                : AkkaKvClient.Connect(settings.Contacts, options);
             if (!isRemote) _system.RegisterOnTermination(() => client.DisposeAsync().AsTask().GetAwaiter().GetResult());
             return _stores[name] = new ClientStore(client);
         }

@@ -12,6 +12,9 @@ internal sealed record PersistenceSettings
     /// <summary>Node addresses in host:port form, using the Akka port.</summary>
     public ImmutableArray<string> Contacts { get; init; } = [];
 
+    /// <summary>The cluster that the contacts must belong to; null for any.</summary>
+    public Guid? ClusterId { get; init; }
+
     /// <summary>Prepended to every key.</summary>
     public string KeyPrefix { get; init; } = "akka-persistence/";
 
@@ -60,6 +63,7 @@ internal sealed record PersistenceSettings
         {
             Router = config.GetString("router") ?? "",
             Contacts = [.. config.GetStringList("contacts", [])],
+            ClusterId = Id(config, "cluster-id"),
             KeyPrefix = config.GetString("key-prefix", defaults.KeyPrefix),
             Write = Level(config, "write-consistency"),
             Read = Level(config, "read-consistency"),
@@ -73,6 +77,13 @@ internal sealed record PersistenceSettings
             AllEvents = config.GetBoolean("all-events", defaults.AllEvents),
             Snapshots = Number(config, "snapshots", defaults.Snapshots, 2, 1000),
         };
+    }
+
+    private static Guid? Id(Config config, string key)
+    {
+        var text = config.GetString(key, "");
+        if (string.IsNullOrEmpty(text)) return null;
+        return Guid.TryParse(text, out var id) ? id : throw Wrong(key, $"is '{text}'; it must be the ID that 'akkakv status' shows");
     }
 
     private static Consistency Level(Config config, string key) => Consistency.TryParse(config.GetString(key, "quorum"), out var level)

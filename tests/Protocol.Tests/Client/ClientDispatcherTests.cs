@@ -52,6 +52,7 @@ public class ClientDispatcherTests
         var put = nodes.Put(0, 2);
         Assert.Empty(nodes.TakeSent());
         nodes.Welcome(B);
+        nodes.Advance(TimeSpan.FromMilliseconds(ClusterChoice.StartupWaitMilliseconds));
         var outgoing = nodes.TakeSent();
         Assert.Equal([typeof(ClientRingQuery), typeof(Put)], outgoing.Select(one => one.Message.GetType()).OrderBy(type => type.Name));
         nodes.Respond(outgoing.Single(one => one.Message is Put), Done);

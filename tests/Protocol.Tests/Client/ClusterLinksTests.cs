@@ -44,8 +44,9 @@ public sealed class ClusterLinksTests
         _nodes.Epoch = 9;
         Connect();
         (_nodes.ClusterId, _nodes.Epoch) = (Guid.NewGuid(), 1);
-        Put();
-        _nodes.RespondToBatch(Done);
+        _nodes.Dispatcher.Links.ReachedOtherCluster((HttpLink)_nodes.Dispatcher.Links.All[^1]);
+        _nodes.Advance(TimeSpan.FromMilliseconds(ClusterChoice.FollowAfterMilliseconds) + Moment);
+        _nodes.RespondToProbe();
         _nodes.Next<ClientRingQuery>();
         _nodes.RespondToBatch(FakeNodes.RingOf(1, B));
         _nodes.Welcome(B);

@@ -158,7 +158,7 @@ internal sealed class FakeNodes : IClientPort
         var (link, items) = Batches.Peek();
         foreach (var item in items)
             Dispatcher.Received(link, item with { Kind = ProtocolCodec.KindOf(reply), Body = ProtocolCodec.Encode(reply) });
-        EndBatch(new BatchResult.Completed(ClusterId, Epoch));
+        EndBatch(new BatchResult.Completed(Epoch));
     }
 
     public void EndBatch(BatchResult result)

@@ -31,6 +31,25 @@ public sealed class ResumingWatchTests
     }
 
     [Fact]
+    public async Task Watch_should_start_over_with_a_reset_when_a_recreated_cluster_rejects_its_token()
+    {
+        var rejection = new BadRequest("The token belongs to another cluster.");
+        _attempts.Enqueue([new WatchBatch([new WatchCaughtUp()], "old"), Stopping]);
+        _attempts.Enqueue([rejection]);
+        _attempts.Enqueue([new WatchBatch([new WatchCaughtUp()], "new"), rejection]);
+        _attempts.Enqueue([rejection]);
+        List<WatchEvent> events = [];
+
+        await Assert.ThrowsAnyAsync<AkkaKvException>(async () =>
+        {
+            await foreach (var batch in Watch(new AkkaKvOptions { Timeout = TimeSpan.FromMinutes(1) })) events.AddRange(batch.Events);
+        });
+
+        Assert.Equal(["", "old", "", ""], _tokens);
+        Assert.Equal([typeof(WatchCaughtUp), typeof(WatchReset), typeof(WatchCaughtUp)], events.Select(item => item.GetType()));
+    }
+
+    [Fact]
     public async Task Timeout_should_end_a_watch_that_was_never_established_with_the_last_cause()
     {
         var time = new FakeTimeProvider();

@@ -39,6 +39,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     private readonly RequestEntry _entry;
     private readonly IActorRef _client;
     private readonly ulong _session;
+
+    /// <summary>The cluster that the client's hello has named; empty for any.</summary>
+    private readonly Guid _expectedCluster;
     private readonly LaneOutbox _outbox;
     private readonly LaneInbox _inbox;
     private readonly LaneUploads _uploads;
@@ -98,6 +101,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _entry = new RequestEntry(RouterEnvironments.Of(node, disk, peers, traffic, () => RouterEnvironments.WhyNotReady(node.Ring, life)));
         _client = client;
         _session = hello.Session;
+        _expectedCluster = hello.ClusterId;
         _outbox = new LaneOutbox(node.Settings.Lanes);
         _outbox.Open(_session, hello.Features);
         _uploads = new LaneUploads(traffic.Memory);
@@ -309,6 +313,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     private void OnRequest(in LaneItem item, IProtocolMessage request)
     {
         if (_node.Ring is not { } ring) Reject(item.Number, new NotReady($"it is waiting for {_life.WaitingFor}"));
+        else if (_expectedCluster != Guid.Empty && _expectedCluster != ring.Document.ClusterId)
+            Reject(item.Number, new NotReady($"it belongs to the cluster {ring.Document.ClusterId}, not {_expectedCluster}"));
         else if (_login.Check(request) is { } denial) Deny(item.Number, request, denial);
         else if (request is ClientRingQuery) SendResponse(item.Number, ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf));
         else if (request is DataCenterQuery query) SendResponse(item.Number, _peers.Lag.StatusFor(query));

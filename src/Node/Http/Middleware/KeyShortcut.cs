@@ -20,7 +20,8 @@ internal sealed class KeyShortcut(IServiceProvider services, RequestDelegate nex
             connection.ResumesOnLoop = isShortcut && HttpProtocol.IsHttp11(http.Request.Protocol);
         if (!isShortcut) return EventLoop.Current is null ? next(http) : RouteOnThreadPoolAsync(http);
         http.RequestServices = services;
-        return PageGate.Reject(http) ?? AccessGate.HandleAsync(http, KeyEndpoints.Rule, KeyEndpoints.HandleAsync);
+        return PageGate.Reject(http) ?? ClusterGate.Reject(http)
+            ?? AccessGate.HandleAsync(http, KeyEndpoints.Rule, KeyEndpoints.HandleAsync);
     }
 
     private static bool IsSmallKeyRequest(HttpRequest request) =>

@@ -1,6 +1,6 @@
 namespace AkkaKv.Node;
 
-/// <summary>Collects the routes of the HTTP API, and maps them behind <see cref="PageGate"/> and <see cref="AccessGate"/>.</summary>
+/// <summary>Collects the routes of the HTTP API, and maps them behind the gates for web pages, cluster IDs and access.</summary>
 internal static class RouteTable
 {
     /// <summary>All routes by OpenAPI tag, in the order of the document.</summary>
@@ -32,7 +32,8 @@ internal static class RouteTable
     {
         var settings = host.ServiceProvider.GetService<NodeSettings>();
         var group = host.MapGroup("");
-        // A group's conventions wrap those of its routes, so PageGate runs first.
+        // A group's conventions wrap those of its routes, and later ones wrap earlier ones, so PageGate runs first.
+        ClusterGate.Guard(group);
         group.Guard();
         foreach (var route in All)
         {
