@@ -13,7 +13,7 @@ internal sealed partial class CommandText
     private const string ServerOption = "--server";
 
     /// <summary>The options needed to reach the same cluster. The token is omitted because it is a secret.</summary>
-    private static readonly string[] ConnectionOptions = [ServerOption, "--ca", "--client-cert", "--client-key"];
+    private static readonly string[] ConnectionOptions = [ServerOption, "--cluster-id", "--ca", "--client-cert", "--client-key"];
 
     private readonly string _program;
     private readonly Command? _root;

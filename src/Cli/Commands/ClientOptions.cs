@@ -18,6 +18,12 @@ internal sealed class ClientOptions
         HelpName = "URL",
     };
 
+    private readonly Option<string?> _clusterId = new("--cluster-id")
+    {
+        Description = $"Use only nodes of this cluster [default: ${ClusterPin.EnvironmentVariable}]",
+        HelpName = "ID",
+    };
+
     private readonly Option<TimeSpan?> _timeout;
     private readonly TimeSpan _defaultTimeout;
 
@@ -53,6 +59,7 @@ internal sealed class ClientOptions
         var seconds = defaultTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture);
         _timeout = Durations.Option("--timeout", $"{timeoutMeaning} [default: {seconds}s]");
         command.Add(_servers);
+        command.Add(_clusterId);
         command.Add(_timeout);
         command.Add(_token);
         command.Add(_authorities);
@@ -88,6 +95,7 @@ internal sealed class ClientOptions
         return new()
         {
             Endpoints = [.. Servers(parsed, terminal).Select(server => server.OriginalString)],
+            ClusterId = access.ClusterId,
             Timeout = TimeoutOf(parsed),
             Tls = access.ToTls(),
             User = login?.Name,
@@ -121,12 +129,23 @@ internal sealed class ClientOptions
     private Access AccessOf(ParseResult parsed, Terminal terminal) => new()
     {
         Token = Access.ReadToken(parsed.GetValue(_token) ?? terminal.Environment(Access.TokenVariable) ?? ""),
+        ClusterId = ClusterIdOf(parsed, terminal),
         Login = UserLogin.Read(terminal),
         Authorities = AuthoritiesOf(parsed, terminal),
         Certificate = Access.ReadCertificate(
             parsed.GetValue(_certificate) ?? terminal.Environment(Access.CertificateVariable) ?? "",
             parsed.GetValue(_certificateKey) ?? terminal.Environment(Access.KeyVariable) ?? ""),
     };
+
+    /// <summary>An empty option often comes from an unset variable, so it does not turn the check off.</summary>
+    private Guid? ClusterIdOf(ParseResult parsed, Terminal terminal)
+    {
+        var given = parsed.GetValue(_clusterId);
+        var text = given ?? terminal.Environment(ClusterPin.EnvironmentVariable);
+        if (given is null && string.IsNullOrEmpty(text)) return null;
+        return Guid.TryParse(text, out var clusterId) ? clusterId : throw CliException.Usage(
+            $"'{text}' is not a cluster ID.", $"Set --cluster-id or {ClusterPin.EnvironmentVariable} to the ID in `akkakv status`.");
+    }
 
     private X509Certificate2Collection? AuthoritiesOf(ParseResult parsed, Terminal terminal) =>
         (parsed.GetValue(_authorities) ?? terminal.Environment(Access.AuthoritiesVariable)) is { Length: > 0 } file

@@ -7,7 +7,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The CLI's credentials and trusted CAs.</summary>
+/// <summary>The CLI's credentials, trusted CAs and expected cluster.</summary>
 internal sealed record Access
 {
     public const string TokenVariable = "AKKAKV_ADMIN_TOKEN";
@@ -20,6 +20,9 @@ internal sealed record Access
 
     /// <summary>Sent only with requests under <c>/cluster</c>.</summary>
     public string Token { get; init; } = "";
+
+    /// <summary>The only cluster that may receive requests; null if the user has named none.</summary>
+    public Guid? ClusterId { get; init; }
 
     /// <summary>The user to log in as; null for none.</summary>
     public UserLogin? Login { get; init; }

@@ -39,6 +39,7 @@ internal sealed class KvClient : IDisposable
     private readonly ConcurrentDictionary<Uri, bool> _slowServers = new();
 
     private readonly Access _access;
+    private readonly ClusterPin _cluster;
     private Action<string>? _notice;
 
     /// <param name="servers">The servers to try.</param>
@@ -51,6 +52,7 @@ internal sealed class KvClient : IDisposable
         _notice = notice;
         _access = access ?? Access.None;
         _servers = servers;
+        _cluster = new ClusterPin(servers.Servers, _access.ClusterId);
         _policy = policy;
         _time = time;
         _http = CreateHttp(ConnectLimit);
@@ -192,7 +194,7 @@ internal sealed class KvClient : IDisposable
     }
 
     /// <summary>Redirects are off because status 300 reports siblings. The proxy is off because servers are usually nearby.</summary>
-    private HttpClient CreateHttp(TimeSpan connectLimit) => new(new NodeAffinityHandler(new SocketsHttpHandler
+    private HttpClient CreateHttp(TimeSpan connectLimit) => new(_cluster.Wrap(new NodeAffinityHandler(new SocketsHttpHandler
     {
         SslOptions = _access.ToTls(),
         AllowAutoRedirect = false,
@@ -200,7 +202,7 @@ internal sealed class KvClient : IDisposable
         UseProxy = false,
         ConnectCallback = SocketConnector.ConnectHttpAsync,
         ConnectTimeout = connectLimit,
-    }))
+    })))
     {
         Timeout = Timeout.InfiniteTimeSpan,
     };

@@ -17,6 +17,8 @@ namespace AkkaKv.Cli.Tests;
 /// </summary>
 internal sealed class FakeServer : IAsyncDisposable
 {
+    public const string ClusterHeader = "X-AkkaKv-Cluster-Id";
+
     private readonly WebApplication _app;
 
     private FakeServer(WebApplication app, FakeStore store)
@@ -28,6 +30,9 @@ internal sealed class FakeServer : IAsyncDisposable
     public FakeStore Store { get; }
 
     public Uri Address { get; private set; } = null!;
+
+    /// <summary>The response to the CLI's question which cluster this is. That request is neither recorded nor scripted.</summary>
+    public Guid ClusterId { get; set; } = new("11111111-1111-1111-1111-111111111111");
 
     public ConcurrentQueue<SeenRequest> Seen { get; } = new();
 
@@ -85,6 +90,12 @@ internal sealed class FakeServer : IAsyncDisposable
 
     private async Task HandleAsync(HttpContext context)
     {
+        if (context.Request.Path.Value!.EndsWith("/lanes", StringComparison.Ordinal) && context.Request.Headers[ClusterHeader] == "*")
+        {
+            await context.Response.WriteAsync($$"""{"clusterId":"{{ClusterId}}"}""");
+            return;
+        }
+
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body);
         var request = context.Request;

@@ -192,6 +192,12 @@ public sealed class KvClientTests
         listener.Start();
         var address = new Uri($"http://{listener.LocalEndpoint}");
         var sending = SendAsync(KvRequest.Delete([1], null, null), new FakeTimeProvider(), address, other.Address);
+        using (var survey = await listener.AcceptSocketAsync())
+        {
+            await survey.ReceiveAsync(new byte[4096]);
+            await survey.SendAsync("HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
+        }
+
         using var connection = await listener.AcceptSocketAsync();
         await connection.ReceiveAsync(new byte[4096]);
         listener.Stop();
