@@ -103,7 +103,7 @@ internal sealed class Readiness(NodeContext node, NodeDisk disk, PeerTable peers
             var replica = member.ReplicaId;
             if (replica == node.Self || peers.Liveness.HealthOf(replica)?.Kind == HealthState.Down) continue;
             if (!peers.IsReachable(replica)) return $"it has not reached {member.Name} yet";
-            if (!peers.States[replica].IsOpenFromThere || !peers.Liveness.IsTrustedBy(replica))
+            if (peers.States.GetValueOrDefault(replica) is not { IsOpenFromThere: true } || !peers.Liveness.IsTrustedBy(replica))
                 return $"{member.Name} has not reached it yet";
         }
 
