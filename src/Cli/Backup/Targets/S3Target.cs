@@ -44,7 +44,7 @@ internal sealed class S3Target : IBackupTarget
             // Many compatible services reject the SDK's trailing checksums, so uploads carry Content-MD5 instead.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-            HttpClientFactory = new ClientFactory(transport),
+            HttpClientFactory = new ClientFactory(new ErrorBuffer(transport)),
         };
         if (address.Endpoint is { } endpoint)
         {
@@ -190,6 +190,30 @@ internal sealed class S3Target : IBackupTarget
         public override ImmutableCredentials GetCredentials() => GetCredentialsAsync().GetAwaiter().GetResult();
 
         public override Task<ImmutableCredentials> GetCredentialsAsync() => source.GetAsync(time, CancellationToken.None);
+    }
+
+    /// <summary>
+    /// Reads the body of an error before the SDK does. When requests were canceled while the SDK read their errors from the network, the
+    /// next request on such a connection could miss its response, and wait until its timeout.
+    /// </summary>
+    private sealed class ErrorBuffer(HttpMessageHandler transport) : DelegatingHandler(transport)
+    {
+        private const int LimitBytes = 1024 * 1024;
+
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var response = await base.SendAsync(request, cancellationToken);
+            try
+            {
+                if (!response.IsSuccessStatusCode) await response.Content.LoadIntoBufferAsync(LimitBytes, cancellationToken);
+                return response;
+            }
+            catch
+            {
+                response.Dispose();
+                throw;
+            }
+        }
     }
 
     /// <summary>The SDK creates one client for each <see cref="AmazonS3Client"/>, and disposes it.</summary>
